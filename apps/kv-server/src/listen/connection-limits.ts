@@ -2,7 +2,7 @@
  * Connection limits, derived from the limit of open files (`ulimit -n`). Each connection is a file
  * descriptor. Without a limit, clients could exhaust them, and a member that cannot open files fails.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../log/log.ts'
@@ -46,11 +46,13 @@ function openFilesLimit(): number {
   return limit === 'unlimited' ? Infinity : Number(limit)
 }
 
-/** Null on other systems. */
+/** Null on other systems, and if /proc is not readable. */
 function limitOnLinux(): string | null {
-  const file = '/proc/self/limits'
-  if (!existsSync(file)) return null
-  return /^Max open files +(\S+)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? null
+  try {
+    return /^Max open files +(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null
+  } catch {
+    return null
+  }
 }
 
 /** Takes 20 ms, because the report describes the whole process. */
