@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -13,15 +14,27 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const keyCount = 10_000
+// putsPerFill is the size of the transactions that fill a store.
+const putsPerFill = 100
 
-var value = strings.Repeat("v", 256)
+var (
+	keyCount     = flag.Int("keys", 10_000, "number of keys")
+	valueBytes   = flag.Int("value-bytes", 256, "size of a value")
+	compactEvery = flag.Int64("compact-every", 0, "revisions between compactions by puts; 0: none")
+
+	value string
+	// filled counts the keys that "fill" has taken.
+	filled atomic.Int64
+	// errDone ends a client before its time is over.
+	errDone = errors.New("all keys are written")
+)
 
 type result struct {
 	Calls int `json:"calls"`
@@ -29,17 +42,20 @@ type result struct {
 	Seconds float64 `json:"seconds"`
 	P50Ms   float64 `json:"p50Ms"`
 	P99Ms   float64 `json:"p99Ms"`
+	P999Ms  float64 `json:"p999Ms"`
+	MaxMs   float64 `json:"maxMs"`
 	// CPUMs is the CPU time of this process, in milliseconds.
 	CPUMs float64 `json:"cpuMs"`
 }
 
 func main() {
 	addresses := flag.String("addresses", "127.0.0.1:2379", "host:port of the servers, with commas")
-	operation := flag.String("operation", "put", "get, put or txn")
+	operation := flag.String("operation", "put", "get, put, txn or fill")
 	connections := flag.Int("connections", 1, "connections, in turn to each server")
 	clients := flag.Int("clients", 1, "clients, in turn on each connection")
 	seconds := flag.Float64("seconds", 2, "duration")
 	flag.Parse()
+	value = strings.Repeat("v", *valueBytes)
 
 	call, ok := operations[*operation]
 	if !ok {
@@ -66,7 +82,22 @@ var operations = map[string]operation{
 		return err
 	},
 	"put": func(ctx context.Context, client *clientv3.Client, key string) error {
-		_, err := client.Put(ctx, key, value)
+		response, err := client.Put(ctx, key, value)
+		if err == nil && *compactEvery > 0 && response.Header.Revision%*compactEvery == 0 {
+			_, err = client.Compact(ctx, response.Header.Revision)
+		}
+		return err
+	},
+	"fill": func(ctx context.Context, client *clientv3.Client, _ string) error {
+		end := int(filled.Add(putsPerFill))
+		var puts []clientv3.Op
+		for at := end - putsPerFill; at < min(end, *keyCount); at++ {
+			puts = append(puts, clientv3.OpPut(keyAt(at), value))
+		}
+		if len(puts) == 0 {
+			return errDone
+		}
+		_, err := client.Txn(ctx).Then(puts...).Commit()
 		return err
 	},
 	"txn": func(ctx context.Context, client *clientv3.Client, key string) error {
@@ -75,6 +106,10 @@ var operations = map[string]operation{
 		_, err := client.Txn(ctx).If(exists).Then(then...).Else(then...).Commit()
 		return err
 	},
+}
+
+func keyAt(at int) string {
+	return fmt.Sprintf("/registry/things/%010d", at)
 }
 
 // connect opens all connections before the measurement begins.
@@ -111,7 +146,7 @@ func run(connected []*clientv3.Client, clients int, duration time.Duration, call
 			client := connected[i%len(connected)]
 			for errs[i] == nil && time.Since(began) < duration {
 				sent := time.Now()
-				errs[i] = call(ctx, client, fmt.Sprintf("key/%05d", rand.IntN(keyCount)))
+				errs[i] = call(ctx, client, keyAt(rand.IntN(*keyCount)))
 				latencies[i] = append(latencies[i], time.Since(sent))
 			}
 		}()
@@ -120,18 +155,20 @@ func run(connected []*clientv3.Client, clients int, duration time.Duration, call
 	seconds := time.Since(began).Seconds()
 	cpu = cpuTime() - cpu
 	for _, err := range errs {
-		if err != nil {
+		if err != nil && err != errDone {
 			return nil, err
 		}
 	}
 	all := slices.Concat(latencies...)
 	slices.Sort(all)
-	percentile := func(of int) float64 { return milliseconds(all[(len(all)-1)*of/100]) }
+	permille := func(of int) float64 { return milliseconds(all[(len(all)-1)*of/1000]) }
 	return &result{
 		Calls:   len(all),
 		Seconds: seconds,
-		P50Ms:   percentile(50),
-		P99Ms:   percentile(99),
+		P50Ms:   permille(500),
+		P99Ms:   permille(990),
+		P999Ms:  permille(999),
+		MaxMs:   permille(1000),
 		CPUMs:   milliseconds(cpu),
 	}, nil
 }

@@ -1,4 +1,4 @@
-import { benchCapacity, benchEtcd } from './etcd/bench.ts'
+import { benchCapacity, benchEtcd, benchScale } from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchProtocol } from './protocol.ts'
@@ -12,6 +12,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   simulation: benchSimulation,
   etcd: benchEtcd,
   capacity: benchCapacity,
+  scale: benchScale,
 }
 
 const chosen = process.argv.slice(2)

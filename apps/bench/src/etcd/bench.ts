@@ -1,9 +1,10 @@
 /** Our server beside the etcd on the path, if there is one: three members each, with fsync, on one machine. */
 import type { Bench } from '../report.ts'
-import { loadGenerator } from './generator.ts'
+import { goClient, loadGenerator } from './generator.ts'
 import { measureOutage, measureStart } from './restarts.ts'
 import type { Round } from './rounds.ts'
-import { type Cluster, CORACLE, findEtcd, type Product, startCluster } from './servers.ts'
+import { measureScale } from './scale.ts'
+import { CORACLE, findEtcd, type Product, startClusters } from './servers.ts'
 import { measureFresh, measureWarm } from './throughput.ts'
 import { measureTrial, TRIALS } from './trials.ts'
 
@@ -15,7 +16,7 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   yield await measureStart(products)
   progress('new clusters')
   yield* await measureFresh(products, generator)
-  await using clusters = await startClusters(products)
+  await using clusters = await startClusters(products, 3)
   yield await measureOutage(clusters.all, 'little data')
   progress('warming up')
   yield* measureWarm(clusters.all, generator)
@@ -24,29 +25,23 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
 
 /** Watchers, leases and much data. */
 export const benchCapacity: Bench = async function* benchCapacity(progress) {
-  await using clusters = await startClusters(await findProducts(progress))
+  await using clusters = await startClusters(await findProducts(progress), 3)
   for (const trial of TRIALS) {
     progress(trial.what)
     yield await measureTrial(trial, clusters.all)
   }
 }
 
+/** The cost of a write, a start and a new member, by the size of the store. Needs Go and 40 GB of disk. */
+export const benchScale: Bench = async function* benchScale(progress) {
+  await using generator = await goClient()
+  const products = await findProducts(progress)
+  const sizes = (process.env['CORACLE_BENCH_KEYS'] ?? '1e3,1e6,1e7').split(',').map(Number)
+  for (const keys of sizes) yield* measureScale(products, generator, keys)
+}
+
 async function findProducts(progress: (what: string) => void): Promise<Round<Product>> {
   const etcd = await findEtcd()
   progress(etcd === null ? 'etcd is not installed' : `beside ${etcd.name}`)
   return etcd === null ? [CORACLE] : [CORACLE, etcd]
-}
-
-async function startClusters([ours, etcd]: Round<Product>): Promise<
-  AsyncDisposable & { readonly all: Round<Cluster> }
-> {
-  const own = await startCluster(ours, 3)
-  const theirs = etcd === undefined ? null : await startCluster(etcd, 3)
-  return {
-    all: theirs === null ? [own] : [own, theirs],
-    async [Symbol.asyncDispose]() {
-      await own[Symbol.asyncDispose]()
-      await theirs?.[Symbol.asyncDispose]()
-    },
-  }
 }

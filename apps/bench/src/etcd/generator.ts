@@ -5,10 +5,20 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runClients } from './node-clients.ts'
-import type { Generator, Load, Measured } from './load.ts'
+import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 
 /** etcd's Go client if Go can build it; otherwise clients in this process, which need several times the CPU time. */
 export async function loadGenerator(): Promise<Generator> {
+  try {
+    return await goClient()
+  } catch (error) {
+    const name = `clients on grpc-js (${error instanceof Error ? error.message : String(error)})`
+    return { name, run: runClients, async [Symbol.asyncDispose]() {} }
+  }
+}
+
+/** Builds etcd's Go client. */
+export async function goClient(): Promise<Generator<Load | DataSetLoad>> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
   const program = join(directory, 'client')
   const dispose = (): Promise<void> => rm(directory, { recursive: true })
@@ -20,21 +30,17 @@ export async function loadGenerator(): Promise<Generator> {
       run: async (load) => JSON.parse(await output(program, flagsOf(load))) as Measured,
       [Symbol.asyncDispose]: dispose,
     }
-  } catch (error) {
+  } catch (cause) {
     await dispose()
-    const name = `clients on grpc-js (${error instanceof Error ? error.message : String(error)})`
-    return { name, run: runClients, async [Symbol.asyncDispose]() {} }
+    throw new Error('etcd’s client cannot be built: is Go installed?', { cause })
   }
 }
 
-function flagsOf({ operation, addresses, connections, clients, seconds }: Load): readonly string[] {
-  return [
-    `--operation=${operation}`,
-    `--addresses=${addresses.join(',')}`,
-    `--connections=${connections}`,
-    `--clients=${clients}`,
-    `--seconds=${seconds}`,
-  ]
+/** Each field is a flag: `valueBytes` is `--value-bytes`. */
+function flagsOf(load: Load | DataSetLoad): readonly string[] {
+  return Object.entries(load).map(
+    ([name, value]) => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}=${String(value)}`,
+  )
 }
 
 async function output(program: string, args: readonly string[], cwd?: string): Promise<string> {

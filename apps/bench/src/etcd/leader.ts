@@ -25,17 +25,19 @@ interface Status {
   readonly memberId: Int64
   readonly id: bigint
   readonly leader: bigint
+  readonly revision: bigint
 }
 
 /** Null if the member does not respond. */
-async function statusOf(address: string): Promise<Status | null> {
+export async function statusOf(address: string): Promise<Status | null> {
   const { requests, responses } = codecsOf('etcdserverpb.Maintenance/Status')
   const client = connect(address)
   try {
     const path = '/etcdserverpb.Maintenance/Status'
     const { header, leader } = responses.decode(await call(client, path, requests.encode({})))
     const memberId = header?.member_id ?? 0
-    return { address, memberId, id: toUnsigned(memberId), leader: toUnsigned(leader) }
+    const revision = toUnsigned(header?.revision ?? 0)
+    return { address, memberId, id: toUnsigned(memberId), leader: toUnsigned(leader), revision }
   } catch {
     return null
   } finally {
@@ -51,4 +53,15 @@ async function moveLeader(address: string, targetID: Int64): Promise<void> {
     () => {},
   )
   client.close()
+}
+
+export async function addLearner(address: string, peerUrl: string): Promise<void> {
+  const { requests } = codecsOf('etcdserverpb.Cluster/MemberAdd')
+  const client = connect(address)
+  try {
+    const request = requests.encode({ peerURLs: [peerUrl], isLearner: true })
+    await call(client, '/etcdserverpb.Cluster/MemberAdd', request)
+  } finally {
+    client.close()
+  }
 }

@@ -13,16 +13,31 @@ export interface Load {
   readonly seconds: number
 }
 
+/** The keys of a load. */
+export interface DataSet {
+  readonly keys: number
+  readonly valueBytes: number
+  /** The revisions between two compactions. */
+  readonly compactEvery: number
+}
+
+/** `fill` writes each key once, in transactions of 100 puts, and then ends. */
+export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
+  readonly operation: Operation | 'fill'
+}
+
 export interface Measured {
   readonly calls: number
   readonly seconds: number
   readonly p50Ms: number
   readonly p99Ms: number
+  readonly p999Ms: number
+  readonly maxMs: number
   /** CPU time of the clients. */
   readonly cpuMs: number
 }
 
-export interface Generator extends AsyncDisposable {
+export interface Generator<Each = Load> extends AsyncDisposable {
   readonly name: string
-  run(load: Load): Promise<Measured>
+  run(load: Each): Promise<Measured>
 }

@@ -41,6 +41,8 @@ export async function runClients(load: Load): Promise<Measured> {
     seconds: elapsed,
     p50Ms: median(latencies),
     p99Ms: percentile(latencies, 0.99),
+    p999Ms: percentile(latencies, 0.999),
+    maxMs: percentile(latencies, 1),
     cpuMs: (user + system) / 1_000,
   }
 }

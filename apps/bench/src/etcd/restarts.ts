@@ -3,7 +3,7 @@ import { connect as connectTo } from 'node:net'
 import type { Row } from '../report.ts'
 import { putRequest } from './requests.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
-import { type Cluster, type Product, startCluster } from './servers.ts'
+import { type Cluster, type Product, startClusters } from './servers.ts'
 import { call, connect } from './streams.ts'
 
 const ROUNDS = 5
@@ -11,11 +11,8 @@ const RETRY_MS = 5
 
 /** The CPU time of a start until the client port accepts connections. */
 export async function measureStart(products: Round<Product>): Promise<Row> {
-  const [ours, etcd] = products
-  await using own = await startCluster(ours, 1)
-  await using theirs = etcd === undefined ? null : await startCluster(etcd, 1)
-  const clusters: Round<Cluster> = theirs === null ? [own] : [own, theirs]
-  const rounds = await inTurn(clusters, ROUNDS, async (cluster) => {
+  await using clusters = await startClusters(products, 1)
+  const rounds = await inTurn(clusters.all, ROUNDS, async (cluster) => {
     await cluster.restart('SIGTERM')
     await retry(() => accepts(cluster.leader))
     const [cpuMs = 0] = await cluster.cpuMs()
@@ -29,8 +26,12 @@ export async function measureStart(products: Round<Product>): Promise<Row> {
 }
 
 /** The time from the restart of all members, after SIGKILL, until the next write. `data` says how much they load. */
-export async function measureOutage(clusters: Round<Cluster>, data: string): Promise<Row> {
-  const rounds = await inTurn(clusters, ROUNDS, async (cluster) => {
+export async function measureOutage(
+  clusters: Round<Cluster>,
+  data: string,
+  count: number = ROUNDS,
+): Promise<Row> {
+  const rounds = await inTurn(clusters, count, async (cluster) => {
     await cluster.restart('SIGKILL')
     const began = performance.now()
     await retry(() => writes(cluster.leader))

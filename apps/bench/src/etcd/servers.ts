@@ -5,9 +5,16 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { addressOf, flagsOf, freePorts, planCluster } from '@coracle/server/processes'
-import { leadFirst } from './leader.ts'
-import { cpuMsOf, memoryOf } from './usage.ts'
+import {
+  addressOf,
+  flagsOf,
+  freePorts,
+  type MemberPlan,
+  planCluster,
+} from '@coracle/server/processes'
+import { addLearner, leadFirst } from './leader.ts'
+import type { Round } from './rounds.ts'
+import { cpuMsOf, memoryOf, writtenBytesOf } from './usage.ts'
 
 interface ServerProcess {
   readonly pid: number
@@ -72,19 +79,29 @@ export interface Cluster extends AsyncDisposable {
   cpuMs(): Promise<readonly number[]>
   /** The resident memory of each member, in bytes. */
   memory(): Promise<readonly number[]>
+  /** What each member has written to the disk so far. */
+  writtenBytes(): Promise<readonly number[]>
+  /** Adds a learner and starts it. Resolves with its client address; it ends with the others. */
+  join(): Promise<string>
   /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
   restart(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
 }
 
 /** Resolves when the first member leads. */
-export async function startCluster(product: Product, size: number): Promise<Cluster> {
+export async function startCluster(
+  product: Product,
+  size: number,
+  flags: readonly string[] = [],
+): Promise<Cluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
-  const ports = await freePorts(2 * size)
-  const plan = planCluster({
+  const ports = await freePorts(2 * size + 2)
+  const withLearner = planCluster({
     directory,
-    clientPorts: ports.slice(0, size),
-    peerPorts: ports.slice(size),
+    clientPorts: ports.slice(0, size + 1),
+    peerPorts: ports.slice(size + 1),
+    flags,
   })
+  const plan = { ...withLearner, members: withLearner.members.slice(0, size) }
   const addresses = plan.members.map(addressOf)
   const start = (): readonly ServerProcess[] =>
     plan.members.map((member) => product.start(flagsOf(plan, member)))
@@ -106,10 +123,35 @@ export async function startCluster(product: Product, size: number): Promise<Clus
     leader: addresses[0] ?? '',
     cpuMs: () => Promise.all(members.map(({ pid }) => cpuMsOf(pid))),
     memory: () => Promise.all(members.map(({ pid }) => memoryOf(pid))),
+    writtenBytes: () => Promise.all(members.map(({ pid }) => writtenBytesOf(pid))),
+    async join() {
+      const learner = withLearner.members[size] as MemberPlan
+      await addLearner(addresses[0] ?? '', `http://127.0.0.1:${learner.peerPort}`)
+      const joining = [...flagsOf(withLearner, learner), '--initial-cluster-state=existing']
+      members = [...members, product.start(joining)]
+      return addressOf(learner)
+    },
     async restart(signal) {
       await end(signal)
       members = start()
     },
     [Symbol.asyncDispose]: dispose,
+  }
+}
+
+/** A cluster of each product. */
+export async function startClusters(
+  [ours, etcd]: Round<Product>,
+  size: number,
+  flags: readonly string[] = [],
+): Promise<AsyncDisposable & { readonly all: Round<Cluster> }> {
+  const own = await startCluster(ours, size, flags)
+  const theirs = etcd === undefined ? null : await startCluster(etcd, size, flags)
+  return {
+    all: theirs === null ? [own] : [own, theirs],
+    async [Symbol.asyncDispose]() {
+      await own[Symbol.asyncDispose]()
+      await theirs?.[Symbol.asyncDispose]()
+    },
   }
 }

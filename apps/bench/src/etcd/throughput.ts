@@ -83,7 +83,7 @@ export async function* measureWarm(
 }
 
 async function run(
-  { to, ...load }: LoadKind,
+  { to, operation, connections, clients }: LoadKind,
   cluster: Cluster,
   generator: Generator,
   seconds: number = SECONDS,
@@ -92,7 +92,9 @@ async function run(
   const chosen = { leader: addresses.slice(0, 1), follower: addresses.slice(1, 2) }
   const before = await cluster.cpuMs()
   const measured = await generator.run({
-    ...load,
+    operation,
+    connections,
+    clients,
     seconds,
     addresses: to === undefined ? addresses : chosen[to],
   })
