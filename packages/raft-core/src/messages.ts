@@ -115,6 +115,8 @@ export interface HeartbeatReply extends Header<'heartbeat-reply'> {
 /** Starts a snapshot transfer (Fig. 13). The reply is an {@link AppendEntriesReply}. */
 export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId {
   readonly meta: SnapshotMeta
+  /** The sender accepts a `base` from the receiver, and then omits what the receiver has. */
+  readonly incremental?: true
 }
 
 /** Makes the receiver campaign at once: the last step of a leadership transfer (thesis 3.10). */

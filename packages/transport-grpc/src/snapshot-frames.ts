@@ -1,6 +1,12 @@
 /** The frames of a snapshot transfer after the install-snapshot message, in both directions. */
 import type { HeldSnapshot } from '@coracle/raft-core'
-import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import {
+  CodecError,
+  Reader,
+  readHeldSnapshot,
+  writeHeldSnapshot,
+  Writer,
+} from '@coracle/raft-core/codec'
 import { FRAME_HEADER_BYTES, seal, unseal } from './frame.ts'
 
 /** The first byte of a payload. */
@@ -46,8 +52,7 @@ export function encodeHeld(held: HeldSnapshot): Uint8Array {
   const writer = new Writer(FRAME_HEADER_BYTES + 13)
   writer.raw(new Uint8Array(FRAME_HEADER_BYTES))
   writer.u8(HELD)
-  writer.u64(held.bytes)
-  writer.u32(held.checksum)
+  writeHeldSnapshot(writer, held)
   return seal(writer.finish())
 }
 
@@ -56,7 +61,7 @@ export function decodeHeld(frame: Uint8Array): HeldSnapshot {
   const reader = new Reader(unseal(frame))
   if (reader.u8() !== HELD)
     throw new CodecError('unknown frame type from the receiver of a snapshot')
-  const held = { bytes: reader.u64(), checksum: reader.u32() }
+  const held = readHeldSnapshot(reader)
   reader.end()
   return held
 }

@@ -4,7 +4,7 @@
  * sends the outcome, which may come at any time.
  */
 import type { HeldSnapshot } from '@coracle/raft-core'
-import { Reader, Writer } from '@coracle/raft-core/codec'
+import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/codec'
 import { FRAME_HEADER_BYTES, ProtocolError, seal } from './frame.ts'
 
 /** The first byte of a payload from the sender. */
@@ -62,8 +62,7 @@ function encodeNumber(kind: number, value: number): Uint8Array {
 export function encodeHeld(held: HeldSnapshot): Uint8Array {
   const writer = framed()
   writer.u8(HELD)
-  writer.u64(held.bytes)
-  writer.u32(held.checksum)
+  writeHeldSnapshot(writer, held)
   return seal(writer.finish())
 }
 
@@ -85,7 +84,7 @@ export function decodeReceiverFrame(payload: Uint8Array): ReceiverFrame {
 }
 
 function readReceiverFrame(kind: number, reader: Reader): ReceiverFrame {
-  if (kind === HELD) return { kind: 'held', held: { bytes: reader.u64(), checksum: reader.u32() } }
+  if (kind === HELD) return { kind: 'held', held: readHeldSnapshot(reader) }
   if (kind > HELD) throw new ProtocolError('unknown frame type from the receiver of a snapshot')
   const why = reader.string()
   return kind === KEPT ? { kind: 'kept' } : { kind: 'refused', why }

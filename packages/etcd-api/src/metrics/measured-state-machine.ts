@@ -17,7 +17,8 @@ export function measuredStateMachine<Result>(
     apply: (commands) => machine.apply(commands),
     loadSnapshot: (options) => machine.loadSnapshot(options),
     persist: (meta, options) => measured(() => machine.persist(meta, options)),
-    readSnapshot: () => machine.readSnapshot(),
+    readSnapshot: (base) => machine.readSnapshot(base),
+    ...(machine.snapshotBase && { snapshotBase: machine.snapshotBase.bind(machine) }),
     writeSnapshot: (meta, chunks) => measured(() => machine.writeSnapshot(meta, chunks)),
     adopt: (options) => machine.adopt(options),
   }

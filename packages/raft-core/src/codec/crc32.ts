@@ -1,12 +1,23 @@
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
+type Crc32 = (bytes: Uint8Array, continued: number) => number
+
+interface Host {
+  readonly process?: { getBuiltinModule?(name: string): { readonly crc32?: Crc32 } | undefined }
+}
+
+/** zlib's function, if the runtime has it: tens of times faster on long input. */
+const native = (globalThis as Host).process?.getBuiltinModule?.('node:zlib')?.crc32
+/** For shorter input, the call costs more than it saves. */
+const MIN_NATIVE_BYTES = 32
+
 /**
- * CRC-32 as in Ethernet, gzip and zlib, in plain JavaScript, so that it runs in browsers too. On
- * Node, `zlib.crc32` gives the same result and is many times faster on long input.
+ * CRC-32 as in Ethernet, gzip and zlib. Runs in browsers, too.
  *
  * To compute the checksum of two parts, continue from the first: `crc32(b, crc32(a))`.
  */
 export function crc32(bytes: Uint8Array, continued: number = 0): number {
+  if (native !== undefined && bytes.length >= MIN_NATIVE_BYTES) return native(bytes, continued)
   let crc = ~continued
   for (const byte of bytes) crc = (TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8)
   return ~crc >>> 0

@@ -28,7 +28,7 @@ import {
 } from './records.ts'
 
 /** The version that is written. All versions from 1 on can be read. */
-export const MESSAGE_VERSION = 4
+export const MESSAGE_VERSION = 5
 
 /** The position of a type in this list is its byte on the wire: append new types at the end. */
 const MESSAGE_TYPES = [
@@ -140,7 +140,8 @@ function writeFields(writer: Writer, message: Message): void {
       return writer.u64(message.promiseMs)
     case 'install-snapshot':
       writeSnapshotMeta(writer, message.meta)
-      return writeClusterId(writer, message)
+      writeClusterId(writer, message)
+      return writer.boolean(message.incremental === true)
     case 'timeout-now':
       return
     case 'read-index':
@@ -167,6 +168,8 @@ function writeFields(writer: Writer, message: Message): void {
 
 /** The first version with cluster ids. */
 const CLUSTERS_SINCE = 4
+/** The first version with incremental snapshots. */
+const INCREMENTAL_SINCE = 5
 
 /** 0 means unknown: no cluster has this id. */
 function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterId'>): void {
@@ -227,7 +230,9 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
     }
     case 'install-snapshot': {
       const meta = readSnapshotMeta(reader)
-      return { type, from, to, term, meta, ...readClusterId(reader, version) }
+      const message = { type, from, to, term, meta, ...readClusterId(reader, version) }
+      const incremental = version >= INCREMENTAL_SINCE && reader.boolean()
+      return incremental ? { ...message, incremental } : message
     }
     case 'timeout-now':
       return { type, from, to, term }

@@ -34,8 +34,17 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
   /**
    * The newest snapshot, for another node; null if there is none. `chunks` can be read to the end
    * even if there is a newer snapshot meanwhile. They need not be read at all.
+   *
+   * With the `base` of the other node, the chunks may omit what that node has.
    */
-  readSnapshot(): Promise<StoredSnapshot | null>
+  readSnapshot(base?: Uint8Array): Promise<StoredSnapshot | null>
+
+  /**
+   * Optional, for incremental snapshots: describes the newest snapshot, or that there is none, in at
+   * most 1 KiB. The node passes it to the sender's `readSnapshot`, which may be of another version,
+   * and stores no other snapshot until `writeSnapshot` has ended. The sender may ignore it.
+   */
+  snapshotBase?(): Uint8Array
 
   /**
    * Stores the snapshot of another node, from the chunks of its `readSnapshot`, as the newest one.

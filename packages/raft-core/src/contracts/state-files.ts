@@ -9,6 +9,9 @@
  * have ended.
  */
 export interface StateFiles extends AsyncDisposable {
+  /** Where the files are, for error messages. */
+  readonly location?: string
+
   /** The names of all files, in any order. */
   names(): Promise<readonly string[]>
 

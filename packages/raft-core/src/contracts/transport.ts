@@ -48,6 +48,11 @@ export interface Transport extends AsyncDisposable {
 export interface HeldSnapshot {
   readonly bytes: number
   readonly checksum: number
+  /**
+   * The `snapshotBase` of the receiver's state machine, if the message was `incremental`. A
+   * transport may drop it: the whole snapshot is sent then.
+   */
+  readonly base?: Uint8Array
 }
 
 /** The bytes of a snapshot from `offset` on. */

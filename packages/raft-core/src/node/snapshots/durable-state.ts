@@ -66,8 +66,12 @@ export class DurableState implements StateSnapshots {
     await Promise.allSettled([stored])
   }
 
-  read(): Promise<StoredSnapshot | null> {
-    return this.#machine.readSnapshot()
+  base(): Uint8Array | null {
+    return this.#machine.snapshotBase?.() ?? null
+  }
+
+  read(base?: Uint8Array): Promise<StoredSnapshot | null> {
+    return this.#machine.readSnapshot(base)
   }
 
   restore(): Promise<void> {

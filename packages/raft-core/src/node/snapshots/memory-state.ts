@@ -38,6 +38,10 @@ export class MemoryState implements StateSnapshots {
     return this.#storage.dropUnfinished()
   }
 
+  base(): null {
+    return null
+  }
+
   read(): Promise<StoredSnapshot | null> {
     return this.#storage.readSnapshot()
   }

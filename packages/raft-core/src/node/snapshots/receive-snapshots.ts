@@ -10,7 +10,7 @@ import {
   type Counter,
   isSame,
   NOTHING_HELD,
-  rejectionOf,
+  unlessAborted,
   verified,
   watchFailure,
 } from './snapshot-stream.ts'
@@ -101,7 +101,7 @@ export class SnapshotReceiver {
       this.#restorer.isRestoring ? null : { isWanted: this.#raft.wantsSnapshot(message) },
     )
     if (!isWanted) return null
-    const failure = await this.#write(message.meta, open)
+    const failure = await this.#write(message, open)
     if (failure !== null) return failure
     await this.#turns.enter(() => {
       if (this.#raft.installSnapshot(message))
@@ -111,9 +111,13 @@ export class SnapshotReceiver {
   }
 
   /** Stores the stream, after the part of the same snapshot that is kept here. */
-  async #write(meta: SnapshotMeta, open: OpenSnapshot): Promise<StreamFailure | null> {
+  async #write(
+    { meta, incremental }: InstallSnapshot,
+    open: OpenSnapshot,
+  ): Promise<StreamFailure | null> {
     const held = this.#heldOf(meta)
-    const rest = await this.#opened(open, held)
+    const base = incremental === true ? this.#store.base : null
+    const rest = await this.#opened(open, base === null ? held : { ...held, base })
     if ('failure' in rest) return rest
     const { offset } = rest
     if (offset !== 0 && offset !== held.bytes)
@@ -142,13 +146,10 @@ export class SnapshotReceiver {
   }
 
   async #opened(open: OpenSnapshot, held: HeldSnapshot): Promise<SnapshotRest | StreamFailure> {
-    const stopped = rejectionOf(this.#signal)
     try {
-      return await Promise.race([open(held), stopped.rejection])
+      return await unlessAborted(open(held), this.#signal)
     } catch (failure) {
       return { failure }
-    } finally {
-      stopped.forget()
     }
   }
 

@@ -81,11 +81,15 @@ export class SnapshotSender {
   async send(to: NodeId): Promise<void> {
     const meta = this.#store.newest
     const message = meta === null ? null : this.#raft.announceSnapshot(to, meta)
-    const received = message !== null && (await this.#stream(message))
+    const received = message !== null && (await this.#stream(this.#offer(message)))
     await this.#turns.enter(() => {
       this.#resumableUntil = this.#ticking.now + this.#options.electionTicks
       this.#raft.snapshotSent(to, received)
     })
+  }
+
+  #offer(message: InstallSnapshot): InstallSnapshot {
+    return this.#store.base === null ? message : { ...message, incremental: true }
   }
 
   /**
@@ -120,19 +124,19 @@ export class SnapshotSender {
   /**
    * The part that the receiver lacks; the whole snapshot if the receiver has part of another one.
    */
-  async #open(sending: Sending, held: HeldSnapshot): Promise<SnapshotRest> {
+  async #open(sending: Sending, { base, ...held }: HeldSnapshot): Promise<SnapshotRest> {
     if (held.bytes > 0) {
-      const rest = await skipHeld(await this.#read(sending), held)
+      const rest = await skipHeld(await this.#read(sending, base), held)
       if (rest !== null) {
         Object.assign(sending, held)
         return { offset: held.bytes, chunks: sealed(rest, sending) }
       }
     }
-    return { offset: 0, chunks: sealed(await this.#read(sending), sending) }
+    return { offset: 0, chunks: sealed(await this.#read(sending, base), sending) }
   }
 
-  async #read(sending: Sending): Promise<AsyncIterable<Uint8Array>> {
-    const snapshot = await this.#snapshots.read().catch((error: unknown) => {
+  async #read(sending: Sending, base?: Uint8Array): Promise<AsyncIterable<Uint8Array>> {
+    const snapshot = await this.#snapshots.read(base).catch((error: unknown) => {
       sending.source = { ...UNREAD, hasFailed: () => true }
       throw error
     })

@@ -42,6 +42,11 @@ export class SnapshotStore {
     return this.#interval
   }
 
+  /** What the sender of an incremental snapshot may omit; null if snapshots are always whole. */
+  get base(): Uint8Array | null {
+    return this.#snapshots.base()
+  }
+
   get unfinished(): Unfinished | null {
     return this.#unfinished
   }

@@ -132,10 +132,9 @@ export function watchFailure(
   let failed = false
   async function* watched(): AsyncGenerator<Uint8Array> {
     const iterator = source[Symbol.asyncIterator]()
-    const stopped = rejectionOf(signal)
     try {
       for (;;) {
-        const { value, done } = await Promise.race([iterator.next(), stopped.rejection])
+        const { value, done } = await unlessAborted(iterator.next(), signal)
         if (done === true) return
         yield value
       }
@@ -143,7 +142,6 @@ export function watchFailure(
       failed = true
       throw error
     } finally {
-      stopped.forget()
       // Not awaited, since the source may hang.
       iterator.return?.().catch(() => {})
     }
@@ -172,19 +170,17 @@ export async function* untilAborted(
   }
 }
 
-/** Rejects when the signal aborts. */
-export function rejectionOf(signal: AbortSignal): {
-  readonly rejection: Promise<never>
-  readonly forget: () => void
-} {
-  let abort: () => void = () => {}
-  const rejection = new Promise<never>((_, reject) => {
-    abort = () => reject(signal.reason)
+/**
+ * Rejects when the signal aborts. A race against one promise for the whole stream would keep every
+ * chunk in memory until that promise settles.
+ */
+export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason)
     if (signal.aborted) abort()
     else signal.addEventListener('abort', abort)
+    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
   })
-  rejection.catch(() => {})
-  return { rejection, forget: () => signal.removeEventListener('abort', abort) }
 }
 
 /** Whether two snapshots contain the same state. Their bytes may still differ. */

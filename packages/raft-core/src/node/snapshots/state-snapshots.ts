@@ -28,7 +28,10 @@ export interface StateSnapshots {
   ): Promise<SnapshotInterval>
   /** Discards the bytes kept from a failed `write`. */
   dropUnfinished(): Promise<void>
-  read(): Promise<StoredSnapshot | null>
+  /** What the sender of an incremental snapshot may omit; null if snapshots are always whole. */
+  base(): Uint8Array | null
+  /** The newest snapshot, for a node with this base. */
+  read(base?: Uint8Array): Promise<StoredSnapshot | null>
   /** Replaces the state by the newest snapshot. */
   restore(): Promise<void>
 }
