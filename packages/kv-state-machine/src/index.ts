@@ -17,6 +17,7 @@ export {
   durableKvStateMachine,
   type DurableKvStateMachine,
   type DurableKvStateMachineOptions,
+  type KvOnDisk,
 } from './durable-state-machine.ts'
 export {
   attributeCommand,

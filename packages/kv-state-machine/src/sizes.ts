@@ -8,7 +8,7 @@ export const SEGMENT_SLOTS = 4096
 export const PAGE_BYTES = 4096
 /** Segments are stored together in files of this size. A larger segment gets a file of its own. */
 export const FILE_BYTES: number = 8 << 20
-/** Segments are stored in the background when so much is only in memory, */
-export const STORE_BYTES: number = 8 << 20
-/** and commands wait for the disk when it is so much. */
-export const MAX_UNSTORED_BYTES: number = 64 << 20
+/** Commands wait for the disk while the segments of this many files are only in memory. */
+export const MAX_UNSTORED_FILES = 8
+/** A compaction hashes a store up to this size completely; of a larger one, the recent changes. */
+export const MAX_HASHED_BYTES: number = 64 << 20

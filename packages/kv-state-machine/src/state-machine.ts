@@ -29,9 +29,17 @@ import {
   revokeLease,
 } from './lease/lease-commands.ts'
 import { byId } from './lease/leases.ts'
+import { MAX_HASHED_BYTES, SEGMENT_BYTES } from './sizes.ts'
+import type { LogView } from './mvcc/change-log.ts'
 import { BytePool } from './mvcc/byte-pool.ts'
 import { countedSnapshot, Counts, type KvCounts } from './mvcc/counts.ts'
-import { hashChanges, hashStore, type KvHash } from './mvcc/hash.ts'
+import {
+  completeHash,
+  hashChanges,
+  hashRecentChanges,
+  hashStore,
+  type KvHash,
+} from './mvcc/hash.ts'
 import { ReadViews } from './mvcc/read-views.ts'
 import {
   cooperative,
@@ -95,7 +103,7 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   readonly compactRevision: number
   /** The number of live keys. */
   readonly keyCount: number
-  /** Estimated memory of the store, in bytes. */
+  /** Estimated size of the store in memory and in files, in bytes. */
   readonly size: number
   /** The estimated part of {@link size} that holds readable data. */
   readonly sizeInUse: number
@@ -189,6 +197,8 @@ export interface KvStateMachineOptions {
    * them expire. Default 256 MiB.
    */
   readonly maxHeldBytes?: number
+  /** The unit in which the history is allocated and rewritten, in bytes. Default 256 KiB. */
+  readonly segmentBytes?: number
 }
 
 /** Creates an in-memory key-value store with etcd's semantics. */
@@ -209,13 +219,14 @@ const pool = new BytePool()
 const RANGE: KvWork = { type: 'range' }
 
 /** Prevents the removal of files that a frozen view refers to, until the returned function is called. */
-export type HoldFiles = () => () => void
+export type HoldFiles = (log: LogView) => () => void
 
 /** The key-value store, in memory or over files. */
 export class KvMachine implements KvStateMachine {
   readonly durableIndex = 0
   readonly counts: Counts = new Counts()
   readonly #pace: SweepPace
+  readonly #segmentBytes: number
   #store: Store
   #cluster: ClusterState = EMPTY_CLUSTER
   readonly #leaseObservers = new LeaseObservers()
@@ -238,9 +249,10 @@ export class KvMachine implements KvStateMachine {
   constructor(options: KvStateMachineOptions, holdFiles: HoldFiles = () => () => {}) {
     const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
     const { replayPerTurn = 1_000, replayBatchBytes = 256 * 1024 } = options
-    const { maxHeldBytes = 256 << 20 } = options
+    const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
     checkInteger({ sweepAtOnce, maxHeldBytes }, 0)
-    checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes }, 1)
+    checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
+    this.#segmentBytes = segmentBytes
     this.#pace = { atOnce: sweepAtOnce, perCommand: sweepPerCommand }
     this.#readViews = new ReadViews(maxHeldBytes, () => this.#store.log)
     this.#store = this.emptyStore()
@@ -258,13 +270,18 @@ export class KvMachine implements KvStateMachine {
     return this.#store
   }
 
-  emptyStore(): Store {
-    return new Store(this.#pace, this.counts)
+  /** A large command is partly applied: nothing else may change the store. */
+  get isWithinCommand(): boolean {
+    return this.#isolatedView !== null
   }
 
-  /** Runs a task that reads a frozen view. */
+  emptyStore(): Store {
+    return new Store(this.#pace, this.counts, this.#segmentBytes)
+  }
+
+  /** Runs a task that reads a view that was frozen just now. */
   *#held<Result>(task: Task<Result>): Task<Result> {
-    const release = this.#holdFiles()
+    const release = this.#holdFiles(this.#isolatedView?.log ?? this.#store.freezeLog())
     try {
       return yield* task
     } finally {
@@ -329,8 +346,8 @@ export class KvMachine implements KvStateMachine {
 
   /** Isolation: readers see the state before the command until it is complete. */
   *#isolate(task: Task<KvResult>): Task<KvResult> {
-    const release = this.#holdFiles()
     this.#isolatedView = this.#store.freeze()
+    const release = this.#holdFiles(this.#isolatedView.log)
     this.#store.leases.hide()
     const result = yield* task
     this.#store.commit()
@@ -393,7 +410,7 @@ export class KvMachine implements KvStateMachine {
         readTxn: (request) => this.#readTxnTask(request),
         hash: () => this.#hash(),
         hashKv: (revision) => this.#hashKv(revision),
-        compactionHash: (revision) => this.#compactionHash(revision),
+        compactionHash: (revision) => this.#compactionHash(revision, scheduler),
         snapshot: () => this.#snapshot(scheduler),
         contents: () => this.#contents(scheduler),
         restore: (chunks) => this.#restore(chunks, scheduler),
@@ -460,8 +477,10 @@ export class KvMachine implements KvStateMachine {
     return yield* this.#held(hashChanges(this.#freezeKeys(), revision))
   }
 
-  async #compactionHash(revision: number): Promise<KvHash | null> {
+  async #compactionHash(revision: number, scheduler: TaskScheduler): Promise<KvHash | null> {
     const hash = (await this.#compactionHashes?.get(revision)) ?? null
+    if (hash?.type === 'recent-hash')
+      return await scheduler.run(this.#held(completeHash(hash, this.#freezeKeys())))
     return hash === null ? null : { ...hash, revision: this.revision }
   }
 
@@ -482,8 +501,7 @@ export class KvMachine implements KvStateMachine {
   }
 
   tidySome(): boolean {
-    // Not while a large command is in progress.
-    return this.#isolatedView !== null || this.#store.tidySome()
+    return this.isWithinCommand || this.#store.tidySome()
   }
 
   leases(): readonly Lease[] {
@@ -507,7 +525,8 @@ export class KvMachine implements KvStateMachine {
   }
 
   #snapshot(scheduler: TaskScheduler): AsyncIterable<Uint8Array> {
-    const chunks = holding(encodeState(this.#freeze(), scheduler), this.#holdFiles())
+    const state = this.#freeze()
+    const chunks = holding(encodeState(state, scheduler), this.#holdFiles(state.view.log))
     return countedSnapshot(this.counts, chunks)
   }
 
@@ -516,10 +535,12 @@ export class KvMachine implements KvStateMachine {
   }
 
   #contents(scheduler: TaskScheduler): KvContents {
-    const contents = contentsOf(this.#freeze(), scheduler)
+    const state = this.#freeze()
+    const hold = (): (() => void) => this.#holdFiles(state.view.log)
+    const contents = contentsOf(state, scheduler)
     const changes = (): AsyncIterable<readonly KvChange[]> =>
-      countedSnapshot(this.counts, holding(contents.changes(), this.#holdFiles()))
-    return heldFor({ ...contents, changes }, this.#holdFiles())
+      countedSnapshot(this.counts, holding(contents.changes(), hold()))
+    return heldFor({ ...contents, changes }, hold())
   }
 
   #freeze(): FrozenState {
@@ -533,7 +554,7 @@ export class KvMachine implements KvStateMachine {
   }
 
   async #restore(chunks: AsyncIterable<Uint8Array>, scheduler: TaskScheduler): Promise<void> {
-    this.replaceState(await this.readState(chunks, this.emptyStore(), scheduler))
+    this.replaceState(await this.readState((store) => readSnapshot(chunks, store, scheduler)))
   }
 
   /** Switches to another state, such as that of a snapshot. */
@@ -549,15 +570,11 @@ export class KvMachine implements KvStateMachine {
     this.#watches.replaceStore(store)
   }
 
-  /** Reads a snapshot. The current state stays in use. */
-  async readState(
-    chunks: AsyncIterable<Uint8Array>,
-    store: Store,
-    scheduler: TaskScheduler,
-  ): Promise<KvState> {
+  /** Reads a snapshot into an empty store. The current state stays in use. */
+  async readState(read: (store: Store) => Promise<KvState>): Promise<KvState> {
     this.counts.isRestoring = true
     try {
-      return await readSnapshot(chunks, store, scheduler)
+      return await read(this.emptyStore())
     } finally {
       this.counts.isRestoring = false
     }
@@ -662,9 +679,10 @@ export class KvMachine implements KvStateMachine {
     const store = this.#store
     if (revision <= store.compactRevision) return failure('COMPACTED')
     if (revision > store.revision) return failure('FUTURE_REVISION')
+    const hash = store.sizeInUse > MAX_HASHED_BYTES ? hashRecentChanges : hashChanges
     // A request for the hash of revision 0 means the latest revision, so none is stored.
     if (revision > 0)
-      this.#compactionHashes?.add(revision, this.#held(hashChanges(store.freezeKeys(), revision)))
+      this.#compactionHashes?.add(revision, this.#held(hash(store.freezeKeys(), revision)))
     yield* store.compact(revision)
     // etcd counts a range here: it reads a key to get the revision of its response.
     this.counts.ranges += 1

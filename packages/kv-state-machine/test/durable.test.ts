@@ -1,19 +1,14 @@
-import {
-  bootstrapMembership,
-  memoryStateDisk,
-  type SnapshotMeta,
-  type StateFiles,
-} from '@coracle/raft-core'
+import { memoryStateDisk, type StateFiles } from '@coracle/raft-core'
 import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import {
   durableKvStateMachine,
-  type DurableKvStateMachine,
   encodeCommand,
   kvStateMachine,
   type KvCommand,
   type KvStateMachine,
 } from '../src/index.ts'
+import { bytesIn, metaAt, open, rounds, signal } from './on-disk.ts'
 import { command, range as anyRange } from './random-commands.ts'
 import { applyCompact, applyDelete, applyPut, pairs, range, read } from './requests.ts'
 
@@ -23,29 +18,12 @@ vi.mock('../src/sizes.ts', () => ({
   SEGMENT_SLOTS: 16,
   PAGE_BYTES: 60,
   FILE_BYTES: 1_000,
-  STORE_BYTES: 500,
-  MAX_UNSTORED_BYTES: 5_000,
+  MAX_UNSTORED_FILES: 5,
+  MAX_HASHED_BYTES: 0,
 }))
-
-const { signal } = new AbortController()
-
-function metaAt(index: number): SnapshotMeta {
-  return { position: { index, term: 1 }, membership: bootstrapMembership([]), membershipIndex: 0 }
-}
 
 function commandAt(index: number, of: KvCommand) {
   return { index, term: 1, data: encodeCommand(of) }
-}
-
-async function open(files: StateFiles, cacheBytes = 0): Promise<DurableKvStateMachine> {
-  const machine = durableKvStateMachine(files, { cacheBytes, sweepAtOnce: 3, sweepPerCommand: 1 })
-  await machine.loadSnapshot({ signal })
-  return machine
-}
-
-/** Lets background writes go on. */
-async function rounds(count: number): Promise<void> {
-  for (let at = 0; at < count; at++) await Promise.resolve()
 }
 
 const step = fc.oneof(
@@ -114,7 +92,7 @@ describe('the durable store', { timeout: 60_000 }, () => {
         fc.constantFrom(0, 1_000, 1 << 20),
         run,
       ),
-      { numRuns: 100 },
+      { numRuns: 100, seed: 16 },
     )
   })
 
@@ -127,9 +105,7 @@ describe('the durable store', { timeout: 60_000 }, () => {
       if (index % 100 === 0) applyCompact(machine, machine.revision)
       if (index % 130 !== 0) continue
       await machine.persist(metaAt(index), { signal })
-      let bytes = 0
-      for (const name of await files.names()) bytes += files.readNow(name, 0, Infinity).byteLength
-      sizes.push(bytes)
+      sizes.push(await bytesIn(files))
     }
     // The newest versions have 50 * 90 bytes, and up to 130 * 90 bytes are not compacted.
     expect(Math.max(...sizes)).toBeLessThan(60_000)
@@ -151,6 +127,7 @@ describe('the durable store', { timeout: 60_000 }, () => {
       if (index % 100 === 0) applyCompact(machine, machine.revision)
       await rounds(10)
     }
+    await machine.persist(metaAt(1), { signal })
     // 50 live pairs of 90 bytes, and up to 100 that are not compacted.
     expect(machine.size).toBeLessThan(40_000)
   })
@@ -243,25 +220,95 @@ describe('the durable store', { timeout: 60_000 }, () => {
     expect(again.hashKv(250)).toEqual(released.hashKv(250))
   })
 
-  test('a corrupted file is an error that names it', async () => {
-    const disk = memoryStateDisk()
-    const machine = await open(disk.open())
-    for (let at = 0; at < 60; at++) applyPut(machine, `k${at}`, 'v'.repeat(30))
-    await machine.persist(metaAt(1), { signal })
-    const files = disk.open()
-    for (const name of await files.names()) {
-      const corrupted = withCorrupted(files, name)
-      const opened = open(corrupted).then((again) => read(again, '\0', '\0'))
-      await expect(opened).rejects.toThrow(name)
+  test('a reader keeps only its own files from being removed', async () => {
+    const files = memoryStateDisk().open()
+    const machine = await open(files)
+    const overwrite = async (index: number): Promise<void> => {
+      for (let at = 0; at < 50; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
+      applyCompact(machine, machine.revision)
+      await machine.defragment()
+      await machine.persist(metaAt(index), { signal })
     }
+    await overwrite(1)
+    const [chunks, hash, bytes] = [machine.snapshot(), machine.hash(), await bytesIn(files)]
+    for (let index = 2; index < 20; index++) await overwrite(index)
+    expect(await bytesIn(files)).toBeLessThan(3 * bytes)
+    const restored = kvStateMachine()
+    await restored.restore(chunks)
+    expect(restored.hash()).toBe(hash)
+  })
+
+  test('a compaction frees its data without further commands', async () => {
+    const machine = await open(memoryStateDisk().open())
+    for (let at = 0; at < 500; at++) applyPut(machine, 'k', 'v'.repeat(60))
+    applyCompact(machine, machine.revision)
+    await rounds(1_000)
+    expect(machine.sizeInUse).toBeLessThan(200)
+  })
+
+  test('a compaction reads what was written since the last one, not the whole store', async () => {
+    const files = memoryStateDisk().open()
+    const machine = await open(files)
+    for (let at = 0; at < 2_000; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
+    applyCompact(machine, machine.revision)
+    for (let at = 0; at < 10; at++) applyPut(machine, `k${at}`, 'w')
+    await machine.persist(metaAt(1), { signal })
+    const before = machine.hashKv(0)
+    const cooperative = machine.cooperative({ schedule: queueMicrotask, now: () => 0 })
+    const reads = vi.spyOn(files, 'readNow')
+    applyCompact(machine, machine.revision)
+    await rounds(1_000)
+    expect(reads.mock.calls.length).toBeLessThan(5)
+    expect(await cooperative.hashKvBefore(machine.revision)).toEqual(before)
+  })
+
+  test('the hash of the compacted revision is that before the compaction', async () => {
+    const run = async (rounds: readonly (readonly [readonly KvCommand[], number])[]) => {
+      const machine = await open(memoryStateDisk().open())
+      const cooperative = machine.cooperative({ schedule: queueMicrotask, now: () => 0 })
+      for (const [commands, back] of rounds) {
+        machine.apply(commands.map((each) => commandAt(1, each)))
+        const revision = machine.revision - back
+        if (revision <= Math.max(machine.compactRevision, 0)) continue
+        const before = machine.hashKv(revision)
+        applyCompact(machine, revision)
+        expect(await cooperative.hashKvBefore(revision)).toEqual(before)
+      }
+    }
+    const round = fc.tuple(fc.array(command, { maxLength: 20 }), fc.nat(3))
+    await fc.assert(fc.asyncProperty(fc.array(round), run), { numRuns: 200, seed: 16 })
+  })
+
+  test('a flipped bit in any byte of any file is an error that names the file', async () => {
+    const files = memoryStateDisk().open()
+    const machine = await open(files)
+    for (let at = 0; at < 12; at++) applyPut(machine, `k${at}`, 'v'.repeat(30))
+    await machine.persist(metaAt(1), { signal })
+    for (const name of await files.names())
+      for (const at of files.readNow(name, 0, Infinity).keys()) {
+        const onCorruption = vi.fn()
+        const opened = open(withCorrupted(files, name, at), { onCorruption })
+        const reading = opened.then((again) => read(again, '\0', '\0'))
+        await expect(reading).rejects.toThrow(`is corrupted: the file ${name} `)
+        expect(onCorruption).toHaveBeenCalledOnce()
+      }
+  })
+
+  test('a missing file is an error that names it', async () => {
+    const files = memoryStateDisk().open()
+    const machine = await open(files)
+    applyPut(machine, 'k', 'v')
+    await machine.persist(metaAt(1), { signal })
+    await files.remove('segments-1')
+    await expect(open(files)).rejects.toThrow('the file segments-1 is missing')
   })
 })
 
-/** The same files, with one byte of one of them changed. */
-function withCorrupted(files: StateFiles, corrupted: string): StateFiles {
+/** The same files, with one bit of one of them flipped. */
+function withCorrupted(files: StateFiles, corrupted: string, position: number): StateFiles {
   const readNow = (name: string, offset: number, length: number): Uint8Array => {
     const bytes = files.readNow(name, offset, length)
-    const at = (files.readNow(corrupted, 0, Infinity).byteLength >> 1) - offset
+    const at = position - offset
     if (name !== corrupted || at < 0 || at >= bytes.byteLength) return bytes
     return bytes.map((byte, each) => (each === at ? byte ^ 1 : byte))
   }

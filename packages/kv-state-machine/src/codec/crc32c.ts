@@ -25,6 +25,28 @@ export function crc32c(bytes: Uint8Array, continued: number = 0): number {
   return ~crc >>> 0
 }
 
+/** The checksum of two parts, from the checksum of each and the length of the second. */
+export function combineCrc32c(first: number, second: number, secondBytes: number): number {
+  // Each byte multiplies the first checksum by x^8. The highest bit is x^0.
+  let shifted = first
+  let power = 1 << 23
+  for (let left = secondBytes; left > 0; left = Math.floor(left / 2)) {
+    if (left % 2 === 1) shifted = multiply(shifted, power)
+    power = multiply(power, power)
+  }
+  return (shifted ^ second) >>> 0
+}
+
+/** The product of two polynomials, modulo that of the checksum. */
+function multiply(a: number, b: number): number {
+  let product = 0
+  for (let bits = a | 0, term = b; bits !== 0; bits <<= 1) {
+    if (bits < 0) product ^= term
+    term = term & 1 ? (term >>> 1) ^ REVERSED_POLYNOMIAL : term >>> 1
+  }
+  return product
+}
+
 /** `TABLES[256 * n + byte]` is the checksum of `byte` followed by `n` zero bytes. */
 const TABLES: Int32Array = makeTables()
 

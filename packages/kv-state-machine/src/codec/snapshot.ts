@@ -178,7 +178,7 @@ export async function* writeSnapshot(
 
 /** Loads a snapshot into a new store. Rejects with a CodecError if it is incomplete or corrupt. */
 export async function readSnapshot(
-  chunks: AsyncIterable<Uint8Array>,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   store: Store,
   scheduler: TaskScheduler,
 ): Promise<KvState> {
@@ -394,6 +394,7 @@ class Loader {
       throw new CodecError('the snapshot is incomplete: the number of records does not match')
     reader.end()
     auth.checkLoaded()
+    this.#store.origin = 1 + this.#blockChecksum
     this.#ended = true
   }
 }

@@ -1,22 +1,19 @@
 /**
  * The files of the state begin with a header. What a start reads is in blocks: the length, the
- * CRC-32C of the content, and the content.
+ * CRC-32 of the content, and the content.
  */
-import { StorageError } from '@coracle/raft-core'
-import { Reader, Writer } from '@coracle/raft-core/codec'
-import { crc32c } from '../codec/crc32c.ts'
+import { crc32, Reader, Writer } from '@coracle/raft-core/codec'
 import type { StoredFile } from './stored-file.ts'
 
-/** `CKVD`, and the version of the format. */
-export const FILE_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x44, 1)
+/** `CKVD`, the version of the format, and its complement, which tells corruption from a later version. */
+export const FILE_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x44, 1, 0xfe)
 
 const BLOCK_HEADER_BYTES = 8
 
-/** Appends a block with all that `write` writes. */
 export function block(content: Uint8Array): Uint8Array {
   const writer = new Writer(BLOCK_HEADER_BYTES + content.byteLength)
   writer.u32(content.byteLength)
-  writer.u32(crc32c(content))
+  writer.u32(crc32(content))
   writer.raw(content)
   return writer.finish()
 }
@@ -30,7 +27,8 @@ export async function readBlock(
   const length = header.u32()
   const start = offset + BLOCK_HEADER_BYTES
   const content = await readWhole(file, start, length)
-  if (crc32c(content) !== header.u32()) throw file.corruptedAt(start)
+  // Zeros would pass for an empty block, and none is written.
+  if (length === 0 || crc32(content) !== header.u32()) throw file.corruptedAt(start)
   return { content: new Reader(content), end: start + length }
 }
 
@@ -38,8 +36,8 @@ export async function readBlock(
 export async function checkHeader(file: StoredFile): Promise<void> {
   const found = await readWhole(file, 0, FILE_HEADER.byteLength)
   if (FILE_HEADER.every((byte, at) => found[at] === byte)) return
-  const message = 'has an unknown format: run the version that wrote it, or a later one'
-  throw new StorageError('NEWER_FORMAT', message, { location: file.name })
+  const [version = 0, complement = 0] = found.subarray(-2)
+  throw version > 1 && version + complement === 0xff ? file.newerFormat() : file.corruptedAt(0)
 }
 
 async function readWhole(file: StoredFile, offset: number, length: number): Promise<Uint8Array> {

@@ -1,8 +1,7 @@
 /** A checkpoint: the part of the state that is not in segments or in the index, and their files. */
 import type { SnapshotMeta } from '@coracle/raft-core'
 import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
-import type { Sequence } from '../mvcc/ref.ts'
-import type { Sweep } from '../mvcc/store.ts'
+import type { KeysInfo } from '../mvcc/store.ts'
 import type { FileInfo } from './stored-file.ts'
 
 /** A segment as of the checkpoint. */
@@ -18,11 +17,7 @@ export interface SegmentInfo {
 
 export interface Checkpoint {
   readonly meta: SnapshotMeta
-  /** The sequence number of the next change. */
-  readonly end: Sequence
-  readonly sweep: Sweep
-  /** The estimated memory of the keys. */
-  readonly keyBytes: number
+  readonly keys: KeysInfo
   readonly index: FileInfo
   readonly files: readonly FileInfo[]
   readonly segments: readonly SegmentInfo[]
@@ -31,15 +26,10 @@ export interface Checkpoint {
 }
 
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
-  const { end, sweep, files, segments } = checkpoint
+  const { files, segments } = checkpoint
   const writer = new Writer(256 + segments.length * 96 + checkpoint.rest.byteLength)
   writeSnapshotMeta(writer, checkpoint.meta)
-  writer.u64(end)
-  writer.u64(sweep.next)
-  writer.u64(sweep.end)
-  // The compacted revision starts at -1.
-  writer.u64(sweep.revision + 1)
-  writer.u64(checkpoint.keyBytes)
+  writeKeysInfo(writer, checkpoint.keys)
   writeFile(writer, checkpoint.index)
   writer.u32(files.length)
   for (const file of files) writeFile(writer, file)
@@ -48,7 +38,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
     writer.u32(file)
     writer.u32(at)
     writer.u32(count)
-    writer.bytes(dead ?? NONE)
+    writeDead(writer, dead)
   }
   writer.bytes(checkpoint.rest)
   return writer.finish()
@@ -56,19 +46,41 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
 
 export function decodeCheckpoint(reader: Reader): Checkpoint {
   const meta = readSnapshotMeta(reader)
-  const end = reader.u64()
-  const sweep = { next: reader.u64(), end: reader.u64(), revision: reader.u64() - 1 }
-  const keyBytes = reader.u64()
+  const keys = readKeysInfo(reader)
   const index = readFile(reader)
   const files = Array.from({ length: reader.count(17) }, () => readFile(reader))
   const segments = Array.from({ length: reader.count(16) }, (): SegmentInfo => {
     const [file, at, count] = [reader.u32(), reader.u32(), reader.u32()]
-    const dead = reader.bytes()
-    return { file, at, count, dead: dead.byteLength === 0 ? null : dead.slice() }
+    return { file, at, count, dead: readDead(reader) }
   })
   const rest = reader.bytes()
   reader.end()
-  return { meta, end, sweep, keyBytes, index, files, segments, rest }
+  return { meta, keys, index, files, segments, rest }
+}
+
+export function writeKeysInfo(writer: Writer, { origin, end, sweep, keyBytes }: KeysInfo): void {
+  writer.u64(origin)
+  writer.u64(end)
+  writer.u64(sweep.next)
+  writer.u64(sweep.end)
+  // The compacted revision starts at -1.
+  writer.u64(sweep.revision + 1)
+  writer.u64(keyBytes)
+}
+
+export function readKeysInfo(reader: Reader): KeysInfo {
+  const [origin, end] = [reader.u64(), reader.u64()]
+  const sweep = { next: reader.u64(), end: reader.u64(), revision: reader.u64() - 1 }
+  return { origin, end, sweep, keyBytes: reader.u64() }
+}
+
+export function writeDead(writer: Writer, dead: SegmentInfo['dead']): void {
+  writer.bytes(dead ?? NONE)
+}
+
+export function readDead(reader: Reader): SegmentInfo['dead'] {
+  const dead = reader.bytes()
+  return dead.byteLength === 0 ? null : dead.slice()
 }
 
 const NONE = new Uint8Array(0)

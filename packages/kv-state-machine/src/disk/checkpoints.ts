@@ -1,35 +1,37 @@
-import { assert, type SnapshotMeta, type StateFiles } from '@coracle/raft-core'
+import { assert, type SnapshotMeta } from '@coracle/raft-core'
 import { CodecError, Writer } from '@coracle/raft-core/codec'
-import { mapped, type TaskScheduler } from '../cooperative-tasks.ts'
 import { type KvState, readSnapshot } from '../codec/snapshot.ts'
-import { ChangeLog, type LogView } from '../mvcc/change-log.ts'
-import type { Key } from '../mvcc/key.ts'
+import { mapped, type Task, type TaskScheduler } from '../cooperative-tasks.ts'
+import { encodeState, freezeState, type FrozenState } from '../frozen-state.ts'
+import type { LogView } from '../mvcc/change-log.ts'
+import type { Page } from '../mvcc/page.ts'
 import { RecordBytes } from '../mvcc/record-bytes.ts'
 import { Segment } from '../mvcc/segment.ts'
-import type { KeysView, Store } from '../mvcc/store.ts'
+import { Store } from '../mvcc/store.ts'
+import { Tree } from '../mvcc/tree.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from './blocks.ts'
-import {
-  type Checkpoint,
-  decodeCheckpoint,
-  encodeCheckpoint,
-  type SegmentInfo,
-} from './checkpoint-file.ts'
-import { indexFile, readIndex } from './index-file.ts'
+import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
+import { indexBlocks, indexFile, readPages } from './index-file.ts'
+import { nextTurn, type Run } from './run.ts'
 import { readSegments, type StoredSegment } from './segment-file.ts'
-import { partsOf, placeOf, type Run, SegmentStore } from './segment-store.ts'
+import { type DiskSizes, partsOf, placeOf, SegmentStore } from './segment-store.ts'
 import { StateDirectory } from './state-directory.ts'
-import type { StoredFile } from './stored-file.ts'
+import type { Disk, StoredFile } from './stored-file.ts'
 
-/** A frozen state to be stored. */
-export interface FrozenState {
-  readonly keys: KeysView
+/** A checkpoint that is durable. */
+export interface StoredCheckpoint {
+  readonly meta: SnapshotMeta
+  /** Without the index, whose pages would be copied when they change. */
+  readonly state: FrozenState
+  readonly index: StoredFile
   /** Everything but the keys, in the format of snapshots. */
-  readonly rest: AsyncIterable<Uint8Array>
+  readonly rest: Uint8Array
 }
 
-export interface Opened {
-  readonly meta: SnapshotMeta
-  readonly state: KvState
+/** Files that must not be removed: these, and those in which the segments of a log are. */
+interface Hold {
+  readonly log: LogView
+  readonly files: readonly StoredFile[]
 }
 
 /**
@@ -37,117 +39,179 @@ export interface Opened {
  * exist: it is removed at the next start, and its changes are made again from the Raft log.
  */
 export class Checkpoints {
+  readonly sizes: DiskSizes
   readonly #directory: StateDirectory
   readonly #segments: SegmentStore
-  /** The files that the newest checkpoint names, and itself. */
-  #named: ReadonlySet<StoredFile> = new Set()
-  /** One call writes at a time. */
+  #newest: StoredCheckpoint | null = null
+  #releaseNewest: () => void = () => {}
+  readonly #holds = new Set<Hold>()
+  /** One call stores segments or removes files at a time. */
   #writing: Promise<unknown> = Promise.resolve()
 
-  constructor(files: StateFiles, options: { readonly cacheBytes: number }) {
-    this.#directory = new StateDirectory(files)
-    this.#segments = new SegmentStore(this.#directory, options.cacheBytes)
+  constructor(disk: Disk, sizes: DiskSizes) {
+    this.sizes = sizes
+    this.#directory = new StateDirectory(disk)
+    this.#segments = new SegmentStore(this.#directory, sizes)
+  }
+
+  get newest(): StoredCheckpoint | null {
+    return this.#newest
   }
 
   /** Opens the state of the newest checkpoint in an empty store; null if there is none. */
-  async open(store: Store, { scheduler }: Run): Promise<Opened | null> {
+  async open(store: Store, run: Run): Promise<KvState | null> {
     const file = await this.#directory.open()
-    if (file === null) {
-      await this.#directory.keepOnly(this.#named)
-      return null
-    }
+    // The checkpoint may be lost, so the other files stay until there is a new one.
+    if (file === null) return null
     await checkHeader(file)
     const { content } = await readBlock(file, FILE_HEADER.byteLength)
-    const checkpoint = decodeCheckpoint(content)
-    const index = this.#directory.add(checkpoint.index)
-    const files = checkpoint.files.map((info) => this.#directory.add(info))
-    this.#named = new Set([file, index, ...files])
-    await this.#directory.keepOnly(this.#named)
-    const state = await readSnapshot(once(checkpoint.rest), store, scheduler)
-    const log = await readLog(checkpoint, files, scheduler)
-    const attach = (lease: bigint, key: Key): void => store.leases.attach(lease, key)
-    const tree = await readIndex(index, attach, scheduler)
-    store.loadKeys({ tree, log, sweep: checkpoint.sweep, keyBytes: checkpoint.keyBytes })
-    return { meta: checkpoint.meta, state }
+    const { meta, rest, ...checkpoint } = decodeCheckpoint(content)
+    const index = this.#directory.named(checkpoint.index)
+    const files = checkpoint.files.map((info) => this.#directory.named(info))
+    const state = await readSnapshot([rest], store, run.scheduler)
+    const segments = await openSegments(checkpoint.segments, files, run)
+    const pages: Page[] = []
+    for await (const some of indexBlocks(index)) {
+      pages.push(...readPages(some, store.leases))
+      await nextTurn(run)
+    }
+    store.loadKeys(checkpoint.keys, Tree.of(pages), segments)
+    this.#replaceNewest({ meta, state: freezeWithoutIndex(state), index, rest }, [file, ...files])
+    await this.removeUnused(() => store.log, run)
+    return state
   }
 
   /**
-   * Makes a frozen state the newest checkpoint. Resolves when it is durable, with the bytes written
+   * Makes the current state the newest checkpoint. Resolves when it is durable, with the bytes written
    * besides segments. The files of the checkpoint before it stay until {@link removeUnused}.
    */
-  write(meta: SnapshotMeta, state: FrozenState, run: Run): Promise<number> {
-    return this.#alone(async () => {
-      const { keys } = state
-      const { scheduler, signal } = run
-      await this.#segments.store(keys.log, run)
-      const segments = segmentsOf(keys.log)
-      const index = await this.#directory.create('index', indexFile(keys.root, scheduler), signal)
-      const rest = await collect(state.rest)
-      const { sweep, keyBytes } = keys
-      const checkpoint = { meta, end: keys.log.end, sweep, keyBytes, index, ...segments, rest }
-      const content = [FILE_HEADER, block(encodeCheckpoint(checkpoint))]
-      const file = await this.#directory.create('checkpoint', once(...content), signal)
-      this.#named = new Set([file, index, ...segments.files])
-      return index.bytes + file.bytes
+  async write(meta: SnapshotMeta, of: KvState, run: Run): Promise<number> {
+    const { scheduler, signal } = run
+    const { store } = of
+    const state = freezeWithoutIndex(of)
+    const pages = indexFile(store.root, scheduler)
+    const { view: keys } = state
+    const { files, segments } = await this.#storing(store, async () => {
+      await this.#segments.storeAll(keys.log, run)
+      return await scheduler.run(segmentsOf(keys.log))
     })
+    const index = await this.#directory.create('index', pages, signal)
+    const rest = await encodeRest(state, scheduler)
+    const content = block(encodeCheckpoint({ meta, keys, index, files, segments, rest }))
+    const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
+    this.#replaceNewest({ meta, state, index, rest }, [file, ...files])
+    return index.bytes + file.bytes
   }
 
   /** Stores all complete segments, so that their memory can be released. */
-  store(log: LogView, run: Run): Promise<void> {
-    const complete = { ...log, end: log.segments.at(-1)?.first ?? log.end }
-    return this.#alone(() => this.#segments.store(complete, run))
+  storeSegments(store: Store, run: Run): Promise<void> {
+    const log = store.freezeLog()
+    return this.#storing(store, () => this.#segments.storeComplete(log, run))
   }
 
-  /** Removes the files that neither the newest checkpoint nor the log in use needs. */
-  removeUnused(live: () => LogView): Promise<void> {
-    return this.#alone(async () => {
-      const used = new Set(this.#named)
-      for (const { records } of live().segments) {
-        const place = records.placeOf()
-        if (place !== null) used.add(place.file)
-      }
-      await this.#directory.keepOnly(used)
+  /** Stores segments of another member, and releases their memory. */
+  async storeReceived(segments: readonly Segment[], run: Run): Promise<void> {
+    const parts = segments.map((segment) => ({ segment, count: segment.count }))
+    await this.#alone(() => this.#segments.write(parts, run))
+    for (const { records } of segments) records.evict()
+  }
+
+  /** The size of the records in files that the log in use no longer refers to. */
+  unusedBytes({ segments }: LogView): number {
+    let bytes = this.#directory.recordBytes
+    for (const { records } of segments) bytes -= records.placeOf(0)?.length ?? 0
+    return Math.max(bytes, 0)
+  }
+
+  /**
+   * Removes the files that neither the newest checkpoint, nor a reader, nor the log in use needs.
+   * No checkpoint may be written or received meanwhile.
+   */
+  removeUnused(live: () => LogView, { signal }: Run): Promise<void> {
+    return this.#alone(() => {
+      const holds = [...this.#holds, { log: live(), files: [] }]
+      const used = new Set(holds.flatMap(({ files }) => files))
+      for (const segments of new Set(holds.map(({ log }) => log.segments)))
+        for (const { records } of segments) {
+          const place = records.placeOf(0)
+          if (place !== null) used.add(place.file)
+        }
+      return this.#directory.keepOnly(used, signal)
     })
   }
 
-  /** Keeps all files for the reader of a frozen view, until the returned function is called. */
-  hold(): () => void {
-    return this.#directory.hold()
+  /** Keeps the files of a frozen log, and these others, until the returned function is called. */
+  hold(log: LogView, files: readonly StoredFile[] = []): () => void {
+    const hold = { log, files }
+    this.#holds.add(hold)
+    return () => {
+      this.#holds.delete(hold)
+    }
+  }
+
+  #replaceNewest(newest: StoredCheckpoint, files: readonly StoredFile[]): void {
+    this.#releaseNewest()
+    this.#newest = newest
+    this.#releaseNewest = this.hold(newest.state.view.log, [newest.index, ...files])
+  }
+
+  /** Runs work that stores what `store` has written until now. */
+  async #storing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
+    const { writtenBytes } = store
+    const result = await this.#alone(work)
+    store.storedBytes = writtenBytes
+    return result
   }
 
   /** Waits for the previous call, whether it has succeeded or not. */
   #alone<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#writing.then(work)
-    this.#writing = result.catch(() => {})
+    this.#writing = Promise.allSettled([result])
     return result
   }
 }
 
+const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeKeys()
+
+function freezeWithoutIndex(of: KvState): FrozenState {
+  const state = freezeState(of)
+  return { ...state, view: { ...state.view, root: NO_KEYS.root } }
+}
+
+async function encodeRest(state: FrozenState, scheduler: TaskScheduler): Promise<Uint8Array> {
+  const view = { ...state.view, log: NO_KEYS.log, sweep: NO_KEYS.sweep }
+  const writer = new Writer()
+  for await (const chunk of encodeState({ ...state, view }, scheduler)) writer.raw(chunk)
+  return writer.finish()
+}
+
 /** The segments of a log that is stored completely, and their files. */
-function segmentsOf(log: LogView): {
+function* segmentsOf(log: LogView): Task<{
   readonly files: readonly StoredFile[]
   readonly segments: readonly SegmentInfo[]
-} {
+}> {
   const files = new Map<StoredFile, number>()
-  const segments = partsOf(log).map((part): SegmentInfo => {
+  const segments = yield* mapped(yield* partsOf(log), (part): SegmentInfo => {
     const place = placeOf(part)
     assert(place !== null, 'a checkpoint names segments that are in files')
     const file = files.get(place.file) ?? files.size
     files.set(place.file, file)
-    const dead = part.segment.dead?.subarray(0, (part.count >> 3) + 1) ?? null
-    return { file, at: place.at, count: part.count, dead }
+    return { file, at: place.at, count: part.count, dead: part.segment.dead }
   })
   return { files: [...files.keys()], segments }
 }
 
-async function readLog(
-  checkpoint: Checkpoint,
+async function openSegments(
+  infos: readonly SegmentInfo[],
   files: readonly StoredFile[],
-  scheduler: TaskScheduler,
-): Promise<ChangeLog> {
+  run: Run,
+): Promise<Segment[]> {
   const stored: StoredSegment[][] = []
-  for (const file of files) stored.push(await readSegments(file))
-  const read = ({ file: fileAt, at, count, dead }: SegmentInfo): Segment => {
+  for (const file of files) {
+    stored.push(await readSegments(file))
+    await nextTurn(run)
+  }
+  const open = ({ file: fileAt, at, count, dead }: SegmentInfo): Segment => {
     const [file, segment] = [files[fileAt], stored[fileAt]?.[at]]
     if (file === undefined || segment === undefined)
       throw new CodecError('a checkpoint names a segment that does not exist')
@@ -155,15 +219,5 @@ async function readLog(
     const place = { file, at, offset: segment.offset, length: columns.offset(count) }
     return Segment.stored(columns, RecordBytes.at(place), dead)
   }
-  return ChangeLog.of(await scheduler.run(mapped(checkpoint.segments, read)), checkpoint.end)
-}
-
-async function* once(...chunks: Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {
-  for (const chunk of chunks) yield await Promise.resolve(chunk)
-}
-
-async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const writer = new Writer()
-  for await (const chunk of chunks) writer.raw(chunk)
-  return writer.finish()
+  return await run.scheduler.run(mapped(infos, open))
 }

@@ -1,9 +1,9 @@
 /** The index in a file: its pages in order of their keys. */
-import { Writer } from '@coracle/raft-core/codec'
+import { type Reader, Writer } from '@coracle/raft-core/codec'
 import { pause, type TaskScheduler } from '../cooperative-tasks.ts'
-import type { Key } from '../mvcc/key.ts'
+import type { Leases } from '../lease/leases.ts'
 import { Page } from '../mvcc/page.ts'
-import { pagesOf, type Root, Tree } from '../mvcc/tree.ts'
+import { pagesOf, type Root } from '../mvcc/tree.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from './blocks.ts'
 import type { StoredFile } from './stored-file.ts'
 
@@ -15,7 +15,7 @@ export async function* indexFile(
   scheduler: TaskScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield FILE_HEADER
-  let writer = new Writer(BLOCK_BYTES + BLOCK_BYTES / 8)
+  let writer = new Writer()
   for (const page of pagesOf(root)) {
     page.write(writer)
     if (writer.length < BLOCK_BYTES) continue
@@ -26,19 +26,20 @@ export async function* indexFile(
   if (writer.length > 0) yield block(writer.finish())
 }
 
-/** Reads an index, and attaches the keys that have a lease. */
-export async function readIndex(
-  file: StoredFile,
-  attach: (lease: bigint, key: Key) => void,
-  scheduler: TaskScheduler,
-): Promise<Tree> {
-  const pages: Page[] = []
+/** The blocks of pages in a file, each verified. */
+export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, void, undefined> {
   await checkHeader(file)
   for (let at = file.blocksAt; at < file.bytes;) {
     const { content, end } = await readBlock(file, at)
-    while (content.remaining > 0) pages.push(Page.read(content, attach))
-    await scheduler.run(pause())
+    yield content
     at = end
   }
-  return Tree.of(pages)
+}
+
+/** Reads the pages of a block, and attaches the keys that have a lease. */
+export function readPages(content: Reader, leases: Leases): Page[] {
+  const pages: Page[] = []
+  while (content.remaining > 0)
+    pages.push(Page.read(content, (lease, key) => leases.attach(lease, key)))
+  return pages
 }

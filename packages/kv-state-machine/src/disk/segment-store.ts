@@ -1,53 +1,65 @@
-import type { TaskScheduler } from '../cooperative-tasks.ts'
+import { mapped, type Task } from '../cooperative-tasks.ts'
 import type { LogView } from '../mvcc/change-log.ts'
 import type { Place, RecordBytes } from '../mvcc/record-bytes.ts'
-import { FILE_BYTES } from '../sizes.ts'
+import type { Run } from './run.ts'
 import { type Layout, type Part, segmentFile } from './segment-file.ts'
 import type { StateDirectory } from './state-directory.ts'
 import type { StoredFile } from './stored-file.ts'
 
-/** How a call runs: its pace, and when it should end. */
-export interface Run {
-  readonly scheduler: TaskScheduler
-  readonly signal: AbortSignal
+export interface DiskSizes {
+  readonly fileBytes: number
+  readonly cacheBytes: number
 }
 
 /** Stores the segments of a log in files, and keeps the newest ones in memory as well. */
 export class SegmentStore {
   readonly #directory: StateDirectory
-  readonly #maxCachedBytes: number
+  readonly #sizes: DiskSizes
   /** Complete segments in memory and in a file, the oldest first. */
   readonly #cached = new Set<RecordBytes>()
   #cachedBytes = 0
 
-  constructor(directory: StateDirectory, maxCachedBytes: number) {
+  constructor(directory: StateDirectory, sizes: DiskSizes) {
     this.#directory = directory
-    this.#maxCachedBytes = maxCachedBytes
+    this.#sizes = sizes
+  }
+
+  /** Stores all segments of a frozen log but the last one, which can grow. */
+  async storeComplete({ segments }: LogView, run: Run): Promise<void> {
+    const inMemory = segments.slice(0, -1).filter(({ records }) => records.isInMemory)
+    const parts = inMemory.map((segment) => ({ segment, count: segment.count }))
+    await this.write(
+      parts.filter((part) => placeOf(part) === null),
+      run,
+    )
+    for (const { records } of inMemory) this.#cache(records)
   }
 
   /** Resolves when all records of a frozen log are in files. */
-  async store(log: LogView, { scheduler, signal }: Run): Promise<void> {
-    for (const parts of inFiles(partsToStore(log))) {
+  async storeAll(log: LogView, run: Run): Promise<void> {
+    await this.write(await run.scheduler.run(partsToStore(log, this.#sizes.fileBytes)), run)
+    await this.storeComplete(log, run)
+  }
+
+  /** Writes the parts to new files, from which they are read afterwards. */
+  async write(all: readonly Part[], { scheduler, signal }: Run): Promise<void> {
+    for (const parts of inFiles(all, this.#sizes.fileBytes)) {
       const layout: Layout = { offsets: [], blocksAt: 0 }
       const chunks = segmentFile(parts, layout, scheduler)
       const file = await this.#directory.create('segments', chunks, signal, layout)
       for (const [at, part] of parts.entries()) {
-        const { records } = part.segment
         const offset = layout.offsets[at] ?? 0
-        records.storedAt({ file, at, offset, length: bytesOf(part) })
+        part.segment.records.storedAt({ file, at, offset, length: bytesOf(part) })
       }
     }
-    // The last segment stays in memory, where it can grow.
-    for (const part of partsOf(log).slice(0, -1)) this.#cache(part)
   }
 
-  #cache(part: Part): void {
-    const { records } = part.segment
-    if (!records.isInMemory || placeOf(part) === null || this.#cached.has(records)) return
+  #cache(records: RecordBytes): void {
+    if (this.#cached.has(records)) return
     this.#cached.add(records)
     this.#cachedBytes += records.length
     for (const oldest of this.#cached) {
-      if (this.#cachedBytes <= this.#maxCachedBytes) return
+      if (this.#cachedBytes <= this.#sizes.cacheBytes) return
       oldest.evict()
       this.#cached.delete(oldest)
       this.#cachedBytes -= oldest.length
@@ -56,59 +68,56 @@ export class SegmentStore {
 }
 
 /** The segments of a frozen log, up to its end. */
-export function partsOf({ segments, end }: LogView): Part[] {
-  return segments
-    .map((segment) => ({ segment, count: segment.slotFrom(end) }))
-    .filter(({ count }) => count > 0)
+export function* partsOf({ segments, end }: LogView): Task<Part[]> {
+  const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
+  return parts.filter(({ count }) => count > 0)
 }
 
-export function placeOf({ segment, count }: Part): Place | null {
-  return segment.records.placeOf(segment.columns.offset(count))
+export function placeOf(part: Part): Place | null {
+  return part.segment.records.placeOf(bytesOf(part))
 }
 
-function bytesOf({ segment, count }: Part): number {
+export function bytesOf({ segment, count }: Part): number {
   return segment.columns.offset(count)
 }
 
-function partsToStore(log: LogView): Part[] {
-  const parts = partsOf(log)
-  // The last segment grows, and is stored again by each checkpoint.
-  const unstored = parts.slice(0, -1).filter((part) => placeOf(part) === null)
-  const rewritten = filesToRewrite(
-    parts.flatMap((part) => placeOf(part) ?? []),
-    unstored.reduce((sum, part) => sum + bytesOf(part), 0),
-  )
-  return parts.filter((part) => {
-    const place = placeOf(part)
-    return place === null || rewritten.has(place.file)
-  })
-}
-
 /**
- * Files that are mostly unused. So are small ones, together with at least half as many new bytes, so
- * that frequent checkpoints do not leave many.
+ * The parts that are in no file. So that frequent checkpoints do not leave many small files, these
+ * are written again, each together with at least half as many new bytes.
  */
-function filesToRewrite(places: readonly Place[], newBytes: number): ReadonlySet<StoredFile> {
+function* partsToStore(log: LogView, fileBytes: number): Task<Part[]> {
+  const parts = yield* partsOf(log)
   const usedBytes = new Map<StoredFile, number>()
-  for (const { file, length } of places) usedBytes.set(file, (usedBytes.get(file) ?? 0) + length)
-  const rewritten = new Set<StoredFile>()
-  let bytes = newBytes
-  for (const [file, used] of [...usedBytes].sort(([a], [b]) => a.bytes - b.bytes)) {
-    const isSmall = used <= 2 * bytes && used + bytes <= FILE_BYTES
-    if (!isSmall && 2 * used >= file.blocksAt) continue
-    rewritten.add(file)
+  let bytes = 0
+  const files = yield* mapped(parts, (part) => {
+    const file = placeOf(part)?.file
+    if (file !== undefined) usedBytes.set(file, (usedBytes.get(file) ?? 0) + bytesOf(part))
+    // The last segment grows, and is stored again by each checkpoint.
+    else if (part !== parts.at(-1)) bytes += bytesOf(part)
+    return file
+  })
+  const toStore = new Set<StoredFile | undefined>([undefined])
+  for (const [file, used] of [...usedBytes].sort(([, a], [, b]) => a - b)) {
+    if (used > 2 * bytes || used + bytes > fileBytes / 2) break
+    toStore.add(file)
     bytes += used
   }
-  return rewritten
+  return parts.filter((_, at) => toStore.has(files[at]))
 }
 
-function* inFiles(parts: readonly Part[]): Generator<readonly Part[], void, undefined> {
+/** A small rest goes into the last file. */
+function* inFiles(
+  parts: readonly Part[],
+  fileBytes: number,
+): Generator<readonly Part[], void, undefined> {
+  let left = parts.reduce((sum, part) => sum + bytesOf(part), 0)
   let file: Part[] = []
   let bytes = 0
   for (const part of parts) {
     file.push(part)
     bytes += bytesOf(part)
-    if (bytes < FILE_BYTES) continue
+    left -= bytesOf(part)
+    if (bytes < fileBytes || left < fileBytes / 2) continue
     yield file
     file = []
     bytes = 0

@@ -1,6 +1,5 @@
-import type { StateFiles } from '@coracle/raft-core'
 import { FILE_HEADER } from './blocks.ts'
-import { type FileInfo, StoredFile } from './stored-file.ts'
+import { type Disk, type FileInfo, StoredFile } from './stored-file.ts'
 
 export type FileKind = 'checkpoint' | 'index' | 'segments'
 
@@ -9,20 +8,19 @@ export type FileKind = 'checkpoint' | 'index' | 'segments'
  * before it. Files that are not used any more are removed.
  */
 export class StateDirectory {
-  readonly #files: StateFiles
+  readonly #disk: Disk
   readonly #existing = new Map<string, StoredFile>()
   #lastNumber = 0
-  #holds = 0
 
-  constructor(files: StateFiles) {
-    this.#files = files
+  constructor(disk: Disk) {
+    this.#disk = disk
   }
 
   /** Finds all files. Returns the newest checkpoint, whose size is not known, or null. */
   async open(): Promise<StoredFile | null> {
     let newest: StoredFile | null = null
-    for (const name of await this.#files.names()) {
-      const file = this.add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
+    for (const name of await this.#disk.files.names()) {
+      const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
       const number = numberOf(name)
       if (name.startsWith('checkpoint-') && number > numberOf(newest?.name ?? '')) newest = file
       this.#lastNumber = Math.max(this.#lastNumber, number)
@@ -30,9 +28,22 @@ export class StateDirectory {
     return newest
   }
 
-  /** A file that exists. */
-  add(info: FileInfo): StoredFile {
-    const file = new StoredFile(this.#files, info)
+  /** A file that a checkpoint names. */
+  named(info: FileInfo): StoredFile {
+    if (!this.#existing.has(info.name))
+      throw new StoredFile(this.#disk, info).corrupted('is missing')
+    return this.#add(info)
+  }
+
+  /** The size of the records in all files. */
+  get recordBytes(): number {
+    let bytes = 0
+    for (const file of this.#existing.values()) bytes += recordBytesOf(file)
+    return bytes
+  }
+
+  #add(info: FileInfo): StoredFile {
+    const file = new StoredFile(this.#disk, info)
     this.#existing.set(info.name, file)
     return file
   }
@@ -40,36 +51,31 @@ export class StateDirectory {
   /** Resolves when the file is durable. `chunks` may set the offset of the blocks until their end. */
   async create(
     kind: FileKind,
-    chunks: AsyncIterable<Uint8Array>,
+    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     signal: AbortSignal,
     layout: { readonly blocksAt: number } = { blocksAt: FILE_HEADER.byteLength },
   ): Promise<StoredFile> {
     this.#lastNumber += 1
     const name = `${kind}-${this.#lastNumber}`
     const size = { bytes: 0 }
-    await this.#files.write(name, measured(chunks, size, signal))
-    return this.add({ name, bytes: size.bytes, blocksAt: layout.blocksAt })
+    await this.#disk.files.write(name, measured(chunks, size, signal))
+    return this.#add({ name, bytes: size.bytes, blocksAt: layout.blocksAt })
   }
 
-  /** Removes all other files, unless one is held: then a later call does. */
-  async keepOnly(used: ReadonlySet<StoredFile>): Promise<void> {
-    if (this.#holds > 0) return
+  /** Removes all other files, until the signal aborts. */
+  async keepOnly(used: ReadonlySet<StoredFile>, signal: AbortSignal): Promise<void> {
     for (const [name, file] of this.#existing) {
+      if (signal.aborted) return
       if (used.has(file)) continue
       this.#existing.delete(name)
       await file.remove()
     }
   }
+}
 
-  /** Keeps all files for a reader until the returned function is called. */
-  hold(): () => void {
-    this.#holds += 1
-    let isHeld = true
-    return () => {
-      if (isHeld) this.#holds -= 1
-      isHeld = false
-    }
-  }
+/** The size of the records of all segments in a file. */
+export function recordBytesOf({ blocksAt }: FileInfo): number {
+  return blocksAt - FILE_HEADER.byteLength
 }
 
 /** 0 for a name of another form. */
@@ -78,7 +84,7 @@ function numberOf(name: string): number {
 }
 
 async function* measured(
-  chunks: AsyncIterable<Uint8Array>,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   size: { bytes: number },
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -12,16 +12,22 @@ export interface FileInfo {
   readonly blocksAt: number
 }
 
+/** The files of a state machine. */
+export interface Disk {
+  readonly files: StateFiles
+  readonly onCorruption: (error: StorageError) => void
+}
+
 /** A file of the state, which never changes. */
 export class StoredFile implements FileInfo {
   readonly name: string
   readonly bytes: number
   readonly blocksAt: number
-  readonly #files: StateFiles
+  readonly #disk: Disk
   #isRemoved = false
 
-  constructor(files: StateFiles, { name, bytes, blocksAt }: FileInfo) {
-    this.#files = files
+  constructor(disk: Disk, { name, bytes, blocksAt }: FileInfo) {
+    this.#disk = disk
     this.name = name
     this.bytes = bytes
     this.blocksAt = blocksAt
@@ -30,22 +36,41 @@ export class StoredFile implements FileInfo {
   /** Returns a promise if the disk is slow. */
   read(offset: number, length: number): Uint8Array | Promise<Uint8Array> {
     this.#checkExists()
-    return this.#files.read(this.name, offset, length)
+    return this.#disk.files.read(this.name, offset, length)
   }
 
   readNow(offset: number, length: number): Uint8Array {
     this.#checkExists()
-    return this.#files.readNow(this.name, offset, length)
+    return this.#disk.files.readNow(this.name, offset, length)
   }
 
   corruptedAt(offset: number): StorageError {
-    const message = `is corrupted at byte ${offset}: replace this member of the cluster by a new one`
-    return new StorageError('CORRUPT', message, { location: this.name })
+    return this.corrupted(`cannot be read at byte ${offset}`)
+  }
+
+  /** Reports the corruption, and returns the error for the reader that has found it. */
+  corrupted(how: string): StorageError {
+    const error = this.#error('CORRUPT', `is corrupted: the file ${this.name} ${how}`)
+    this.#disk.onCorruption(error)
+    return error
+  }
+
+  newerFormat(): StorageError {
+    return this.#error(
+      'NEWER_FORMAT',
+      `has a newer format in ${this.name}: run the version that wrote it`,
+    )
+  }
+
+  #error(code: StorageError['code'], message: string): StorageError {
+    return new StorageError(code, message, {
+      location: this.#disk.files.location ?? 'of the state',
+    })
   }
 
   async remove(): Promise<void> {
     this.#isRemoved = true
-    await this.#files.remove(this.name)
+    await this.#disk.files.remove(this.name)
   }
 
   #checkExists(): void {

@@ -1,4 +1,4 @@
-import { SEGMENT_BYTES, SEGMENT_SLOTS } from '../sizes.ts'
+import { SEGMENT_SLOTS } from '../sizes.ts'
 import type { Ancestry } from './columns.ts'
 import type { Change } from './record.ts'
 import { NO_REF, type Ref, type Sequence, sequenceOf } from './ref.ts'
@@ -38,12 +38,15 @@ export class ChangeLog implements LogView {
   #writtenBytes = 0
   /** Mostly dead segments for {@link reclaim}, by their first sequence numbers. */
   readonly #wasteful = new Set<Sequence>()
-  /** Those that have to be read from files first. */
-  readonly #wastefulStored = new Set<Sequence>()
+  readonly #segmentBytes: number
+
+  constructor(segmentBytes: number) {
+    this.#segmentBytes = segmentBytes
+  }
 
   /** A log of segments in any order, up to `end`. */
-  static of(segments: readonly Segment[], end: Sequence): ChangeLog {
-    const log = new ChangeLog()
+  static of(segments: readonly Segment[], end: Sequence, segmentBytes: number): ChangeLog {
+    const log = new ChangeLog(segmentBytes)
     log.#segments = segments.toSorted((a, b) => a.first - b.first)
     log.#firsts = log.#segments.map(({ first }) => first)
     log.#end = end
@@ -100,7 +103,7 @@ export class ChangeLog implements LogView {
     const tail = this.#tailFor(change)
     const allocated = tail.allocatedBytes
     const used = tail.usedBytes
-    tail.append(this.#end, change, this.#ancestry(previous))
+    tail.append(this.#end, change, this.#ancestry(previous), this.#segmentBytes)
     this.#allocatedBytes += tail.allocatedBytes - allocated
     this.#freeBytes += tail.allocatedBytes - allocated - (tail.usedBytes - used)
     this.#writtenBytes += tail.usedBytes - used
@@ -138,9 +141,8 @@ export class ChangeLog implements LogView {
   }
 
   #noteWaste(segment: Segment): void {
-    if (segment.deadBytes * 2 < segment.usedBytes || this.#wasteful.has(segment.first)) return
-    const waste = segment.records.isInMemory ? this.#wasteful : this.#wastefulStored
-    waste.add(segment.first)
+    if (segment.deadBytes * 2 >= segment.usedBytes && needsNoFile(segment))
+      this.#wasteful.add(segment.first)
   }
 
   /** Whether {@link reclaim} has work to do. */
@@ -158,12 +160,11 @@ export class ChangeLog implements LogView {
     let left = SEGMENTS_AT_ONCE
     for (const first of this.#wasteful) {
       const at = segmentIndex(this.#firsts, first)
-      if (this.#segments[at]?.first !== first) {
+      const segment = this.#segments[at]
+      if (segment?.first !== first || !needsNoFile(segment)) {
         this.#wasteful.delete(first)
       } else if (at < this.#segments.length - 1) {
-        const range = this.#rangeAround(at)
-        if (this.#segments.slice(...range).every(needsNoFile)) this.#rewrite(...range)
-        else this.#moveToStored(first)
+        this.#rewrite(...this.#rangeAround(at))
         left -= 1
       }
       if (left === 0) return
@@ -171,27 +172,14 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * The segments that have to be in memory before the next mostly dead one can be rewritten; null if
-   * there is none.
+   * Rewrites a segment without its dead records, unless that has happened, or it is the last one.
+   * `loaded` is a copy with the records in memory.
    */
-  nextStoredWaste(): { readonly first: Sequence; readonly segments: readonly Segment[] } | null {
-    for (const first of this.#wastefulStored) {
-      const at = segmentIndex(this.#firsts, first)
-      if (this.#segments[at]?.first === first)
-        return { first, segments: this.#segments.slice(...this.#rangeAround(at)) }
-      this.#wastefulStored.delete(first)
-    }
-    return null
-  }
-
-  /** Lets {@link reclaim} rewrite a segment that was read from a file. */
-  moveToMemory(first: Sequence): void {
-    if (this.#wastefulStored.delete(first)) this.#wasteful.add(first)
-  }
-
-  #moveToStored(first: Sequence): void {
-    this.#wasteful.delete(first)
-    this.#wastefulStored.add(first)
+  rewrite({ first, records }: Segment, loaded: Segment): void {
+    const at = segmentIndex(this.#firsts, first)
+    if (this.#segments[at]?.records !== records || at === this.#segments.length - 1) return
+    records.loadFrom(loaded.records)
+    this.#rewrite(...this.#rangeAround(at))
   }
 
   /**
@@ -220,7 +208,8 @@ export class ChangeLog implements LogView {
     const joins = (index: number): boolean => {
       const segment = this.#segments[index]
       if (segment === undefined || index === last) return false
-      if (bytes + segment.liveBytes > SEGMENT_BYTES / 2) return false
+      if (index !== at && !needsNoFile(segment)) return false
+      if (bytes + segment.liveBytes > this.#segmentBytes / 2) return false
       if (count + segment.liveCount > SEGMENT_SLOTS / 2) return false
       bytes += segment.liveBytes
       count += segment.liveCount
@@ -238,7 +227,8 @@ export class ChangeLog implements LogView {
     const merged = Segment.merged(old, this.#owner)
     for (const segment of old) {
       this.#wasteful.delete(segment.first)
-      this.#wastefulStored.delete(segment.first)
+      // Frozen views can read it from its file.
+      segment.records.evict()
       this.#allocatedBytes -= segment.allocatedBytes
       this.#releasedBytes += segment.allocatedBytes
       this.#freeBytes -= segment.allocatedBytes - segment.liveBytes
@@ -252,8 +242,9 @@ export class ChangeLog implements LogView {
 
   #tailFor(change: Change): Segment {
     const tail = this.#segments[this.#segments.length - 1]
-    if (tail?.hasRoomFor(this.#end, change) === true) return tail
-    const segment = Segment.startingAt(this.#end, change.main, this.#owner)
+    if (tail?.hasRoomFor(this.#end, change, this.#segmentBytes) === true) return tail
+    tail?.columns.trim()
+    const segment = Segment.startingAt(this.#end, change.main, this.#owner, this.#segmentBytes)
     this.#allocatedBytes += segment.allocatedBytes
     this.#freeBytes += segment.allocatedBytes
     this.#ownArrays()
@@ -296,14 +287,14 @@ export class ChangeLog implements LogView {
   }
 }
 
-/** Whether the live records can be copied without reading a file. */
+/** Segments in files are left to the cleaner: only the removal of a whole file frees disk space. */
 function needsNoFile({ records, liveCount }: Segment): boolean {
-  return records.isInMemory || liveCount === 0
+  return records.placeOf() === null || liveCount === 0
 }
 
-/** Whether rewriting a segment would free nothing. A file has no unused space after its records. */
-function isTidy({ records, deadBytes, liveBytes, allocatedBytes }: Segment): boolean {
-  return records.placeOf() === null ? allocatedBytes === liveBytes : deadBytes === 0
+/** Whether rewriting a segment would free no memory. */
+function isTidy(segment: Segment): boolean {
+  return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }
 
 const NO_ANCESTRY: Ancestry = { previous: NO_REF, jump: NO_REF, span: 0 }
@@ -367,7 +358,7 @@ export function endOfRevision(view: LogView, main: number): Sequence {
 }
 
 /** The last segment that starts at or before `sequence`; -1 if there is none. */
-function segmentIndex(firsts: readonly Sequence[], sequence: Sequence): number {
+export function segmentIndex(firsts: readonly Sequence[], sequence: Sequence): number {
   let low = 0
   let high = firsts.length
   while (low < high) {

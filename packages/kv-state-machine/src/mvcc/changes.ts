@@ -1,6 +1,7 @@
 import { pause, type TaskScheduler } from '../cooperative-tasks.ts'
 import type { KvChange } from '../contents.ts'
-import { type KeysView, unsweptChanges } from './store.ts'
+import type { KeysView } from './store.ts'
+import { removedBy } from './superseded.ts'
 
 const BATCH_BYTES = 64 * 1024
 
@@ -9,14 +10,14 @@ export async function* changesOf(
   view: KeysView,
   scheduler: TaskScheduler,
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
-  const dead = await scheduler.run(unsweptChanges(view))
+  const dead = await scheduler.run(removedBy(view.sweep, view.log))
   let changes: KvChange[] = []
   let bytes = 0
   for (const segment of view.log.segments) {
     const loaded = await segment.load()
     const end = segment.slotFrom(view.log.end)
     for (let slot = 0; slot < end; slot++) {
-      if (segment.isDead(slot) || dead.has(segment.sequenceAt(slot))) continue
+      if (segment.isDead(slot) || dead.has(segment, slot)) continue
       const kv = loaded.pair(slot, false)
       changes.push({ kv, sub: loaded.sub(slot), isDeletion: segment.isTombstone(slot) })
       bytes += 32 + kv.key.length + kv.value.length

@@ -4,14 +4,14 @@ import {
   type TaskScheduler,
   untilCancelled,
 } from '../cooperative-tasks.ts'
-import type { KvHash } from './hash.ts'
+import type { KvHash, RecentHash } from './hash.ts'
 
 /** The same number as in etcd. */
 const MAX_HASHES = 10
 
 interface CompactionHash {
   readonly revision: number
-  readonly hash: MaybePromise<KvHash | null>
+  readonly hash: MaybePromise<KvHash | RecentHash | null>
   /** Evicted: cancels the computation. */
   cancelled: boolean
 }
@@ -30,7 +30,7 @@ export class CompactionHashes {
   }
 
   /** Computes the hash in the background. */
-  add(revision: number, task: Task<KvHash>): void {
+  add(revision: number, task: Task<KvHash | RecentHash>): void {
     const entry = { revision, cancelled: false }
     const running = this.#scheduler.run(untilCancelled(task, entry))
     // Rejects only if it is evicted.
@@ -39,7 +39,7 @@ export class CompactionHashes {
     if (this.#hashes.length > MAX_HASHES) this.#evict(1)
   }
 
-  get(revision: number): MaybePromise<KvHash | null> {
+  get(revision: number): MaybePromise<KvHash | RecentHash | null> {
     return this.#hashes.find((entry) => entry.revision === revision)?.hash ?? null
   }
 

@@ -43,7 +43,7 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   /**
    * Like {@link hashKv}; but for one of the last ten compacted revisions, returns the hash stored
    * before the compaction, as etcd does. So members can be compared whether or not they have
-   * compacted.
+   * compacted. A store of more than 64 MiB has it only for the last compaction.
    */
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /** A frozen view of the whole state, for conversion to other formats. */

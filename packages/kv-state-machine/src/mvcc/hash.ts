@@ -1,13 +1,14 @@
 import type { AuthState } from '../auth/auth-types.ts'
 import type { ClusterState } from '../cluster-state.ts'
-import { crc32c } from '../codec/crc32c.ts'
+import { combineCrc32c, crc32c } from '../codec/crc32c.ts'
 import { inOrder } from '../lease/leases.ts'
 import { mapped, type Task, waitFor } from '../cooperative-tasks.ts'
 import type { Lease } from '../types.ts'
-import { endOfRevision } from './change-log.ts'
-import { find, select } from './reading.ts'
+import { endOfRevision, segmentIndex } from './change-log.ts'
+import type { Sequence } from './ref.ts'
 import type { Segment } from './segment.ts'
-import { type KeysView, type StoreView, unsweptChanges } from './store.ts'
+import type { KeysView, StoreView } from './store.ts'
+import { removedBy } from './superseded.ts'
 
 /** The result of etcd's HashKV. Members with equal data have equal values in all four numbers. */
 export interface KvHash {
@@ -21,7 +22,7 @@ export interface KvHash {
 }
 
 /** etcd's hash starts with the name of the bucket. */
-const BUCKET = ascii('key')
+const BUCKET_HASH = crc32c(ascii('key'))
 const UNDERSCORE = 0x5f
 const TOMBSTONE = 0x74
 
@@ -35,56 +36,96 @@ const TOMBSTONE = 0x74
 export function* hashChanges(view: KeysView, revision: number): Task<KvHash> {
   const { compactRevision } = view
   const hashRevision = revision === 0 ? view.revision : revision
-  const read = yield* readAt(view, hashRevision)
+  const to = endOfRevision(view.log, hashRevision)
+  const isVisible = yield* visibleBefore(view, to)
   // As in etcd, if no key is visible, nothing is excluded.
-  const isExcluded: Filter =
-    read.size === 0
-      ? () => false
-      : (segment, slot) =>
-          segment.main(slot) <= compactRevision && read.get(segment)?.[slot] !== READ
-  const hash = yield* hashLog(view, hashRevision, isExcluded)
+  const isExcluded: Filter = (segment, slot) =>
+    isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
+  const { hash } = yield* hashLog(view, { to, isExcluded })
+  return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
+}
+
+/**
+ * The part of {@link hashChanges} that a compaction at the hashed revision destroys: the changes
+ * since the compaction before. The other part is what survives it.
+ */
+export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
+  readonly type: 'recent-hash'
+  readonly bytes: number
+}
+
+/** Takes time in proportion to the changes since the last compaction. */
+export function* hashRecentChanges(view: KeysView, revision: number): Task<RecentHash | KvHash> {
+  const { log, compactRevision } = view
+  const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
+  // Later changes cannot have created more keys than there are of them.
+  const hasVisibleKey = view.root.live > log.end - to || (yield* visibleBefore(view, to)) !== null
+  if (!hasVisibleKey) return yield* hashChanges(view, revision)
+  const recent = yield* hashLog(view, { from, to, continued: 0 })
+  return { type: 'recent-hash', ...recent, compactRevision, hashRevision: revision }
+}
+
+/** Adds the versions that have survived. Null if a later compaction may have removed some. */
+export function* completeHash(recent: RecentHash, view: KeysView): Task<KvHash | null> {
+  const { compactRevision, hashRevision } = recent
+  if (view.compactRevision !== hashRevision) return null
+  const survivors = yield* hashLog(view, { to: endOfRevision(view.log, compactRevision) })
+  const hash = combineCrc32c(survivors.hash, recent.hash, recent.bytes)
   return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
 }
 
 type Filter = (segment: Segment, slot: number) => boolean
 
-const READ = 1
-
-/** Marks the versions visible at a revision, if there was a compaction. */
-function* readAt(view: KeysView, revision: number): Task<ReadonlyMap<Segment, Uint8Array>> {
-  const marks = new Map<Segment, Uint8Array>()
-  if (view.compactRevision < 0) return marks
-  const all = { single: false, from: '', to: null }
-  const refs = yield* select(view, all, { revision, limit: Infinity })
-  yield* mapped(refs, (ref) => {
-    const { segment, slot } = find(view.log, ref)
-    let marked = marks.get(segment)
-    if (marked === undefined) marks.set(segment, (marked = new Uint8Array(segment.count)))
-    marked[slot] = READ
-  })
-  return marks
+/** Selects the versions that are visible before the change `end`; null if there is none. */
+function* visibleBefore(
+  { log, sweep, compactRevision }: KeysView,
+  end: Sequence,
+): Task<Filter | null> {
+  const next = sweep.next < sweep.end ? sweep.next : endOfRevision(log, compactRevision)
+  const superseded = yield* removedBy({ next, end, revision: 0 }, log)
+  const isVisible: Filter = (segment, slot) =>
+    !segment.isDead(slot) && !segment.isTombstone(slot) && !superseded.has(segment, slot)
+  for (const segment of log.segments) {
+    for (let slot = segment.slotFrom(end) - 1; slot >= 0; slot--)
+      if (isVisible(segment, slot)) return isVisible
+    yield
+  }
+  return null
 }
 
-/** Hashes the log, one segment per batch. */
-function* hashLog(view: KeysView, revision: number, isExcluded: Filter): Task<number> {
-  const { log, compactRevision } = view
-  const to = endOfRevision(log, revision)
-  const dead = yield* unsweptChanges(view)
+interface Hashed {
+  readonly from?: Sequence
+  readonly to: Sequence
+  readonly isExcluded?: Filter
+  /** The hash of what precedes these changes. */
+  readonly continued?: number
+}
+
+/** Hashes the changes in [from, to), one segment per batch. */
+function* hashLog(
+  { log, sweep, compactRevision }: KeysView,
+  { from = 0, to, isExcluded, continued = BUCKET_HASH }: Hashed,
+): Task<{ readonly hash: number; readonly bytes: number }> {
+  const unswept = yield* removedBy(sweep, log)
   const revisionKey = new RevisionKey()
-  let hash = crc32c(BUCKET)
-  for (const segment of log.segments) {
+  let hash = continued
+  let bytes = 0
+  for (const segment of log.segments.slice(Math.max(segmentIndex(log.firsts, from), 0))) {
     const end = segment.slotFrom(to)
     if (end === 0) break
     const loaded = yield* loadedSegment(segment)
-    for (let slot = 0; slot < end; slot++) {
-      if (segment.isDead(slot) || isExcluded(segment, slot)) continue
+    for (let slot = segment.slotFrom(from); slot < end; slot++) {
+      if (segment.isDead(slot) || unswept.has(segment, slot) || isExcluded?.(segment, slot))
+        continue
       if (segment.isTombstone(slot) && segment.main(slot) === compactRevision) continue
-      if (dead.size > 0 && dead.has(segment.sequenceAt(slot))) continue
-      hash = crc32c(loaded.encodedPair(slot), crc32c(revisionKey.of(loaded, slot), hash))
+      const key = revisionKey.of(loaded, slot)
+      const pair = loaded.encodedPair(slot)
+      hash = crc32c(pair, crc32c(key, hash))
+      bytes += key.length + pair.length
     }
     yield
   }
-  return hash
+  return { hash, bytes }
 }
 
 /** Reads a segment whose records are only in a file. */
@@ -100,7 +141,7 @@ function* loadedSegment(segment: Segment): Task<Segment> {
 /** A hash of all readable data, and of the rest of the replicated state. */
 export function* hashStore(view: StoreView, cluster: ClusterState, auth: AuthState): Task<number> {
   const { revision, compactRevision } = view
-  const hash = yield* hashLog(view, revision, () => false)
+  const { hash } = yield* hashLog(view, { to: endOfRevision(view.log, revision) })
   const { renewals } = view.leases
   const leases = yield* mapped(yield* inOrder(view.leases.leases), fieldsOfLease)
   const rest = JSON.stringify([
@@ -143,6 +184,7 @@ function fieldsOf({ enabled, revision, users, roles }: AuthState): readonly unkn
 /** Encodes revisions like the keys of etcd's bucket. */
 class RevisionKey {
   readonly #bytes = new Uint8Array(18)
+  readonly #ofPut = this.#bytes.subarray(0, 17)
   readonly #view = new DataView(this.#bytes.buffer)
 
   constructor() {
@@ -155,7 +197,7 @@ class RevisionKey {
     this.#view.setUint32(0, Math.floor(main / 2 ** 32))
     this.#view.setUint32(4, main)
     this.#view.setUint32(13, segment.sub(slot))
-    return segment.isTombstone(slot) ? this.#bytes : this.#bytes.subarray(0, 17)
+    return segment.isTombstone(slot) ? this.#bytes : this.#ofPut
   }
 }
 

@@ -21,6 +21,8 @@ const NONE = new Uint8Array(0)
 export class RecordBytes {
   /** The size of all records. */
   length = 0
+  /** The records up to this offset have their checksums. */
+  sealedBytes = 0
   /** Null if the records are only in a file. */
   #memory: Uint8Array | null
   #place: Place | null = null
@@ -37,15 +39,18 @@ export class RecordBytes {
     return new RecordBytes(new Uint8Array(bytes), bytes)
   }
 
+  /** Records with their checksums. */
   static of(bytes: Uint8Array): RecordBytes {
     const records = new RecordBytes(bytes, bytes.length)
     records.length = bytes.length
+    records.sealedBytes = bytes.length
     return records
   }
 
   static at(place: Place): RecordBytes {
     const records = new RecordBytes(null, place.length)
     records.length = place.length
+    records.sealedBytes = place.length
     records.#place = place
     return records
   }
@@ -83,9 +88,16 @@ export class RecordBytes {
     return this.#stored.file.read(this.#stored.offset + start, end - start)
   }
 
+  /** The records that are in memory now, unaffected by {@link evict}. */
+  pinned(): RecordBytes {
+    const records = new RecordBytes(this.#memory, this.allocatedBytes)
+    records.length = this.length
+    return records
+  }
+
   /** Keeps a copy in memory that was read from the file. */
   loadFrom(copy: RecordBytes): void {
-    this.#memory = copy.#memory
+    this.#memory ??= copy.#memory
   }
 
   storedAt(place: Place): void {

@@ -3,7 +3,7 @@
  * the pair as etcd's `mvccpb.KeyValue`. So the bytes that etcd stores and hashes are in the record,
  * for a deletion those of the key alone.
  */
-import { crc32c } from '../codec/crc32c.ts'
+import { crc32 } from '@coracle/raft-core/codec'
 import { VarintReader, writeVarint, writeVarint64 } from '../codec/varint.ts'
 import type { KeyValue } from '../types.ts'
 import type { Key } from './key.ts'
@@ -21,7 +21,7 @@ export interface Change {
   readonly value: Uint8Array
 }
 
-/** For the CRC-32C of the rest of the record, which only files have. */
+/** For the CRC-32 of the rest of the record, which only files have. */
 const CHECKSUM_BYTES = 4
 /** The most that a record has besides its key and value. */
 const OVERHEAD_BYTES = 64
@@ -69,14 +69,14 @@ export function writeRecord(target: Uint8Array, start: number, change: Change): 
 
 /** Writes the checksum of a record. */
 export function sealRecord(record: Uint8Array): void {
-  const checksum = crc32c(view(record, CHECKSUM_BYTES))
+  const checksum = crc32(view(record, CHECKSUM_BYTES))
   for (let at = 0; at < CHECKSUM_BYTES; at++) record[at] = checksum >>> (8 * at)
 }
 
 /** Whether a sealed record has its checksum. */
 export function isIntact(record: Uint8Array): boolean {
   if (record.length <= CHECKSUM_BYTES) return false
-  const checksum = crc32c(view(record, CHECKSUM_BYTES))
+  const checksum = crc32(view(record, CHECKSUM_BYTES))
   for (let at = 0; at < CHECKSUM_BYTES; at++)
     if (record[at] !== ((checksum >>> (8 * at)) & 0xff)) return false
   return true

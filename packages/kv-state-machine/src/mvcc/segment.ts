@@ -1,4 +1,4 @@
-import { SEGMENT_BYTES, SEGMENT_SLOTS } from '../sizes.ts'
+import { SEGMENT_SLOTS } from '../sizes.ts'
 import type { MaybePromise } from '../cooperative-tasks.ts'
 import type { KeyValue } from '../types.ts'
 import { type Ancestry, Columns } from './columns.ts'
@@ -13,6 +13,7 @@ import {
   readPair,
   readSub,
   sealRecord,
+  view,
   writeRecord,
 } from './record.ts'
 import type { Ref, Sequence } from './ref.ts'
@@ -42,8 +43,8 @@ export class Segment {
     this.records = records
   }
 
-  static startingAt(first: Sequence, revision: number, owner: object): Segment {
-    const bytes = first === 1 ? FIRST_BYTES : SEGMENT_BYTES
+  static startingAt(first: Sequence, revision: number, owner: object, maxBytes: number): Segment {
+    const bytes = first === 1 ? Math.min(FIRST_BYTES, maxBytes) : maxBytes
     return new Segment(owner, new Columns(first, revision), RecordBytes.ofSize(bytes))
   }
 
@@ -91,13 +92,9 @@ export class Segment {
   /** As `loaded`, but does not wait for a slow disk. */
   async load(): Promise<Segment> {
     const { records } = this
-    return records.isInMemory ? this : this.#loadedFrom(await records.readSoon(0, records.length))
-  }
-
-  /** Reads the records into memory, for all copies of this segment. */
-  async keepInMemory(): Promise<void> {
-    const { records } = await this.load()
-    if (!this.records.isInMemory) this.records.loadFrom(records)
+    return records.isInMemory
+      ? this.#copyWith(this.owner, records.pinned())
+      : this.#loadedFrom(await records.readSoon(0, records.length))
   }
 
   get first(): Sequence {
@@ -134,16 +131,16 @@ export class Segment {
   }
 
   /** Whether a change fits. One that is larger than a segment gets a segment of its own. */
-  hasRoomFor(sequence: Sequence, change: Change): boolean {
+  hasRoomFor(sequence: Sequence, change: Change, maxBytes: number): boolean {
     if (!this.records.isInMemory) return false
     if (this.count === 0) return true
     if (!this.columns.reaches(sequence, change.main)) return false
-    return this.count < SEGMENT_SLOTS && this.usedBytes + maxRecordBytes(change) <= SEGMENT_BYTES
+    return this.count < SEGMENT_SLOTS && this.usedBytes + maxRecordBytes(change) <= maxBytes
   }
 
-  append(sequence: Sequence, change: Change, ancestry: Ancestry): void {
+  append(sequence: Sequence, change: Change, ancestry: Ancestry, maxBytes: number): void {
     const start = this.usedBytes
-    const memory = this.records.reserve(start + maxRecordBytes(change), SEGMENT_BYTES)
+    const memory = this.records.reserve(start + maxRecordBytes(change), maxBytes)
     const end = writeRecord(memory, start, change)
     this.records.length = end
     const { main, tombstone } = change
@@ -243,15 +240,13 @@ export class Segment {
     return bytes
   }
 
-  /** The first `count` records with their checksums, for a file. */
+  /** The first `count` records with their checksums, for a file or another member. */
   async sealed(count: number): Promise<Uint8Array> {
-    const { records } = this
-    const end = this.columns.offset(count)
-    // Records in a file have their checksums.
-    if (!records.isInMemory) return await records.readSoon(0, end)
-    const bytes = records.read(0, end).slice()
-    for (let slot = 0; slot < count; slot++)
-      sealRecord(bytes.subarray(this.columns.offset(slot), this.columns.offset(slot + 1)))
+    const { columns, records } = this.records.isInMemory ? this : await this.load()
+    const bytes = records.read(0, columns.offset(count))
+    for (let slot = count - 1; slot >= 0 && columns.offset(slot) >= records.sealedBytes; slot--)
+      sealRecord(view(bytes, columns.offset(slot), this.recordBytes(slot)))
+    records.sealedBytes = Math.max(records.sealedBytes, bytes.length)
     return bytes
   }
 
@@ -291,7 +286,7 @@ export class Segment {
     const from = source.columns.offset(slot)
     const to = source.columns.offset(slot + 1)
     const end = start + to - from
-    this.records.reserve(end, SEGMENT_BYTES).set(source.records.read(from, to), start)
+    this.records.reserve(end, end).set(source.records.read(from, to), start)
     this.records.length = end
     this.columns.append({
       sequence: source.sequenceAt(slot),
@@ -307,6 +302,7 @@ export class Segment {
   }
 
   #loadedFrom(bytes: Uint8Array): Segment {
+    if (bytes.length < this.usedBytes) throw this.records.corruptedAt(bytes.length)
     const loaded = this.#copyWith(this.owner, RecordBytes.of(bytes))
     for (let slot = 0; slot < this.count; slot++) this.#check(loaded.#record(slot), slot)
     return loaded

@@ -8,13 +8,14 @@ import {
   type Located,
   type LogView,
 } from './change-log.ts'
-import { MAX_UNSTORED_BYTES } from '../sizes.ts'
+import { SEGMENT_BYTES } from '../sizes.ts'
 import { Counts } from './counts.ts'
 import type { Key } from './key.ts'
 import type { Newest } from './page.ts'
 import type { Readable } from './reading.ts'
 import type { Change } from './record.ts'
 import { isLive, NO_REF, type Ref, type Sequence, sequenceOf } from './ref.ts'
+import type { Segment } from './segment.ts'
 import { type Root, Tree } from './tree.ts'
 
 /** The pace of compaction, in changes: before it responds, and with each later command. */
@@ -25,8 +26,6 @@ export interface SweepPace {
 
 /** Estimated memory of a key besides its bytes, in the tree and in the columns of the log. */
 const KEY_OVERHEAD_BYTES = 40
-
-const SEGMENTS_LOADED_AT_ONCE = 16
 
 const DELETION = {
   tombstone: true,
@@ -53,12 +52,23 @@ export interface Sweep {
   readonly revision: number
 }
 
-/** A frozen view of all versions of all keys, copied on write. */
-export interface KeysView extends Readable {
-  readonly revision: number
+/** What a store knows of its keys besides the index and the log. */
+export interface KeysInfo {
+  /**
+   * Stores of one cluster with the same origin give a change the same sequence number. It is 0, or
+   * identifies the snapshot whose changes were numbered anew when they were loaded.
+   */
+  readonly origin: number
+  /** The sequence number of the next change. */
+  readonly end: Sequence
   readonly sweep: Sweep
   /** Estimated memory of the keys. */
   readonly keyBytes: number
+}
+
+/** A frozen view of all versions of all keys, copied on write. */
+export interface KeysView extends Readable, KeysInfo {
+  readonly revision: number
 }
 
 /** A frozen view with leases. */
@@ -75,10 +85,12 @@ export class Store implements Readable {
   readonly leases: Leases = new Leases()
   /** How much of {@link writtenBytes} is in files. */
   storedBytes = 0
+  /** See {@link KeysInfo.origin}. */
+  origin = 0
   /** Passed on to the next store when a snapshot is restored. */
   readonly counts: Counts
   #tree = new Tree()
-  #log = new ChangeLog()
+  #log: ChangeLog
   #revision = 1
   #compactRevision = -1
   #sweep: Sweep = { next: 1, end: 1, revision: -1 }
@@ -89,8 +101,15 @@ export class Store implements Readable {
   #tidied: Sequence = 0
 
   readonly #pace: SweepPace
+  readonly #segmentBytes: number
 
-  constructor(pace: SweepPace, counts: Counts = new Counts()) {
+  constructor(
+    pace: SweepPace,
+    counts: Counts = new Counts(),
+    segmentBytes: number = SEGMENT_BYTES,
+  ) {
+    this.#segmentBytes = segmentBytes
+    this.#log = new ChangeLog(segmentBytes)
     this.#pace = pace
     this.counts = counts
   }
@@ -102,14 +121,10 @@ export class Store implements Readable {
   }
 
   /** Initializes the keys from files. Their leases are attached already. */
-  loadKeys(keys: {
-    readonly tree: Tree
-    readonly log: ChangeLog
-    readonly sweep: Sweep
-    readonly keyBytes: number
-  }): void {
-    this.#tree = keys.tree
-    this.#log = keys.log
+  loadKeys(keys: KeysInfo, tree: Tree, segments: readonly Segment[]): void {
+    this.#tree = tree
+    this.#log = ChangeLog.of(segments, keys.end, this.#segmentBytes)
+    this.origin = keys.origin
     this.#sweep = keys.sweep
     this.#keyBytes = keys.keyBytes
   }
@@ -146,27 +161,9 @@ export class Store implements Readable {
     return this.#log.freeze()
   }
 
-  /**
-   * Reads a few mostly dead segments from files, so that the next commands can rewrite them without
-   * waiting for the disk.
-   */
-  async loadWaste(): Promise<void> {
-    for (let left = SEGMENTS_LOADED_AT_ONCE; left > 0; left--) {
-      const waste = this.#log.nextStoredWaste()
-      if (waste === null) return
-      for (const segment of waste.segments) await segment.keepInMemory()
-      this.#log.moveToMemory(waste.first)
-    }
-  }
-
-  /** Whether cleaning is behind: more than three quarters of a large log are dead. */
-  get isMostlyDead(): boolean {
-    const { allocatedBytes, freeBytes } = this.#log
-    return allocatedBytes > MAX_UNSTORED_BYTES && freeBytes > (3 / 4) * allocatedBytes
-  }
-
-  get hasStoredWaste(): boolean {
-    return this.#log.nextStoredWaste() !== null
+  /** See {@link ChangeLog.rewrite}. */
+  rewrite(segment: Segment, loaded: Segment): void {
+    this.#log.rewrite(segment, loaded)
   }
 
   /** The end of the log after the last complete request. */
@@ -238,21 +235,21 @@ export class Store implements Readable {
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
     for (let left = this.#pace.atOnce; left > 0; left -= BATCH_SIZE) {
       this.#sweepUpTo(Math.min(left, BATCH_SIZE))
-      if (!this.#isSweeping) return
+      if (!this.isSweeping) return
       yield
     }
   }
 
   /** Sweeps a few more changes of the last compaction. Called after each command. */
-  sweepSome(): void {
-    if (this.#isSweeping) this.#sweepUpTo(this.#pace.perCommand)
+  sweepSome(commands: number = 1): void {
+    if (this.isSweeping) this.#sweepUpTo(commands * this.#pace.perCommand)
   }
 
   *finishSweep(): Task<void> {
-    for (; this.#isSweeping; yield) this.#sweepUpTo(BATCH_SIZE)
+    for (; this.isSweeping; yield) this.#sweepUpTo(BATCH_SIZE)
   }
 
-  get #isSweeping(): boolean {
+  get isSweeping(): boolean {
     return this.#sweep.next < this.#sweep.end || this.#log.hasWaste
   }
 
@@ -265,7 +262,7 @@ export class Store implements Readable {
 
   /** Continues a sweep, then defragments the log. */
   tidySome(): boolean {
-    if (this.#isSweeping) {
+    if (this.isSweeping) {
       this.#sweepUpTo(BATCH_SIZE)
       return true
     }
@@ -285,6 +282,8 @@ export class Store implements Readable {
       revision: this.#revision,
       readRevision: this.#revision,
       compactRevision: this.#compactRevision,
+      origin: this.origin,
+      end: this.#log.end,
       sweep: this.#sweep,
       keyBytes: this.#keyBytes,
     }
@@ -369,21 +368,4 @@ export class Store implements Readable {
     this.#tree.remove(key)
     this.#keyBytes -= key.length + KEY_OVERHEAD_BYTES
   }
-}
-
-/** The changes that the current compaction has yet to remove. */
-export function* unsweptChanges({ log, sweep }: KeysView): Task<ReadonlySet<Sequence>> {
-  const dead = new Set<Sequence>()
-  for (let from = sweep.next; from < sweep.end; from += BATCH_SIZE) {
-    const to = Math.min(from + BATCH_SIZE, sweep.end)
-    forEachChange(log, { from, to }, (segment, slot) => {
-      const previous = segment.previous(slot)
-      if (previous !== NO_REF) dead.add(sequenceOf(previous))
-      if (segment.isTombstone(slot) && segment.main(slot) < sweep.revision) {
-        dead.add(segment.sequenceAt(slot))
-      }
-    })
-    yield
-  }
-  return dead
 }

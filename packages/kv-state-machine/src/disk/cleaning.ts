@@ -1,0 +1,39 @@
+/** Decides which files are cleaned: their live records are written again, and they are removed. */
+import { mapped, type Task } from '../cooperative-tasks.ts'
+import type { LogView } from '../mvcc/change-log.ts'
+import type { Segment } from '../mvcc/segment.ts'
+import { recordBytesOf } from './state-directory.ts'
+import type { StoredFile } from './stored-file.ts'
+
+interface Usage {
+  readonly segments: Segment[]
+  readonly bytes: number
+  liveBytes: number
+}
+
+/**
+ * The segments to rewrite so that at most `maxDeadShare` of the bytes in files are dead. The files
+ * with the lowest share of live bytes come first: they free the most for what is written.
+ */
+export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segment[]> {
+  const byFile = new Map<StoredFile, Usage>()
+  yield* mapped(log.segments, (segment) => {
+    const file = segment.records.placeOf()?.file
+    if (file === undefined) return
+    const usage = byFile.get(file) ?? { segments: [], bytes: recordBytesOf(file), liveBytes: 0 }
+    byFile.set(file, usage)
+    usage.segments.push(segment)
+    usage.liveBytes += segment.liveBytes
+  })
+  const files = [...byFile.values()].sort((a, b) => a.liveBytes / a.bytes - b.liveBytes / b.bytes)
+  const liveBytes = files.reduce((sum, file) => sum + file.liveBytes, 0)
+  let deadBytes = files.reduce((sum, file) => sum + file.bytes, 0) - liveBytes
+  const segments: Segment[] = []
+  for (const file of files) {
+    if (deadBytes <= maxDeadShare * (liveBytes + deadBytes)) break
+    for (const segment of file.segments) segments.push(segment)
+    deadBytes -= file.bytes - file.liveBytes
+  }
+  // Neighbours are merged if they are rewritten one after another.
+  return segments.sort((a, b) => a.first - b.first)
+}
