@@ -314,6 +314,9 @@ importers:
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../../packages/linearizability
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
       '@coracle/simulator':
         specifier: workspace:*
         version: link:../../packages/simulator

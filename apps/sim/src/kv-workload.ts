@@ -1,20 +1,35 @@
 import { keyValue, type KeyValueInput, type KeyValueOutput } from '@coracle/linearizability'
 import {
   type Compare,
+  durableKvStateMachine,
   encodeCommand,
   type KvCommand,
   type KvFailure,
   type KvResult,
   kvStateMachine,
+  type KvStateMachine,
+  type MaybePromise,
   type Operation,
   type RangeRequest,
   type RangeResult,
 } from '@coracle/kv-state-machine'
+import type { Command, StateMachine } from '@coracle/raft-core'
 import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simulator'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const NO_BYTES = new Uint8Array(0)
+
+/** A few commands fill segments and files, as millions do in production. */
+const SMALL = {
+  sweepAtOnce: 2,
+  sweepPerCommand: 1,
+  segmentBytes: 256,
+  fileBytes: 512,
+  cacheBytes: 256,
+}
+/** The log entries between two compactions. */
+const COMPACT_EVERY = 16
 
 /**
  * The server's state machine with puts, deletions, transactions and reads of a few keys. Each result is the
@@ -22,7 +37,12 @@ const NO_BYTES = new Uint8Array(0)
  */
 export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
-    open: () => new KvSubject(),
+    open: () => subjectOf(kvStateMachine(SMALL)),
+    openOnFiles(files, environment) {
+      const machine = durableKvStateMachine(files, SMALL)
+      const cooperative = machine.cooperative(environment)
+      return { ...cooperative, ...subjectOf(machine, cooperative) }
+    },
     draw(random, load, number) {
       const input = drawKeyValue(random, load, number)
       // etcd has no append.
@@ -34,31 +54,40 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   }
 }
 
-class KvSubject implements TestedMachine<KeyValueInput, KeyValueOutput> {
-  readonly #machine = kvStateMachine({ sweepAtOnce: 2, sweepPerCommand: 1 })
-  readonly durableIndex = this.#machine.durableIndex
-
-  apply(
-    commands: Parameters<TestedMachine<KeyValueInput, KeyValueOutput>['apply']>[0],
-  ): readonly KeyValueOutput[] {
-    return this.#machine.apply(commands).map(outputOf)
+function subjectOf(
+  machine: KvStateMachine,
+  applier: StateMachine<KvResult> = machine,
+): TestedMachine<KeyValueInput, KeyValueOutput> {
+  /** Every node compacts before the same commands, however they are grouped. */
+  function apply(
+    commands: readonly Command[],
+    outputs: KeyValueOutput[],
+  ): MaybePromise<KeyValueOutput[]> {
+    for (const command of commands.slice(outputs.length)) {
+      const compacts = command.index % COMPACT_EVERY === 0
+      const results = applier.apply(compacts ? [compaction(command), command] : [command])
+      if (results instanceof Promise)
+        return results.then((late) => apply(commands, [...outputs, lastOutputOf(late)]))
+      outputs.push(lastOutputOf(results))
+    }
+    return outputs
   }
-
-  query({ key }: KeyValueInput): KeyValueOutput {
-    return outputOf(this.#machine.range(rangeOf(key)))
+  const compaction = (at: Command): Command => ({
+    ...at,
+    data: encodeCommand({ type: 'compact', request: { revision: machine.revision - 1 } }),
+  })
+  return {
+    durableIndex: 0,
+    apply: (commands) => apply(commands, []),
+    query: ({ key }) => outputOf(machine.range(rangeOf(key))),
+    digest: () => machine.hash().toString(16),
+    snapshot: () => machine.snapshot(),
+    restore: (chunks) => machine.restore(chunks),
   }
+}
 
-  digest(): string {
-    return this.#machine.hash().toString(16)
-  }
-
-  snapshot(): AsyncIterable<Uint8Array> {
-    return this.#machine.snapshot()
-  }
-
-  restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#machine.restore(chunks)
-  }
+function lastOutputOf(results: readonly KvResult[]): KeyValueOutput {
+  return outputOf(results.at(-1) as KvResult)
 }
 
 function commandOf(input: KeyValueInput): KvCommand {

@@ -83,8 +83,12 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   progress.end()
   if (how.coverage) console.log(coverage.toString())
   if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
-  // Some faults need the simulator's own disks and network.
-  const isWhole = prints.length >= MANY_SEEDS && !how.memoryStorage && !how.memoryTransport
+  // Some faults need the simulator's own disks and network, or a state machine with files.
+  const isWhole =
+    prints.length >= MANY_SEEDS &&
+    how.machine === 'kv' &&
+    !how.memoryStorage &&
+    !how.memoryTransport
   return { broken, missing: isWhole ? coverage.missing : [] }
 }
 

@@ -139,7 +139,7 @@ function draw(random: Random): DrawnPlan {
     reads: random.pick([0.2, 0.5, 0.5, 0.8]),
     weakReads: live.pick([0, 0.3, 0.7]),
     laterVersions: live.pick([0, 0, 0.5]),
-    durableStates: durable.chance(0.15) ? durable.pick([0.5, 1]) : 0,
+    durableStates: durable.chance(0.3) ? durable.pick([0.5, 1]) : 0,
     losesQuorum: live.chance(0.15),
     maxValueLength: random.pick([4, 4, 100, 1000]),
     safetyMs: SAFETY_ELECTIONS * electionMs,

@@ -11,6 +11,7 @@ import {
 import { CheckedDisk } from '../disk/checked-disk.ts'
 import type { Disk } from '../disk/disk.ts'
 import type { StorageWorld, TestedDisk } from '../disk/under-test.ts'
+import { VirtualFiles } from '../disk/virtual-files.ts'
 import { VirtualDisk } from '../disk/virtual-disk.ts'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
@@ -113,7 +114,7 @@ export class Cluster implements WorldView {
       founders,
       contacts: this.ids.map((other) => ({ id: other, address: other })),
       options: plan.options,
-      openMachine: () => parts.workload.open(),
+      files: new VirtualFiles({ ...hardware, random: own.derive('files') }),
       drift: 1 + (own.next() * 2 - 1) * plan.drift,
       isLaterVersion,
       isDurable,
@@ -274,8 +275,8 @@ export class Cluster implements WorldView {
   /** Ends all faults of a node: disk and state machine are fast and intact, the event loop runs. */
   endFaults(id: NodeId): void {
     const host = this.host(id)
-    host.disk.endFaults()
-    host.disk.repair()
+    host.endDiskFaults()
+    host.repair()
     host.endStall()
   }
 

@@ -1,4 +1,5 @@
 import {
+  type DurableStateMachine,
   type Environment,
   type Membership,
   type NodeId,
@@ -14,13 +15,15 @@ import {
 } from '@coracle/raft-core'
 import { isDiskError } from '../disk/content.ts'
 import type { Disk } from '../disk/disk.ts'
+import type { VirtualFiles } from '../disk/virtual-files.ts'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Network, Endpoint } from '../network/network.ts'
 import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
 import { DurableMachine, LogStorage } from '../workload/durable-machine.ts'
 import { ObservedMachine } from '../workload/observed-machine.ts'
-import type { TestedMachine } from '../workload/workload.ts'
+import { MachineOnFiles, StateOnFiles } from '../workload/machine-on-files.ts'
+import type { AnyWorkload, TestedMachine } from '../workload/workload.ts'
 
 export interface HostParts {
   readonly id: NodeId
@@ -39,8 +42,9 @@ export interface HostParts {
   readonly isLaterVersion: boolean
   /** The mean duration of a turn of the event loop. */
   readonly turnMs: number
-  /** Creates a state machine, for each life. */
-  readonly openMachine: () => TestedMachine<unknown, unknown>
+  /** For a state machine that keeps its state in files. */
+  readonly files: VirtualFiles
+  readonly workload: AnyWorkload
   /** The state machine keeps its snapshots itself. */
   readonly isDurable: boolean
   /** The mean latency of a call to the state machine; 0 for synchronous answers. */
@@ -58,6 +62,9 @@ export interface HostParts {
 /** One life of a node: from a start to a crash or shutdown. */
 interface Running extends Life {
   readonly machine: ObservedMachine
+  /** The state machine under test, if it keeps its state in files. */
+  readonly onFiles: DurableStateMachine | undefined
+  readonly environment: Environment
   isAlive: boolean
   node: RaftNode | null
   storage: Storage | null
@@ -69,6 +76,7 @@ export class Host {
   readonly id: NodeId
   readonly disk: Disk
   readonly #parts: HostParts
+  readonly #state: StateOnFiles
   #running: Running | null = null
   #lives = 0
   #stalledUntil = 0
@@ -81,6 +89,7 @@ export class Host {
     this.#applyMs = parts.applyMs
     this.disk = parts.disk
     this.#parts = parts
+    this.#state = new StateOnFiles(parts.files)
   }
 
   get isOn(): boolean {
@@ -109,6 +118,8 @@ export class Host {
   /** Recovers this node's disk as a new cluster of this node alone. The node must be down. */
   async recover(): Promise<Recovery> {
     const { observer } = this.#parts
+    // A crash may have left a later snapshot in the files, which the properties do not know.
+    this.#state.backups.get(this.disk.snapshotIndex)?.()
     const life: Life = { id: this.id, number: this.#lives, disk: this.disk }
     await using storage = this.disk.open({
       persisted: (batch) => observer.persisted(life, batch),
@@ -120,10 +131,14 @@ export class Host {
 
   turnOn(): void {
     if (this.#running !== null) return
-    const { observer, random } = this.#parts
+    const { observer, random, workload, files, isDurable } = this.#parts
     this.#lives += 1
     this.#leads = false
+    const environment = this.#environment((): boolean => life.isAlive)
+    const onFiles = isDurable ? workload.openOnFiles?.(files.open(), environment) : undefined
     const life: Running = {
+      environment,
+      onFiles,
       id: this.id,
       number: this.#lives,
       disk: this.disk,
@@ -132,7 +147,7 @@ export class Host {
       storage: null,
       open: new Map(),
       machine: new ObservedMachine(
-        this.#parts.openMachine(),
+        onFiles ?? workload.open(),
         {
           applied: (command) => life.isAlive && observer.applied(life, command),
           reached: (index, print) => life.isAlive && observer.reached(life, index, print),
@@ -156,6 +171,7 @@ export class Host {
     life.isAlive = false
     this.#parts.network.leave(this.id)
     this.disk.crash()
+    this.#parts.files.crash()
     for (const settle of life.open.values()) settle({ type: 'lost' })
   }
 
@@ -170,6 +186,24 @@ export class Host {
       this.#parts.failed(cause)
     }
     if (life.isAlive) this.turnOff()
+  }
+
+  /** Flips a stored bit of the log or of the state. */
+  rot(): void {
+    const { files, random } = this.#parts
+    if (this.#state.headers.size > 0 && random.chance(0.5)) files.rot()
+    else this.disk.rot()
+  }
+
+  /** Restores every bit. */
+  repair(): void {
+    this.disk.repair()
+    this.#parts.files.repair()
+  }
+
+  endDiskFaults(): void {
+    this.disk.endFaults()
+    this.#parts.files.endFaults()
   }
 
   /** Stalls the event loop. */
@@ -219,7 +253,11 @@ export class Host {
       life.open.set(request, (ending) => settle(ending, null))
       send(life.node as RaftNode).then(
         (answer) => settle({ type: 'done', ...positionOf(answer) }, answer),
-        (error: unknown) => settle({ type: 'failed', code: codeOf(error) }, null),
+        (error: unknown) => {
+          // A server stops when a read finds a corrupted file.
+          if (this.#parts.files.explains(error)) this.#stopped(life, error)
+          settle({ type: 'failed', code: codeOf(error) }, null)
+        },
       )
     })
   }
@@ -255,8 +293,8 @@ export class Host {
       ...(founders === null ? { contacts } : { membership: founders }),
       storage: isDurable ? new LogStorage(storage) : storage,
       transport: network.attach(endpoint),
-      stateMachine: isDurable ? new DurableMachine(life.machine, storage) : life.machine,
-      environment: this.#environment(life),
+      stateMachine: isDurable ? this.#durableMachine(life, storage) : life.machine,
+      environment: life.environment,
       checkInvariants: true,
       trace: (event) => {
         if (!life.isAlive) return
@@ -270,11 +308,20 @@ export class Host {
     if (cause !== null) this.#stopped(life, cause)
   }
 
+  #durableMachine(
+    { machine: observed, onFiles: inner }: Running,
+    disk: Storage,
+  ): DurableStateMachine {
+    if (inner === undefined) return new DurableMachine(observed, disk)
+    return new MachineOnFiles({ inner, observed, disk, state: this.#state })
+  }
+
   /** A disk failure or its own removal stops a node, as it should. Any other reason is a violation. */
   #stopped(life: Running, cause: unknown): void {
     if (!life.isAlive) return
     const isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
-    if (!isDiskError(cause) && !isRemoved) this.#parts.failed(cause)
+    const isInjected = isDiskError(cause) || this.#parts.files.explains(cause)
+    if (!isInjected && !isRemoved) this.#parts.failed(cause)
     this.turnOff()
     if (isRemoved) this.#parts.removed()
   }
@@ -286,11 +333,11 @@ export class Host {
     })
   }
 
-  #environment(life: Running): Environment {
+  #environment(isAlive: () => boolean): Environment {
     const { clock, random, drift, turnMs } = this.#parts
     const whenFree = (run: () => void): void => {
       const wait = this.#stalledUntil - clock.now
-      if (!life.isAlive) return
+      if (!isAlive()) return
       if (wait > 0) clock.after(wait, () => whenFree(run))
       else run()
     }
@@ -303,7 +350,7 @@ export class Host {
         let isOver = false
         const next = (delayMs: number): void =>
           clock.afterSync(delayMs, () => {
-            if (isOver || !life.isAlive) return
+            if (isOver || !isAlive()) return
             // A timer that expires during a stall fires once, afterwards.
             const wait = this.#stalledUntil - clock.now
             if (wait > 0) return next(wait)

@@ -64,7 +64,7 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   })
   if (plan.options.reads !== 'lease')
     repeatedly(faults.forgetMs, () => cluster.forgetLeader(random.pick(cluster.ids)))
-  repeatedly(faults.bitRotMs, () => cluster.diskOf(random.pick(cluster.ids)).rot())
+  repeatedly(faults.bitRotMs, () => cluster.host(random.pick(cluster.ids)).rot())
   const membershipChanger = new MembershipChanger(cluster, plan, random.derive('administrator'))
   repeatedly(faults.changeMs, () => {
     membershipChanger.change().catch(failSimulation)
@@ -97,7 +97,7 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
       watchDisk(id)
       if (cluster.host(id).isOn) continue
       // A corrupt disk is repaired from its mirror, or stays corrupt and keeps its node down.
-      if (random.chance(0.1)) cluster.diskOf(id).repair()
+      if (random.chance(0.1)) cluster.host(id).repair()
       later(duration(), () => cluster.start(id))
     }
     later(Math.max(1, faults.lastsMs / 2), supervise)

@@ -27,7 +27,8 @@ export interface MachineHooks {
   readonly work: () => Promise<void> | null
 }
 
-interface Header {
+/** What a snapshot stands for. */
+export interface Header {
   readonly index: LogIndex
   readonly fingerprint: string
 }
@@ -90,17 +91,29 @@ export class ObservedMachine implements StateMachine {
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
+    return this.withHeader(this.header(), this.inner.snapshot())
+  }
+
+  /** The header of a snapshot of the current state. */
+  header(): Header {
     this.#digest()
-    const header: Header = { index: this.#index, fingerprint: this.#fingerprint }
+    return { index: this.#index, fingerprint: this.#fingerprint }
+  }
+
+  withHeader(header: Header, body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     const text = new TextEncoder().encode(JSON.stringify(header))
-    return splitRandomly(numbered(text.length, text), this.inner.snapshot(), this.#random)
+    return splitRandomly(numbered(text.length, text), body, this.#random)
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const source = chunks[Symbol.asyncIterator]()
-    const { header, rest } = await readHeader(source)
-    await this.inner.restore(continueFrom(rest, source))
+    const { header, body } = await splitHeader(chunks)
+    await this.inner.restore(body)
     await this.#hooks.work()
+    this.restoredTo(header)
+  }
+
+  /** The state machine has switched to the state of a snapshot. */
+  restoredTo(header: Header): void {
     this.#index = header.index
     this.#fingerprint = header.fingerprint
     this.#hooks.restored(header.index, header.fingerprint)
@@ -135,15 +148,16 @@ function* pieces(bytes: Uint8Array, random: Random): Generator<Uint8Array> {
   }
 }
 
-async function readHeader(
-  source: AsyncIterator<Uint8Array>,
-): Promise<{ readonly header: Header; readonly rest: Uint8Array }> {
+export async function splitHeader(
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<{ readonly header: Header; readonly body: AsyncIterable<Uint8Array> }> {
+  const source = chunks[Symbol.asyncIterator]()
   let bytes = new Uint8Array(0)
   for (;;) {
     const end = bytes.length < NUMBER_BYTES ? null : NUMBER_BYTES + lengthIn(bytes)
     if (end !== null && bytes.length >= end) {
       const text = new TextDecoder().decode(bytes.subarray(NUMBER_BYTES, end))
-      return { header: JSON.parse(text) as Header, rest: bytes.subarray(end) }
+      return { header: JSON.parse(text) as Header, body: continueFrom(bytes.subarray(end), source) }
     }
     const { value, done } = await source.next()
     if (done === true) throw new RangeError('a snapshot ends before its header')

@@ -1,5 +1,5 @@
 import type { Model } from '@coracle/linearizability'
-import type { StateMachine } from '@coracle/raft-core'
+import type { DurableStateMachine, Environment, StateFiles, StateMachine } from '@coracle/raft-core'
 import type { Random } from '../environment/random.ts'
 
 /** A state machine in memory, with optional methods for the simulation beside its contract. */
@@ -24,6 +24,14 @@ export interface Load {
 export interface Workload<Input, Output> {
   /** Creates an empty state machine, for each life of each node. */
   open(): TestedMachine<Input, Output>
+  /**
+   * Creates the same state machine with its state in files, for each life of some nodes. Both kinds
+   * exchange snapshots. It must report a corrupted file by a StorageError. Default: none.
+   */
+  openOnFiles?(
+    files: StateFiles,
+    environment: Environment,
+  ): TestedMachine<Input, Output> & DurableStateMachine<Output>
   /** Draws the next input of a client. `number` is unique. */
   draw(random: Random, load: Load, number: number): Input
   /** Whether `query` answers this input; all others become commands. Default: none. */
