@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Starts a member, or runs the command `cluster`, `migrate`, `snapshot`, `version` or `help`.
+ * Starts a member, or runs the command `cluster`, `migrate`, `repair`, `snapshot`, `version` or `help`.
  *
  * | exit code | meaning |
  * |---|---|

@@ -1,4 +1,4 @@
-/** Members with a full disk, and invalid protocols on their ports. */
+/** Members with a failing disk, and invalid protocols on their ports. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
@@ -10,8 +10,8 @@ import {
   type TestMember,
 } from './members.ts'
 
-test('a member with a full disk stops with the reason and loses no acknowledged write', async () => {
-  // No file of this process may grow beyond 2 MiB: the disk is full from then on.
+test('a member whose writes fail stops with the reason and loses no acknowledged write', async () => {
+  // No file of this process may grow beyond 2 MiB.
   const through = ['/bin/sh', '-c', 'ulimit -f 4096; exec "$@"', 'sh']
   await using cluster = await startCluster({ size: 1, options: () => ({ through }) })
   const [member] = cluster.members as [TestMember]

@@ -65,6 +65,11 @@ export interface EtcdServicesOptions {
   readonly autoCompaction?: AutoCompaction
   /** Defragments this member's storage when a client requests it. Default: no effect. */
   readonly defragment?: () => Promise<void>
+  /**
+   * While this returns true, the member rejects puts and reports NOSPACE, as with that alarm. Other
+   * members are not affected. Default: never.
+   */
+  readonly isDiskFull?: () => boolean
   /** Default: real time. */
   readonly environment?: Environment
 }
@@ -88,6 +93,7 @@ export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
     maxLearners: checkMaxLearners(cluster.maxLearners ?? 1),
     forward: options.forward ?? null,
     defragment: options.defragment ?? (() => Promise.resolve()),
+    isDiskFull: options.isDiskFull ?? (() => false),
     limits,
     electionTimeoutMs,
     auth: resolveAuth(options.auth ?? {}),

@@ -26,7 +26,8 @@ interface Opened {
   readonly snapshots: SnapshotFiles
 }
 
-export interface FileStorageParts extends DirectoryOptions, DiskOptions {
+export interface FileStorageParts
+  extends DirectoryOptions, DiskOptions, Pick<LogParts, 'waitForSpace'> {
   readonly sizes: SegmentSizes
 }
 
@@ -150,10 +151,18 @@ export class FileStorage implements Storage {
   async #openFiles(directory: Directory): Promise<Opened> {
     const location = this.#location
     const { manifest } = directory
-    const { fsync, sizes } = this.#options
+    const { fsync, sizes, waitForSpace } = this.#options
     const state = new LogState()
     const disk = new Disk(this.#options)
-    const parts = { location, manifest, disk, fsync, sizes, checkpoint: () => state.checkpoint() }
+    const parts = {
+      location,
+      manifest,
+      disk,
+      fsync,
+      sizes,
+      waitForSpace,
+      checkpoint: () => state.checkpoint(),
+    }
     const snapshots = await SnapshotFiles.open({ location, manifest, fsync })
     const log = await openLog(parts, state)
     return { directory, log, state, snapshots }

@@ -55,11 +55,20 @@ export async function readFully(
   return bytes.subarray(0, filled)
 }
 
-/** Writes `length` zeros, which allocates the space. */
+const PAGE = new Uint8Array(4096)
+const PAGES_AT_ONCE = 32
+
+/**
+ * Writes `length` zeros, which allocates the space. Page by page: Linux caches a larger write as one
+ * folio, and later scans all of it, and counts it as written, for each record that changes a part.
+ */
 export async function writeZeros(file: FileHandle, length: number): Promise<void> {
-  const zeros = new Uint8Array(Math.min(length, 1 << 20))
-  for (let at = 0; at < length; at += zeros.byteLength)
-    await writeFully(file, zeros.subarray(0, length - at), at)
+  for (let at = 0; at < length;) {
+    const writes: Promise<void>[] = []
+    for (; at < length && writes.length < PAGES_AT_ONCE; at += PAGE.length)
+      writes.push(writeFully(file, PAGE.subarray(0, length - at), at))
+    await Promise.all(writes)
+  }
 }
 
 /** Atomically replaces a small file: a crash leaves the old content or the new one. */

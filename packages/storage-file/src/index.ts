@@ -1,11 +1,13 @@
 import type { Storage } from '@coracle/raft-core'
 import { SYSTEM_CALLS } from './disk.ts'
 import { FileStorage as AnyFileStorage } from './file-storage.ts'
+import type { WaitForSpace } from './full-disk.ts'
 import { SEGMENT_SIZES } from './write-ahead-log.ts'
 
 export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { isFileStorage } from './directory.ts'
 export { syncDirectory } from './files.ts'
+export type { WaitForSpace } from './full-disk.ts'
 export { fileStateFiles, type FileStateFilesOptions } from './state-files.ts'
 
 export interface FileStorageOptions {
@@ -28,6 +30,11 @@ export interface FileStorageOptions {
    * False: always fsync in the thread pool. Default true.
    */
   readonly blocking?: boolean
+  /**
+   * Waits if the next segment of the log cannot be allocated. That is tried when the current one is
+   * half full, so appends succeed for a while after `onFull`. Default: the append that needs it fails.
+   */
+  readonly waitForSpace?: WaitForSpace | undefined
 }
 
 export interface FileStorage extends Storage {
@@ -47,6 +54,7 @@ export function fileStorage(options: FileStorageOptions): FileStorage {
     fsync,
     createIfMissing,
     blocking,
+    waitForSpace: options.waitForSpace,
     calls: SYSTEM_CALLS,
     sizes: SEGMENT_SIZES,
   })

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { checkStateFileName, RaftError, type StateFiles } from '@coracle/raft-core'
 import { attempt, ioFailed } from './errors.ts'
 import { syncDirectory, syncFile, writeFully } from './files.ts'
+import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { Latency } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { OpenFile } from './open-file.ts'
@@ -12,25 +13,32 @@ export interface FileStateFilesOptions {
   readonly location: string
   /** Fsync every file. Without it, a power loss may lose files. Default true. */
   readonly fsync?: boolean
+  /** Default: a write to a full disk fails. */
+  readonly waitForSpace?: WaitForSpace | undefined
 }
 
 /** {@link StateFiles} in a directory, for a durable state machine. */
-export function fileStateFiles({ location, fsync = true }: FileStateFilesOptions): StateFiles {
+export function fileStateFiles({
+  location,
+  fsync = true,
+  waitForSpace,
+}: FileStateFilesOptions): StateFiles {
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
-  return new DirectoryFiles(location, fsync)
+  return new DirectoryFiles(location, fsync, waitForSpace)
 }
 
 /** The suffix of files that are being written. */
 const UNFINISHED = '.new'
 /** The maximum number of bytes per fsync: a larger one would delay the fsync of the log. */
 const MAX_SYNC_BYTES = 1 << 20
-/** The maximum number of open files. */
-const MAX_OPEN = 128
+/** The maximum number of open files: a server reserves few descriptors for its storage. */
+const MAX_OPEN = 32
 
 class DirectoryFiles implements StateFiles {
-  readonly #location: string
+  readonly location: string
   readonly #fsync: boolean
+  readonly #waitForSpace: WaitForSpace | undefined
   readonly #latency = new Latency()
   /** Settles when the directory is locked. */
   #lock: Promise<AsyncDisposable> | null = null
@@ -39,14 +47,15 @@ class DirectoryFiles implements StateFiles {
   /** The most recently used ones, in this order. */
   readonly #open = new Map<string, OpenFile>()
 
-  constructor(location: string, fsync: boolean) {
-    this.#location = location
+  constructor(location: string, fsync: boolean, waitForSpace: WaitForSpace | undefined) {
+    this.#waitForSpace = waitForSpace
+    this.location = location
     this.#fsync = fsync
   }
 
   async names(): Promise<readonly string[]> {
     await this.#use()
-    const names = await attempt(this.#location, () => readdir(this.#location))
+    const names = await attempt(this.location, () => readdir(this.location))
     return names.filter((name) => isStateFile(name))
   }
 
@@ -56,7 +65,7 @@ class DirectoryFiles implements StateFiles {
     if (this.#writing.has(name)) throw new RangeError(`the file ${name} is being written`)
     this.#writing.add(name)
     try {
-      if (await attempt(this.#location, () => exists(this.#path(name))))
+      if (await attempt(this.location, () => exists(this.#path(name))))
         throw new RangeError(`the file ${name} exists`)
       await this.#create(this.#path(name), chunks)
     } finally {
@@ -66,7 +75,7 @@ class DirectoryFiles implements StateFiles {
 
   read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array> {
     if (this.#latency.usesEventLoop(performance.now())) return this.readNow(name, offset, length)
-    return attempt(this.#location, () => this.#file(name).read(offset, length))
+    return attempt(this.location, () => this.#file(name).read(offset, length))
   }
 
   readNow(name: string, offset: number, length: number): Uint8Array {
@@ -76,7 +85,7 @@ class DirectoryFiles implements StateFiles {
       this.#latency.add(startedMs, performance.now())
       return bytes
     } catch (error) {
-      throw error instanceof RaftError ? error : ioFailed(this.#location, error)
+      throw error instanceof RaftError ? error : ioFailed(this.location, error)
     }
   }
 
@@ -85,7 +94,7 @@ class DirectoryFiles implements StateFiles {
     await this.#use()
     this.#open.get(name)?.close()
     this.#open.delete(name)
-    await attempt(this.#location, () => rm(this.#path(name), { force: true }))
+    await attempt(this.location, () => rm(this.#path(name), { force: true }))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -105,7 +114,7 @@ class DirectoryFiles implements StateFiles {
   }
 
   async #lockDirectory(): Promise<AsyncDisposable> {
-    const location = this.#location
+    const { location } = this
     await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
     const lock = await lockDirectory(location)
     try {
@@ -118,16 +127,16 @@ class DirectoryFiles implements StateFiles {
   }
 
   async #create(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const location = this.#location
+    const { location } = this
     const unfinished = `${path}${UNFINISHED}`
-    const file = await attempt(location, () => open(unfinished, 'w', 0o600))
+    const file = await this.#withSpace(() => open(unfinished, 'w', 0o600))
     try {
       let position = 0
       let unsynced = 0
       for await (const chunk of chunks)
         for (let at = 0; at < chunk.byteLength;) {
           const part = chunk.subarray(at, at + MAX_SYNC_BYTES - unsynced)
-          await attempt(location, () => writeFully(file, part, position))
+          await this.#withSpace(() => writeFully(file, part, position))
           at += part.byteLength
           position += part.byteLength
           unsynced += part.byteLength
@@ -143,9 +152,13 @@ class DirectoryFiles implements StateFiles {
     }
     await attempt(location, async () => {
       await file.close()
-      await rename(unfinished, path)
+      await this.#withSpace(() => rename(unfinished, path))
       if (this.#fsync) await syncDirectory(location)
     })
+  }
+
+  #withSpace<Result>(work: () => Promise<Result>): Promise<Result> {
+    return attempt(this.location, () => whenThereIsSpace(this.#waitForSpace, work))
   }
 
   #file(name: string): OpenFile {
@@ -163,7 +176,7 @@ class DirectoryFiles implements StateFiles {
   }
 
   #path(name: string): string {
-    return join(this.#location, name)
+    return join(this.location, name)
   }
 
   #checkOpen(): void {

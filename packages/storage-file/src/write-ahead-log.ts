@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { StorageError } from '@coracle/raft-core'
+import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { corruption, ioFailed } from './errors.ts'
 import { readFully, syncDirectory, syncFile, writeZeros } from './files.ts'
+import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { Place } from './places.ts'
 import {
@@ -17,8 +18,8 @@ import {
   type StoredRecord,
 } from './records.ts'
 
-/** The number of free segments that are kept for reuse. */
-const MAX_FREE = 4
+/** The number of free segments that are kept for reuse: a new one is written twice. */
+const MAX_FREE = 20
 
 /** An open file of a fixed size. */
 interface LogFile {
@@ -54,6 +55,7 @@ export interface LogParts {
   readonly disk: Disk
   readonly fsync: boolean
   readonly sizes: SegmentSizes
+  readonly waitForSpace?: WaitForSpace | undefined
   /** The state after all records so far. */
   readonly checkpoint: () => Checkpoint
 }
@@ -73,6 +75,7 @@ export class WriteAheadLog {
   #nextSegment = 1
   #lastRecord = 0
   #isPrepared = false
+  #isClosed = false
   #failure: StorageError | null = null
   /** The queue of changes to the list of segments. */
   #upkeep: Promise<unknown> = Promise.resolve()
@@ -161,7 +164,7 @@ export class WriteAheadLog {
 
   /** Also records the last record in the manifest, so that its corruption can be detected. */
   async close(): Promise<void> {
-    await this.#upkeep
+    await this.#inOrder(async () => (this.#isClosed = true))
     const { manifest } = this.#parts
     const lastRecord = this.#lastRecord
     // The records are durable even if this fails.
@@ -202,17 +205,24 @@ export class WriteAheadLog {
     const checkpoint = this.#parts.checkpoint()
     const needed = encodeRecord({ ...record, checkpoint }, empty).byteLength
     try {
-      const segment = await this.#inOrder(
-        async () =>
-          this.#unused().find(({ file }) => file.bytes >= needed) ??
-          (await this.#prepare(Math.max(this.#parts.sizes.bytes, needed))),
-      )
+      const segment = await this.#next(needed)
       this.#active = segment
       this.#isPrepared = false
       return await this.#put(segment, this.#encode(record, segment))
     } catch (error) {
       return this.#fail(error)
     }
+  }
+
+  /** An unused segment of at least this size. Others can be freed while it waits for space. */
+  #next(bytes: number): Promise<Segment> {
+    const { waitForSpace, sizes } = this.#parts
+    const find = async (): Promise<Segment> => {
+      if (this.#isClosed) throw new RaftError('STOPPED', 'the storage was disposed')
+      const unused = this.#unused().find(({ file }) => file.bytes >= bytes)
+      return unused ?? (await this.#prepare(Math.max(sizes.bytes, bytes)))
+    }
+    return whenThereIsSpace(waitForSpace, () => this.#inOrder(find))
   }
 
   #unused(): readonly Segment[] {
@@ -223,9 +233,8 @@ export class WriteAheadLog {
   #prepareNext(): void {
     if (this.#isPrepared) return
     this.#isPrepared = true
-    if (this.#unused().length > 0) return
     // If this fails, the write that needs the segment retries it, and reports the error.
-    this.#inOrder(() => this.#prepare(this.#parts.sizes.bytes)).catch(() => {})
+    this.#next(0).catch(() => {})
   }
 
   /** Adds a segment at the end. */

@@ -1,4 +1,4 @@
-/** Runs the command of a command line: a member, a local cluster, a migration or a snapshot command. */
+/** Runs the command of a command line: a member, a local cluster, a migration, a repair or a snapshot command. */
 import { isatty } from 'node:tty'
 import { dataDirOf, resolveConfig } from '../config/config.ts'
 import { isInitialized } from '../data-dir/identity.ts'
@@ -28,6 +28,10 @@ export async function runCommand(
     if (word === 'migrate') {
       const { runMigrateCommand } = await import('../migration/command.ts')
       return await runMigrateCommand(rest)
+    }
+    if (word === 'repair') {
+      const { runRepairCommand } = await import('../repair/command.ts')
+      return await runRepairCommand(rest)
     }
     if (args.includes('snapshot')) {
       const { runSnapshotCommand, snapshotArguments } = await import('../snapshots/command.ts')

@@ -2,7 +2,7 @@
 import { didYouMean } from './suggestions.ts'
 
 /** Accepted as the first argument. */
-export const COMMANDS = ['cluster', 'help', 'migrate', 'snapshot', 'version'] as const
+export const COMMANDS = ['cluster', 'help', 'migrate', 'repair', 'snapshot', 'version'] as const
 
 /** Commands that belong to `etcdctl`. */
 const OF_ETCDCTL = new Set(

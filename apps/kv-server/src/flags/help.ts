@@ -25,7 +25,8 @@ const ESSENTIAL = [
 const USAGE = `[flags]                one member of a distributed key-value store
        coracle cluster [flags]        a local cluster of three members, for development
        coracle snapshot <command>     inspects or restores a snapshot file
-       coracle migrate [flags]        moves data and clients from etcd, or back`
+       coracle migrate [flags]        moves data and clients from etcd, or back
+       coracle repair [flags]         replaces a corrupted state by that of another member`
 
 const EXAMPLES = `Quick start (etcdctl in another terminal):
 

@@ -14,7 +14,10 @@ import { urlsOfAddress } from '../peers/addresses.ts'
 import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'
 
-export interface ClientApiParts extends Pick<EtcdServerOptions, 'node' | 'stateMachine'> {
+export interface ClientApiParts extends Pick<
+  EtcdServerOptions,
+  'node' | 'stateMachine' | 'isDiskFull'
+> {
   readonly metrics: EtcdMetrics
   readonly log: Log
   /** Certificates. Default: no TLS. */
@@ -32,7 +35,7 @@ export async function serveClients(
   config: ServerConfig,
   parts: ClientApiParts,
 ): Promise<EtcdServer> {
-  const { node, stateMachine, metrics, admit, defragment, log, security } = parts
+  const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
   return etcdServer({
     node,
     stateMachine,
@@ -57,6 +60,7 @@ export async function serveClients(
         throw error
       }),
     ...(defragment === undefined ? {} : { defragment }),
+    ...(isDiskFull === undefined ? {} : { isDiskFull }),
     ...(admit === undefined ? {} : { admit }),
     electionTimeoutMs: config.electionMs,
     limits: {

@@ -1,8 +1,9 @@
 /** HTTP/1.1 requests to other members, with timeouts and a maximum response size. */
-import { Agent as HttpAgent, request as httpRequest } from 'node:http'
+import { Agent as HttpAgent, type IncomingMessage, request as httpRequest } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { ConnectionOptions } from 'node:tls'
 import type { ForwardedAnswer, ForwardedCall } from '@coracle/etcd-api'
+import type { StoredSnapshot } from '@coracle/raft-core'
 import { parseAddress } from '@coracle/raft-core/transport'
 import { urlsOfAddress } from './addresses.ts'
 import {
@@ -14,8 +15,11 @@ import {
   parseClusterView,
   parseHash,
   parseRefusal,
+  readBody,
   type RemoteHash,
+  STATE_PATH,
 } from './protocol.ts'
+import { IDLE_TIMEOUT_MS, receiveState } from './state-transfer.ts'
 
 const MAX_ANSWER_BYTES = 8 << 20
 
@@ -120,7 +124,35 @@ export async function askHash(
   return null
 }
 
-function ask({ method, base, path, clusterId, body, tls, ...times }: Question): Promise<Answer> {
+/** The newest state of a member, for a state machine with this `snapshotBase`. `timeoutMs` is for connecting. */
+export async function askState(
+  base: string,
+  body: Uint8Array,
+  options: AskOptions,
+): Promise<StoredSnapshot> {
+  const question = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
+  const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
+  if (response.statusCode === 200) return receiveState(response)
+  const why = new TextDecoder().decode(await bodyOf(response, base)).trim()
+  throw new Error(`${base} answered with status ${response.statusCode}: ${why.slice(0, 200)}`)
+}
+
+async function ask(question: Question): Promise<Answer> {
+  const response = await send(question, { signal: AbortSignal.timeout(question.timeoutMs) })
+  return { status: response.statusCode ?? 0, body: await bodyOf(response, question.base) }
+}
+
+async function bodyOf(response: IncomingMessage, base: string): Promise<Uint8Array> {
+  const body = await readBody(response, MAX_ANSWER_BYTES)
+  if (body === null) throw new Error(`the response of ${base} exceeds ${MAX_ANSWER_BYTES} bytes`)
+  return body
+}
+
+/** Resolves when the response begins. The request ends by a signal, or by an idle timeout. */
+function send(
+  { method, base, path, clusterId, body, tls, ...times }: Question,
+  limit: { readonly signal: AbortSignal } | { readonly timeout: number },
+): Promise<IncomingMessage> {
   const address = parseAddress(base)
   if (address === null) return Promise.reject(new Error(`${base} is not a valid peer URL`))
   const { secure, ...place } = address
@@ -131,23 +163,9 @@ function ask({ method, base, path, clusterId, body, tls, ...times }: Question): 
   const { timeoutMs, connectTimeoutMs = timeoutMs } = times
   return new Promise((resolve, reject) => {
     const headers = clusterId === undefined ? {} : { [CLUSTER_HEADER]: clusterId }
-    const signal = AbortSignal.timeout(timeoutMs)
     const agent = secure === true ? secureAgent : plainAgent
-    const how = { ...tls, ...to, path, method, headers, signal, agent }
-    const asked = request(how, (response) => {
-      const chunks: Uint8Array[] = []
-      let bytes = 0
-      response.on('data', (chunk: Uint8Array) => {
-        bytes += chunk.length
-        chunks.push(chunk)
-        if (bytes > MAX_ANSWER_BYTES)
-          asked.destroy(new Error(`the response of ${base} exceeds ${MAX_ANSWER_BYTES} bytes`))
-      })
-      response.on('error', reject)
-      response.on('end', () =>
-        resolve({ status: response.statusCode ?? 0, body: new Uint8Array(Buffer.concat(chunks)) }),
-      )
-    })
+    const asked = request({ ...tls, ...to, ...limit, path, method, headers, agent }, resolve)
+    asked.on('timeout', () => asked.destroy(new Error(`${base} stopped responding`)))
     let isConnected = false
     const deadline = setTimeout(
       () => asked.destroy(new Error(`connecting to ${base} timed out`)),

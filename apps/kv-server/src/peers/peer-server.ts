@@ -7,7 +7,7 @@ import {
   ETCD_VERSION,
   type ForwardedAnswer,
 } from '@coracle/etcd-api'
-import type { KvStateMachine } from '@coracle/kv-state-machine'
+import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { urlsOfAddress } from './addresses.ts'
 import {
@@ -16,16 +16,21 @@ import {
   FORWARD_PATH,
   HASH_PATH,
   MEMBERS_PATH,
+  readBody,
   type RemoteHash,
+  STATE_PATH,
   VERSION_PATH,
 } from './protocol.ts'
+import { sendState } from './state-transfer.ts'
 
 /** The parts of a running member that answer requests. */
 export interface PeerAnswers {
   /** In hexadecimal. */
   readonly clusterId: string
-  readonly node: Pick<RaftNode, 'status'>
+  readonly node: Pick<RaftNode, 'status' | 'snapshot'>
   readonly stateMachine: KvStateMachine
+  /** The same state machine, if it is on disk. */
+  readonly durable?: KvOnDisk | undefined
   readonly answerForwarded: (path: string, request: Uint8Array) => Promise<ForwardedAnswer>
 }
 
@@ -93,11 +98,24 @@ async function answer(
   const body = await readBody(request, maxBytes)
   if (body === null) return send(response, 413, 'the request is too large')
   if (url === HASH_PATH) return sendJson(response, await hashOf(answers.stateMachine, body))
+  if (url === STATE_PATH) return answerState(answers, body, response)
   if (!url.startsWith(`${FORWARD_PATH}/`)) return send(response, 404, 'not found')
   const outcome = await answers.answerForwarded(url.slice(FORWARD_PATH.length), body)
   if ('code' in outcome) return sendJson(response, outcome, 422)
   response.setHeader('content-type', 'application/x-protobuf')
   response.end(outcome.response)
+}
+
+/** The snapshot is a new one: it has to reach the start of the other member's log. */
+async function answerState(
+  { node, durable }: PeerAnswers,
+  base: Uint8Array,
+  response: ServerResponse,
+): Promise<void> {
+  await node.snapshot()
+  const snapshot = (await durable?.readSnapshot(base)) ?? null
+  if (snapshot === null) send(response, 404, 'not found')
+  else await sendState(response, snapshot)
 }
 
 function viewOf({ clusterId, node, stateMachine }: PeerAnswers): ClusterView {
@@ -127,17 +145,6 @@ async function hashOf(stateMachine: KvStateMachine, body: Uint8Array): Promise<R
   if (result.type === 'failure') return { refused: result.code }
   const { hash, compactRevision } = result
   return { hash, compactRevision, revision: result.hashRevision }
-}
-
-async function readBody(request: IncomingMessage, maxBytes: number): Promise<Uint8Array | null> {
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  for await (const chunk of request as AsyncIterable<Uint8Array>) {
-    bytes += chunk.length
-    if (bytes > maxBytes) return null
-    chunks.push(chunk)
-  }
-  return new Uint8Array(Buffer.concat(chunks))
 }
 
 function sendJson(response: ServerResponse, value: object, status = 200): void {

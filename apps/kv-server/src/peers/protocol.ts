@@ -1,6 +1,6 @@
 /**
  * The HTTP protocol between members, on the peer port as in etcd: the member list, requests forwarded to the
- * leader, and hashes for data corruption checks.
+ * leader, hashes for data corruption checks, and the state for a repair.
  */
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 
@@ -12,6 +12,7 @@ export const VERSION_PATH = '/version'
 /** Followed by the gRPC path of the method. */
 export const FORWARD_PATH = '/forward'
 export const HASH_PATH = '/hashkv'
+export const STATE_PATH = '/state'
 
 /** The response of {@link MEMBERS_PATH}: the cluster according to one member. */
 export interface ClusterView {
@@ -35,6 +36,21 @@ export interface RemoteMember {
 export type RemoteHash =
   | { readonly hash: number; readonly compactRevision: number; readonly revision: number }
   | { readonly refused: string }
+
+/** Null if the body is larger than `maxBytes`. */
+export async function readBody(
+  message: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+): Promise<Uint8Array | null> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of message) {
+    bytes += chunk.length
+    if (bytes > maxBytes) return null
+    chunks.push(chunk)
+  }
+  return new Uint8Array(Buffer.concat(chunks))
+}
 
 /** Null if the text is not a valid response. */
 export function parseClusterView(text: string): ClusterView | null {

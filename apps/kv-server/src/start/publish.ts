@@ -1,6 +1,11 @@
 /** Publishes the name and the client URLs of this member to the cluster. */
 import { encodeCommand, type MemberAttributes } from '@coracle/kv-state-machine'
 import { RaftError, type RaftNode } from '@coracle/raft-core'
+import type { ServerConfig } from '../config/config.ts'
+
+export function attributesOf({ member, advertiseClientUrls }: ServerConfig): MemberAttributes {
+  return { id: member.nodeId, name: member.name, clientUrls: advertiseClientUrls }
+}
 
 /**
  * Proposes the attributes, and retries until the proposal is applied; it is idempotent. Resolves with true

@@ -33,11 +33,19 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
   return `${advice}: ${steps.join(' ')}${alone}`
 }
 
+/** A suffix for errors about the keys on disk, which other members have, too. */
+export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
+  return (
+    `; copy the state of another member with \`coracle repair --data-dir ${quoted(dataDir)} --from PEER_URL\`. ` +
+    'If there is no other member, restore a snapshot with `coracle snapshot restore`'
+  )
+}
+
 /** Null if the member need not be replaced. Errors about corruption contain the advice already. */
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
-    return '; put its own log back, or replace this member of the cluster by a new one'
+    return '; put its own files back, or, if only `state` is lost, run `coracle repair`, or replace this member of the cluster by a new one'
   // The log contradicts what this member acknowledged: it may be an older copy of the data.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null

@@ -10,6 +10,7 @@ import {
   RemovedError,
   withIdentity,
 } from '../data-dir/identity.ts'
+import { diskSpace } from '../data-dir/disk-space.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { transportOf } from '../listen/peers.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
@@ -20,7 +21,7 @@ import { hasMoved, newAddressOf } from '../peers/moving.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { startFirst } from './first-start.ts'
-import { howToReplace } from './replacement.ts'
+import { howToRepair, howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
 import { stateOf } from './state.ts'
@@ -102,8 +103,14 @@ async function runUntil(
   await clearSockets(config)
   using peers = peerServer({ maxRequestBytes: config.maxRequestBytes })
   const limits = connectionLimits(config)
-  const storage = await storageOf(config)
-  const state = stateOf(config)
+  const space = diskSpace(config.dataDir, log, stop)
+  const storage = await storageOf(config, { waitForSpace: space })
+  const onCorruption = (error: Error): never => {
+    // Fail-stop: clients go to other members, instead of getting errors for some keys here.
+    log.fatal(explain(error) + howToRepair(config))
+    process.exit(FAILED)
+  }
+  const state = stateOf(config, { waitForSpace: space, onCorruption })
   const transport = await transportOf(config, {
     log,
     security,
@@ -117,7 +124,16 @@ async function runUntil(
     const address = newAddressOf(config, identity)
     const { stateMachine } = state
     const own = { storage, transport, stateMachine }
-    const parts = { ...own, security, log, peers, admit, address, defragment }
+    const parts = {
+      ...own,
+      security,
+      log,
+      peers,
+      admit,
+      address,
+      defragment,
+      isDiskFull: space.isFull,
+    }
     const server = await startServer(config, { ...parts, signal: stop })
     const moving = address === null ? null : recordNewAddress(server, address, { config, log })
     const greeting = greet(server, { config, tell })
@@ -126,6 +142,7 @@ async function runUntil(
       using _ = await reportToServiceManager(server.ready, { log })
       await untilStopped(stop, server)
     } finally {
+      space[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
       await Promise.all([moving, greeting])
     }

@@ -2,6 +2,7 @@
 import { etcdMetrics, type EtcdServer } from '@coracle/etcd-api'
 import {
   type DurableKvStateMachine,
+  type KvOnDisk,
   type KvResult,
   type KvStateMachine,
   kvStateMachine,
@@ -24,7 +25,7 @@ import { compareWith, type Comparison, differing } from '../peers/corruption.ts'
 
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
-import { publishMember } from './publish.ts'
+import { attributesOf, publishMember } from './publish.ts'
 
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage
@@ -61,8 +62,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     autoCompaction === null ? 'auto-compaction disabled' : 'auto-compaction enabled',
   )
   const environment = systemEnvironment()
-  const durable = parts.stateMachine
-  const stateMachine = durable ?? kvStateMachine()
+  const durable = parts.stateMachine?.cooperative(environment)
+  const stateMachine = parts.stateMachine ?? kvStateMachine()
   const metrics = etcdMetrics()
   const logEvent = logEvents(log)
   const node = await startNode<KvResult>({
@@ -76,7 +77,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     stateMachine:
       durable === undefined
         ? stateMachine.cooperative(environment)
-        : metrics.measureStateMachine(durable.cooperative(environment)),
+        : metrics.measureStateMachine(durable),
     trace(event) {
       metrics.trace(event)
       logEvent(event)
@@ -86,10 +87,20 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   try {
     if (config.initialCorruptCheck)
       await checkInitialCorruption(node, { ...askingOf(config, parts.security), stateMachine })
-    const api = await serveClients(config, { ...parts, node, stateMachine, metrics })
+    const defragment = async (): Promise<void> => {
+      if (durable !== undefined) await defragmentState(durable, node, config)
+      await parts.defragment?.()
+    }
+    const api = await serveClients(config, { ...parts, node, stateMachine, metrics, defragment })
     parts.security?.renewClients(api)
     const { answerForwarded } = api
-    peers?.serve({ clusterId: config.clusterId.toString(16), node, stateMachine, answerForwarded })
+    peers?.serve({
+      clusterId: config.clusterId.toString(16),
+      node,
+      stateMachine,
+      durable,
+      answerForwarded,
+    })
     return new Member(config, { ...parts, node, stateMachine, api })
   } catch (error) {
     await node[Symbol.asyncDispose]()
@@ -115,6 +126,18 @@ function nodeOptions(config: ServerConfig) {
     snapshotEntries,
     keepEntries,
   }
+}
+
+/** Files are removed by a snapshot, which needs a new entry: without a quorum, by a later one. */
+async function defragmentState(
+  state: KvOnDisk,
+  node: RaftNode,
+  config: ServerConfig,
+): Promise<void> {
+  await state.defragment()
+  const signal = AbortSignal.timeout(config.electionMs)
+  await publishMember(node, attributesOf(config), { signal })
+  await node.snapshot()
 }
 
 /** A member with corrupt data must not serve clients. */
@@ -181,11 +204,10 @@ class Member implements Server {
     }
   }
 
-  async #publish({ member, advertiseClientUrls, listenClients }: ServerConfig): Promise<boolean> {
+  async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
-    const attributes = { id: member.nodeId, name: member.name, clientUrls: advertiseClientUrls }
-    const isPublished = await publishMember(this.node, attributes, { signal })
-    const addresses = listenClients.map(formatEndpoint)
+    const isPublished = await publishMember(this.node, attributesOf(config), { signal })
+    const addresses = config.listenClients.map(formatEndpoint)
     if (isPublished) this.#log.info({ addresses }, 'ready to serve client requests')
     return isPublished
   }

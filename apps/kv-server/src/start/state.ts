@@ -1,6 +1,10 @@
 /** The key-value store of a member, in the data directory beside Raft's log. */
-import { durableKvStateMachine, type DurableKvStateMachine } from '@coracle/kv-state-machine'
-import { fileStateFiles } from '@coracle/storage-file'
+import {
+  durableKvStateMachine,
+  type DurableKvStateMachine,
+  type DurableKvStateMachineOptions,
+} from '@coracle/kv-state-machine'
+import { fileStateFiles, type FileStateFilesOptions } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
 import { stateLocation } from '../data-dir/identity.ts'
 
@@ -9,9 +13,12 @@ export interface MemberState extends AsyncDisposable {
 }
 
 /** The directory is created at the first use. */
-export function stateOf(config: Pick<ServerConfig, 'dataDir' | 'fsync'>): MemberState {
-  const files = fileStateFiles({ location: stateLocation(config), fsync: config.fsync })
-  const stateMachine = durableKvStateMachine(files)
+export function stateOf(
+  config: Pick<ServerConfig, 'dataDir' | 'fsync'>,
+  options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},
+): MemberState {
+  const files = fileStateFiles({ location: stateLocation(config), fsync: config.fsync, ...options })
+  const stateMachine = durableKvStateMachine(files, options)
   return {
     stateMachine,
     async [Symbol.asyncDispose]() {

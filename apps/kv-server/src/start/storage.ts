@@ -1,6 +1,6 @@
 /** The storage of Raft's log and snapshots in the data directory. */
 import type { Storage } from '@coracle/raft-core'
-import { fileStorage, isFileStorage } from '@coracle/storage-file'
+import { fileStorage, type FileStorageOptions, isFileStorage } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
 import { contentOf, storageLocation } from '../data-dir/identity.ts'
 
@@ -15,12 +15,15 @@ export interface MemberStorage extends Storage {
  */
 export async function storageOf(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
-  { createIfMissing = false }: { readonly createIfMissing?: boolean } = {},
+  {
+    createIfMissing = false,
+    waitForSpace,
+  }: Pick<FileStorageOptions, 'createIfMissing' | 'waitForSpace'> = {},
 ): Promise<MemberStorage> {
   const location = storageLocation(config)
   const options = { location, fsync: config.fsync, createIfMissing }
   const kind = (await existingKind(location)) ?? config.storage
-  if (kind === 'file') return fileStorage(options)
+  if (kind === 'file') return fileStorage({ ...options, waitForSpace })
   // Most members do not need LevelDB.
   const { levelStorage } = await import('@coracle/storage-level')
   return levelStorage(options)

@@ -70,6 +70,7 @@ export interface ResolvedOptions {
   readonly maxLearners: number
   readonly forward: Forward | null
   readonly defragment: () => Promise<void>
+  readonly isDiskFull: () => boolean
   readonly limits: EtcdLimits
   readonly electionTimeoutMs: number
   readonly auth: Required<EtcdAuthOptions>

@@ -37,9 +37,12 @@ const READY: Readonly<Record<string, Check>> = {
   non_learner: nonLearner,
 }
 
-/** The alarms of all members, with etcd's names. */
-function alarmsOf({ options: { stateMachine } }: ServiceContext): readonly string[] {
-  return stateMachine.alarms().map(({ type }) => (type === 'no-space' ? 'NOSPACE' : 'CORRUPT'))
+/** The alarms of all members with etcd's names, and a full disk of this one. */
+function alarmsOf({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
+  const alarms = stateMachine
+    .alarms()
+    .map(({ type }) => (type === 'no-space' ? 'NOSPACE' : 'CORRUPT'))
+  return isDiskFull() ? [...alarms, 'NOSPACE'] : alarms
 }
 
 /** The endpoints by path, including those of single checks. */

@@ -52,10 +52,11 @@ export function maintenanceService(
 
 /** The local state of this member, without a read barrier, so that it works without a leader. */
 function statusOf(context: ServiceContext): Init<StatusResponse> {
-  const { node, stateMachine, limits } = context.options
+  const { node, stateMachine, limits, isDiskFull } = context.options
   const status = node.status()
   context.leadership.observe(status)
   const noLeader = status.leader === null ? [errors.noLeader.message] : []
+  const diskFull = isDiskFull() ? ['no space left on the disk of this member'] : []
   const { downgradeTarget } = stateMachine
   return {
     header: context.header(stateMachine.revision),
@@ -65,7 +66,7 @@ function statusOf(context: ServiceContext): Init<StatusResponse> {
     raftIndex: status.commitIndex,
     raftTerm: status.term,
     raftAppliedIndex: status.appliedIndex,
-    errors: [...noLeader, ...stateMachine.alarms().map(describeAlarm)],
+    errors: [...noLeader, ...diskFull, ...stateMachine.alarms().map(describeAlarm)],
     dbSizeInUse: stateMachine.sizeInUse,
     isLearner: context.leadership.learner,
     storageVersion: ETCD_STORAGE_VERSION,
@@ -106,7 +107,7 @@ async function hashKv(
 
 /**
  * Defragments memory and disk immediately. Unlike in etcd, requests continue meanwhile, and it is
- * optional: compaction frees memory, and LevelDB frees files, without it. Concurrent calls share one
+ * optional: compaction frees memory and files without it. Concurrent calls share one
  * run.
  */
 function defragment(context: ServiceContext, times: MaintenanceTimes): () => Promise<object> {

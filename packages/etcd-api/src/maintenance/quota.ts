@@ -18,9 +18,11 @@ export interface Quota {
 
 /** A quota of 0 bytes means no limit. */
 export function quota(context: ServiceContext): Quota {
-  const { stateMachine, limits } = context.options
+  const { stateMachine, limits, isDiskFull } = context.options
   return {
     check(costBytes) {
+      // The rest of the log's space is left to elections, leases and deletions.
+      if (costBytes > 0 && isDiskFull()) throw errors.noSpace
       if (costBytes === 0 || limits.quotaBackendBytes === 0) return
       if (stateMachine.sizeInUse + costBytes < limits.quotaBackendBytes) return
       raiseAlarm(context, 'no-space')

@@ -1,0 +1,65 @@
+/** `coracle repair`: takes the flags of the member, for its data directory and its certificates. */
+import { stat } from 'node:fs/promises'
+import { UsageError } from '../command-line/usage.ts'
+import { dataDirOf, resolveConfig } from '../config/config.ts'
+import { isInitialized, storageLocation } from '../data-dir/identity.ts'
+import { parseCommandLine } from '../flags/parse.ts'
+import { explain } from '../log/explain.ts'
+import { createLog } from '../log/log.ts'
+import { progressBar } from '../status-line.ts'
+import { openSecurity } from '../tls/security.ts'
+import { repairState } from './repair-state.ts'
+
+const OK = 0
+const FAILED = 1
+
+const HELP = `Usage: coracle repair --from PEER_URL --data-dir DIR [flags of the member]
+
+Replaces the corrupted or lost state of a stopped member by a copy from a running one. The member keeps its
+identity and its log. The disk needs space for the copy.
+
+Flags:
+  --from <url>      a peer URL of another member, as in \`etcdctl member list\`
+  --data-dir <dir>  the data directory to repair
+
+With TLS between members, add the --peer-... flags of this member, or its --config-file.
+`
+
+/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+export async function runRepairCommand(args: readonly string[]): Promise<number> {
+  const words = args.flatMap((arg) => /^(--from)=(.*)$/s.exec(arg)?.slice(1) ?? [arg])
+  const at = words.indexOf('--from')
+  const [, from] = at < 0 ? [] : words.splice(at, 2)
+  const asked = parseCommandLine(words, process.env, { isTerminal: false })
+  if (asked.type !== 'run') {
+    process.stdout.write(HELP)
+    return OK
+  }
+  if (from === undefined)
+    throw new UsageError('repair needs --from, a peer URL of another member; see --help')
+  const dataDir = dataDirOf(asked.settings)
+  await checkDirectory(dataDir)
+  const { peerTls } = resolveConfig(asked.settings, { isInitialized: true })
+  try {
+    using security = await openSecurity(
+      { clientTls: null, peerTls },
+      createLog('error', process.stderr),
+    )
+    using progress = progressBar(process.stderr)
+    await repairState({ dataDir, from, tls: security.askingPeers(), progress })
+  } catch (error) {
+    process.stderr.write(`coracle: the state was not repaired: ${explain(error)}\n`)
+    return FAILED
+  }
+  process.stdout.write(`Copied the state of ${from} to ${dataDir}. Start the member as before.\n`)
+  return OK
+}
+
+async function checkDirectory(dataDir: string): Promise<void> {
+  if (!isInitialized(dataDir))
+    throw new UsageError(`${dataDir} is not the data directory of a member: see --data-dir`)
+  // The member could not read the files of another user.
+  const log = await stat(storageLocation({ dataDir })).catch(() => null)
+  if (log !== null && log.uid !== (process.getuid?.() ?? log.uid))
+    throw new UsageError(`run repair as the user of the member, with the ID ${log.uid}`)
+}

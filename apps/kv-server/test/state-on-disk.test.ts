@@ -1,0 +1,140 @@
+/** The state of real members on full and corrupted disks. */
+import { execFile } from 'node:child_process'
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { describe, expect, test } from 'vitest'
+import {
+  builtProgram,
+  concurrently,
+  expectAllHold,
+  startCluster,
+  type TestCluster,
+  type TestMember,
+  until,
+} from './members.ts'
+
+const VALUE = 'v'.repeat(20_000)
+
+async function fill({ client }: TestMember, count: number): Promise<ReadonlyMap<string, string>> {
+  await concurrently(count, 10, (i) => client.put(`key/${i}`, VALUE))
+  return new Map(Array.from({ length: count }, (_, i) => [`key/${i}`, VALUE]))
+}
+
+async function post(
+  { address }: TestMember,
+  path: string,
+  request: object = {},
+): Promise<Record<string, unknown>> {
+  const response = await fetch(`http://${address}/v3/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(request),
+  })
+  expect(response.status).toBe(200)
+  return (await response.json()) as Record<string, unknown>
+}
+
+/** The largest first. */
+async function segmentFiles({ plan }: TestMember) {
+  const state = join(plan.dataDir, 'state')
+  const names = (await readdir(state)).filter((name) => /^segments-\d+$/.test(name))
+  const files = names.map(async (name) => {
+    const path = join(state, name)
+    return { name, path, bytes: (await stat(path)).size }
+  })
+  return (await Promise.all(files)).sort((a, b) => b.bytes - a.bytes)
+}
+
+describe('a member with a full disk', () => {
+  async function fillDisk({ directory, members }: TestCluster) {
+    const [member] = members as [TestMember]
+    const marker = join(directory, 'full')
+    const fixture = new URL('full-disk.fixture.js', import.meta.url).href
+    await member.kill()
+    await member.restart({
+      through: ['env', `DISK_IS_FULL=${marker}`, `NODE_OPTIONS=--import=${fixture}`],
+    })
+    // From here on the log has segments of the full size.
+    const acknowledged = new Map(await fill(member, 100))
+    await writeFile(marker, '')
+    const putMore = async (): Promise<void> => {
+      for (let i = 0; i < 2_000; i++) {
+        await member.client.put(`key/${i % 100}`, `${i}${VALUE}`)
+        acknowledged.set(`key/${i % 100}`, `${i}${VALUE}`)
+      }
+    }
+    await expect(putMore()).rejects.toThrow('database space exceeded')
+    return { member, acknowledged, makeSpace: () => rm(marker) }
+  }
+
+  test('says so, serves reads, and continues when there is space', async () => {
+    await using cluster = await startCluster({ size: 1 })
+    const { member, acknowledged, makeSpace } = await fillDisk(cluster)
+    await member.logged(({ level, msg }) => level === 'error' && msg.includes('the disk is full'))
+    expect(await (await fetch(`http://${member.address}/health`)).text()).toContain('NOSPACE')
+    await expectAllHold([member], 'key/', acknowledged)
+    await makeSpace()
+    await member.logged(({ msg }) => msg === 'the disk has space again')
+    await expectAllHold([member], 'key/', await fill(member, 100))
+  })
+
+  test('shuts down gracefully, and has lost nothing', async () => {
+    await using cluster = await startCluster({ size: 1 })
+    const { member, acknowledged } = await fillDisk(cluster)
+    member.process.stop()
+    expect(await member.process.exited).toMatchObject({ code: 0 })
+    await member.restart()
+    await expectAllHold([member], 'key/', acknowledged)
+  })
+})
+
+test('a corrupted file stops the member, which names it, and one command repairs it', async () => {
+  await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
+  const [damaged, other] = cluster.members as [TestMember, TestMember]
+  const repair = (port: number = other.plan.peerPort) =>
+    promisify(execFile)(process.execPath, [
+      builtProgram('main'),
+      'repair',
+      `--data-dir=${damaged.plan.dataDir}`,
+      `--from=http://127.0.0.1:${port}`,
+    ])
+  const acknowledged = await fill(damaged, 100)
+  await post(damaged, 'maintenance/defragment')
+  await expect(repair()).rejects.toThrow(/not repaired: .* in use/)
+  await damaged.kill()
+  const { name, path } = (await segmentFiles(damaged))[0]!
+  await writeFile(path, (await readFile(path)).fill('w', 1_000, 1_001))
+
+  await damaged.restart()
+  await expect(damaged.client.list('key/')).rejects.toThrow()
+  const { code, why } = await damaged.process.exited
+  expect(code).toBe(1)
+  expect(why).toContain(`${damaged.plan.dataDir}/state is corrupted: the file ${name}`)
+  expect(why).toContain(`coracle repair --data-dir ${damaged.plan.dataDir} --from`)
+
+  await expect(repair(damaged.plan.peerPort)).rejects.toThrow(/not repaired: .*ECONNREFUSED/)
+  expect(await readdir(damaged.plan.dataDir)).toEqual(['member.json', 'raft', 'state'])
+  await until('the others go on', () => other.client.put('key/later', '1').catch(() => null))
+  await repair()
+  await damaged.restart()
+  await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
+})
+
+test('dbSize is what the files take, and a defragmentation returns the unused part', async () => {
+  await using cluster = await startCluster({ size: 1 })
+  const [member] = cluster.members as [TestMember]
+  const expectMegabytes = async (size: number, inUse: number): Promise<void> => {
+    const { dbSize, dbSizeInUse } = await post(member, 'maintenance/status')
+    const onDisk = (await segmentFiles(member)).reduce((sum, { bytes }) => sum + bytes, 0)
+    const found = [onDisk, dbSize, dbSizeInUse].map((bytes) => Math.floor(Number(bytes) / 1e6))
+    expect(found).toEqual([size, size, inUse])
+  }
+  for (let round = 0; round < 3; round++) await fill(member, 100)
+  await post(member, 'maintenance/defragment')
+  await expectMegabytes(6, 6)
+  await post(member, 'kv/compaction', { revision: 301 })
+  const { dbSize, dbSizeInUse } = await post(member, 'maintenance/status')
+  expect(Number(dbSize) / Number(dbSizeInUse)).toBeGreaterThan(2.9)
+  await post(member, 'maintenance/defragment')
+  await expectMegabytes(2, 2)
+})
