@@ -62,7 +62,8 @@ export class Layout {
   #addAt(level: number, keyBytes: number, valueBytes: number): void {
     const bytes = ELEMENT_BYTES + keyBytes + valueBytes
     let page = this.#open[level] ?? this.#openPage(level)
-    if (page.count > 0 && page.bytes + bytes > this.pageSize) {
+    // A branch has two children at least, or long keys would need ever more levels.
+    if (page.count >= (level === 0 ? 1 : 2) && page.bytes + bytes > this.pageSize) {
       this.#finish(level, false)
       page = this.#openPage(level)
     }

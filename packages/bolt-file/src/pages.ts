@@ -37,13 +37,19 @@ const MAX_BYTES_AT_ONCE = 1 << 28
 /** While pages are read in their order in the file, ever more of them are read at once. */
 const MAX_READ_AHEAD_BYTES = 1 << 19
 
+/** Bytes that were read, and their place in the file. */
+interface Window {
+  readonly bytes: Uint8Array
+  readonly offset: number
+}
+
+const NO_WINDOW: Window = { bytes: new Uint8Array(0), offset: 0 }
+
 export class Pages {
   readonly meta: Meta
   readonly #source: BoltSource
-  /** The last bytes read, and their place in the file. */
-  #window: Uint8Array = new Uint8Array(0)
-  #windowOffset = 0
-  #readAheadBytes = 0
+  /** The last one used comes first. With two, reading a branch does not end the run of leaves. */
+  #windows: readonly [Window, Window] = [NO_WINDOW, NO_WINDOW]
   readonly #onRead: (page: Page) => void
 
   constructor(source: BoltSource, meta: Meta, onRead: (page: Page) => void = () => {}) {
@@ -69,19 +75,19 @@ export class Pages {
   }
 
   async #bytes(offset: number, length: number): Promise<Uint8Array> {
-    const start = offset - this.#windowOffset
-    if (start < 0 || start + length > this.#window.length) {
-      const isNext = start >= 0 && start <= this.#window.length
-      this.#readAheadBytes = isNext
-        ? Math.min(Math.max(this.#readAheadBytes, this.meta.pageSize) * 2, MAX_READ_AHEAD_BYTES)
-        : this.meta.pageSize
-      const end = this.meta.highWater * this.meta.pageSize
-      const wanted = Math.min(Math.max(length, this.#readAheadBytes), end - offset)
-      this.#window = await readFully(this.#source, offset, wanted)
-      this.#windowOffset = offset
+    const { pageSize, highWater } = this.meta
+    const [last, earlier] = this.#windows
+    const reaches = (window: Window): boolean =>
+      offset >= window.offset && offset <= window.offset + window.bytes.length + pageSize
+    let window = this.#windows.find(reaches)
+    const other = window === last ? earlier : last
+    if (window === undefined || offset + length > window.offset + window.bytes.length) {
+      const ahead = Math.min(2 * (window?.bytes.length ?? 0), MAX_READ_AHEAD_BYTES)
+      const wanted = Math.min(Math.max(length, pageSize, ahead), highWater * pageSize - offset)
+      window = { bytes: await readFully(this.#source, offset, wanted), offset }
     }
-    const at = offset - this.#windowOffset
-    return this.#window.subarray(at, at + length)
+    this.#windows = [window, other]
+    return window.bytes.subarray(offset - window.offset, offset - window.offset + length)
   }
 }
 

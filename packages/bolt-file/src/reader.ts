@@ -45,7 +45,7 @@ export interface BoltFileOptions {
 const MAX_DEPTH = 48
 
 /**
- * Opens a database for reading. Nobody may write to the file meanwhile. This and all reads reject
+ * Opens a database for reading. The file must not change meanwhile. This and all reads reject
  * with a {@link BoltFileError} if the file is damaged.
  */
 export async function openBolt(

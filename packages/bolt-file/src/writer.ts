@@ -84,6 +84,8 @@ interface Element {
   readonly value: Uint8Array | number
 }
 
+const BUFFER_BYTES = 64 << 10
+
 class Writer implements BoltWriter {
   readonly #size: BoltSize
   readonly #layout: Layout
@@ -93,6 +95,8 @@ class Writer implements BoltWriter {
   readonly #buckets: { readonly name: Uint8Array; root: number }[] = []
   #lastKey: Uint8Array | null = null
   #pages: Uint8Array[] = []
+  /** Memory for the next pages: a buffer for each would cost more than filling it. */
+  #unused = new Uint8Array(0)
 
   constructor(size: BoltSize) {
     this.#size = size
@@ -197,7 +201,10 @@ class Writer implements BoltWriter {
 
   #newPage(page: Omit<FullPage, 'level'> & { readonly flags: number }): Uint8Array {
     const { id, flags, count, pages } = page
-    const bytes = new Uint8Array(pages * this.#size.pageSize)
+    const length = pages * this.#size.pageSize
+    if (this.#unused.length < length) this.#unused = new Uint8Array(Math.max(length, BUFFER_BYTES))
+    const bytes = this.#unused.subarray(0, length)
+    this.#unused = this.#unused.subarray(length)
     writePageHeader(viewOf(bytes), { id, flags, count, overflow: pages - 1 })
     this.#pages.push(bytes)
     return bytes

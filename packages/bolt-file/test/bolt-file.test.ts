@@ -43,6 +43,16 @@ describe('a written file', () => {
     )
   })
 
+  test('holds keys of more than half a page', async () => {
+    const keys = Array.from({ length: 9 }, (_, i) => new Uint8Array(3_000).fill(i))
+    const file = writeAll(
+      [{ name: Uint8Array.of(1), entries: keys.map((key) => [key, key]) }],
+      4_096,
+    )
+    await checkBolt(sourceOf(file), { sizeBytes: file.length })
+    expect(await readAll(file)).toEqual([['01', keys.map((key) => [hex(key), hex(key)])]])
+  })
+
   test('tells its greatest key without a read of the others', async () => {
     const keys = Array.from({ length: 5_000 }, (_, i) =>
       new TextEncoder().encode(String(i).padStart(8, '0')),
