@@ -117,8 +117,13 @@ async function* bytesOf(
   to: number,
 ): AsyncGenerator<Uint8Array> {
   if (from >= to) return
-  for await (const chunk of createReadStream(path, { start: from, end: to - 1 })) {
-    const bytes = new Uint8Array(chunk as Buffer)
+  for await (const chunk of createReadStream(path, {
+    start: from,
+    end: to - 1,
+    highWaterMark: 1 << 20,
+  })) {
+    const { buffer, byteOffset, length } = chunk as Buffer
+    const bytes = new Uint8Array(buffer, byteOffset, length)
     onRead(bytes.length)
     yield bytes
   }

@@ -73,14 +73,16 @@ export async function describeEtcdDatabase(file: EtcdDatabaseFile): Promise<Etcd
   const liveKeys = new LiveKeys(compactionsOf(meta))
   let revision = 0
   let hash = 0
-  for (const name of buckets.keys()) {
+  for (const [name, bucket] of buckets) {
     hash = crc32c(new TextEncoder().encode(name), hash)
-    for await (const [key, value] of entriesOf(buckets, name)) {
-      hash = crc32c(value, crc32c(key, hash))
-      if (name !== 'key') continue
-      revision = decodeChangeKey(key).main
-      if (value.length > 0) liveKeys.add(decodeChange(key, value))
-    }
+    for await (const entries of bucket.entries())
+      for (const { key, value } of entries) {
+        if (value === null) continue
+        hash = crc32c(value, crc32c(key, hash))
+        if (name !== 'key') continue
+        revision = decodeChangeKey(key).main
+        if (value.length > 0) liveKeys.add(decodeChange(key, value))
+      }
   }
   const version = text.decode(meta.get('storageVersion'))
   return { hash, revision, totalKeys: liveKeys.count, sizeBytes, version }
@@ -139,11 +141,13 @@ function compactionsOf(meta: ReadonlyMap<string, Uint8Array>): readonly [number,
 }
 
 async function* changesIn(keys: BoltBucket): AsyncGenerator<readonly KvChange[]> {
-  for await (const entries of keys.entries())
-    yield entries.flatMap(({ key, value }) =>
+  for await (const entries of keys.entries()) {
+    const changes: KvChange[] = []
+    for (const { key, value } of entries)
       // `etcdutl snapshot restore --bump-revision` leaves an empty value at the new revision.
-      value === null || value.length === 0 ? [] : [decodeChange(key, value)],
-    )
+      if (value !== null && value.length > 0) changes.push(decodeChange(key, value))
+    yield changes
+  }
 }
 
 async function all<Item, Result>(

@@ -27,18 +27,17 @@ export function decodeChangeKey(bytes: Uint8Array): ChangeKey {
   if ((bytes.length !== REVISION_BYTES && !isDeletion) || bytes[8] !== UNDERSCORE)
     throw new RangeError(`invalid revision of ${bytes.length} bytes`)
   return {
-    main: decodeNumber(bytes.subarray(0, 8)),
-    sub: decodeNumber(bytes.subarray(9, REVISION_BYTES)),
+    main: readNumber(bytes, 0),
+    sub: readNumber(bytes, 9),
     isDeletion,
   }
 }
 
 export function encodeChangeKey({ main, sub, isDeletion }: ChangeKey): Uint8Array {
   const bytes = new Uint8Array(changeKeyBytes(isDeletion))
-  const view = new DataView(bytes.buffer)
-  writeNumber(view, 0, main)
+  writeNumber(bytes, 0, main)
   bytes[8] = UNDERSCORE
-  writeNumber(view, 9, sub)
+  writeNumber(bytes, 9, sub)
   if (isDeletion) bytes[REVISION_BYTES] = DELETION
   return bytes
 }
@@ -50,20 +49,25 @@ export function changeKeyBytes(isDeletion: boolean): number {
 /** Encodes a big-endian u64. */
 export function encodeNumber(value: number): Uint8Array {
   const bytes = new Uint8Array(8)
-  writeNumber(new DataView(bytes.buffer), 0, value)
+  writeNumber(bytes, 0, value)
   return bytes
 }
 
-function writeNumber(view: DataView, at: number, value: number): void {
-  view.setUint32(at, Math.floor(value / 2 ** 32))
-  view.setUint32(at + 4, value)
+/** Into zeros. A DataView for each of millions of keys would cost more than the loop. */
+function writeNumber(bytes: Uint8Array, start: number, value: number): void {
+  for (let at = start + 7, rest = value; rest > 0; at--, rest = Math.floor(rest / 256))
+    bytes[at] = rest
 }
 
 /** Decodes a big-endian u64. */
 export function decodeNumber(bytes: Uint8Array): number {
   if (bytes.length !== 8) throw new RangeError(`a number of ${bytes.length} bytes instead of 8`)
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  const value = view.getUint32(0) * 2 ** 32 + view.getUint32(4)
+  return readNumber(bytes, 0)
+}
+
+function readNumber(bytes: Uint8Array, start: number): number {
+  let value = 0
+  for (let at = start; at < start + 8; at++) value = value * 256 + (bytes[at] as number)
   if (!Number.isSafeInteger(value)) throw new RangeError(`${value} exceeds the largest revision`)
   return value
 }

@@ -53,8 +53,10 @@ async function* write(
   const writing: Target = {
     startBucket: (name) => writer.startBucket(name),
     add: (key, value) => writer.add(key, value),
-    addChange: (change) =>
-      writer.add(encodeChangeKey({ ...change, main: change.kv.modRevision }), encodeChange(change)),
+    addChange(change) {
+      const { kv, sub, isDeletion } = change
+      writer.add(encodeChangeKey({ main: kv.modRevision, sub, isDeletion }), encodeChange(change))
+    },
   }
   for await (const _ of fill(writing, source)) {
     yield* writer.takePages()

@@ -31,11 +31,13 @@ export function pairBytes({
 
 /** A single pair. */
 export function encodePair(pair: KeyValue): Uint8Array {
-  const writer = new PairWriter(pairBytes(pair))
+  // From Node's pool. Every byte is written.
+  const bytes = Buffer.allocUnsafe(pairBytes(pair))
+  const writer = new PairWriter(bytes)
   writer.start(pair)
   writer.blob(0x2a, pair.value)
   writer.end(pair)
-  return writer.written
+  return bytes
 }
 
 /** Small pairs are combined into pieces of this size; a large value is a piece of its own. */
@@ -75,8 +77,8 @@ class PairWriter {
   at = 0
   readonly #bytes: Uint8Array
 
-  constructor(size: number) {
-    this.#bytes = new Uint8Array(size)
+  constructor(target: number | Uint8Array) {
+    this.#bytes = typeof target === 'number' ? new Uint8Array(target) : target
   }
 
   get written(): Uint8Array {
