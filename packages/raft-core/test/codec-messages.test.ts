@@ -269,11 +269,26 @@ describe('a message of an earlier version', () => {
     expect(() => decodeMessage(encoded.slice(0, -8), ENDS)).toThrow(CodecError)
   })
 
+  test('offers no incremental snapshot before version 5', () => {
+    fc.assert(
+      fc.property(anyMessage, (message) => {
+        fc.pre(message.type === 'install-snapshot')
+        const offer = { ...message, incremental: true } as const
+        expect(decodeMessage(encodeMessage(offer), message)).toEqual(offer)
+        expect(decodeMessage(encodeMessage(offer).slice(0, -1).with(0, 4), message)).toEqual(
+          message,
+        )
+      }),
+      { numRuns: 10, seed: 5 },
+    )
+  })
+
   test('has no cluster id before version 4', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
         if (!NAMED.includes(message.type)) return
-        const earlier = encodeMessage(message).slice(0, -CLUSTER_ID_BYTES).with(0, version)
+        const addedBytes = CLUSTER_ID_BYTES + Number(message.type === 'install-snapshot')
+        const earlier = encodeMessage(message).slice(0, -addedBytes).with(0, version)
         const { clusterId: _, ...rest } = { clusterId: 0, ...message }
         expect(decodeMessage(earlier, message)).toEqual(rest)
       }),

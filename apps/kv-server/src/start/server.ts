@@ -122,6 +122,8 @@ function nodeOptions(config: ServerConfig) {
     initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
     requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
     maxCommandBytes: config.maxRequestBytes,
+    // Followers that lag more get their entries from the page cache.
+    maxWindowBytes: 2 << 20,
     preVote,
     snapshotEntries,
     keepEntries,

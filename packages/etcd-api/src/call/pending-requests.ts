@@ -59,6 +59,8 @@ interface PendingRequest {
   readonly since: number
   /** The number of leader changes when the request started. */
   readonly changes: number
+  /** Its index among the waiting requests; -1 if its client no longer waits. */
+  slot: number
 }
 
 export function zeroCounts(): RequestCounts {
@@ -72,7 +74,11 @@ class Pending implements PendingRequests {
   readonly #leadership: Leadership
   readonly #limits: EtcdLimits
   readonly #environment: Environment
-  readonly #waiting = new Set<PendingRequest>()
+  /**
+   * In any order. Not a Set: V8 links its outgrown tables, which keep deleted items alive until the
+   * next full garbage collection.
+   */
+  readonly #waiting: PendingRequest[] = []
   /** Requests that the node has not completed, whether or not their clients still wait. */
   #requests = 0
   #bytes = 0
@@ -108,9 +114,10 @@ class Pending implements PendingRequests {
         counts,
         since: this.#environment.now(),
         changes,
+        slot: this.#waiting.length,
       }
-      this.#waiting.add(request)
-      send(() => !call.cancelled && this.#waiting.has(request)).then(
+      this.#waiting.push(request)
+      send(() => !call.cancelled && request.slot >= 0).then(
         (answer) => {
           this.#end(request, bytes)
           return resolve(answer)
@@ -126,7 +133,7 @@ class Pending implements PendingRequests {
 
   [Symbol.dispose](): void {
     this.#stopChecking()
-    for (const request of this.#waiting) this.#abort(request, errors.stopped)
+    for (const request of this.#waiting.slice()) this.#abort(request, errors.stopped)
   }
 
   /** Returns whether the client still waited. */
@@ -134,12 +141,23 @@ class Pending implements PendingRequests {
     this.#requests -= 1
     this.#bytes -= bytes
     request.counts.pending -= 1
-    return this.#waiting.delete(request)
+    return this.#stopWaiting(request)
+  }
+
+  /** Returns whether the client still waited. */
+  #stopWaiting(request: PendingRequest): boolean {
+    const { slot } = request
+    if (slot < 0) return false
+    const last = this.#waiting.pop() as PendingRequest
+    if (last !== request) this.#waiting[slot] = last
+    last.slot = slot
+    request.slot = -1
+    return true
   }
 
   #checkAll(): void {
     const deadline = this.#environment.now() - this.#limits.requestTimeoutMs
-    for (const request of this.#waiting) {
+    for (const request of this.#waiting.slice()) {
       if (request.call.cancelled) this.#abort(request, errors.canceled)
       else if (request.since <= deadline)
         this.#abort(request, errors.timeoutError(this.#context(request)))
@@ -147,7 +165,7 @@ class Pending implements PendingRequests {
   }
 
   #abort(request: PendingRequest, reason: EtcdError): void {
-    this.#waiting.delete(request)
+    this.#stopWaiting(request)
     countFailure(request.counts, reason)
     request.reject(reason)
   }

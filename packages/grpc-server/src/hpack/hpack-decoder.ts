@@ -28,6 +28,8 @@ export class HpackDecoder {
   generation = 0
   /** The dynamic table: names and values alternating, the oldest first. */
   #entries: string[] = []
+  /** Evicted strings at the start of the table, which are removed together. */
+  #evicted = 0
   #tableBytes = 0
   #maxTableBytes = TABLE_BYTES
   #bytes: Uint8Array = new Uint8Array(0)
@@ -57,25 +59,17 @@ export class HpackDecoder {
         continue
       }
       hasField = true
-      const [name, value] = this.#field(first)
+      // An indexed field (section 6.1), or a literal one, which may be added to the table (6.2).
+      const isIndexed = first >= 0x80
+      const isAdded = !isIndexed && first >= 0x40
+      const index = this.#integer(isIndexed ? 0x7f : isAdded ? 0x3f : 0x0f)
+      const name = isIndexed || index > 0 ? this.#lookup(index, 0) : this.#string()
+      const value = isIndexed ? this.#lookup(index, 1) : this.#string()
+      if (isAdded) this.#insert(name, value)
       listBytes += name.length + value.length + ENTRY_BYTES
       if (listBytes <= this.#maxListBytes) fields.push(name, value)
     }
     return { fields, isTooLarge: listBytes > this.#maxListBytes }
-  }
-
-  /** Decodes one field (sections 6.1 and 6.2). */
-  #field(first: number): readonly [name: string, value: string] {
-    if (first >= 0x80) {
-      const index = this.#integer(0x7f)
-      return [this.#lookup(index, 0), this.#lookup(index, 1)]
-    }
-    const isIndexed = first >= 0x40
-    const index = this.#integer(isIndexed ? 0x3f : 0x0f)
-    const name = index === 0 ? this.#string() : this.#lookup(index, 0)
-    const value = this.#string()
-    if (isIndexed) this.#insert(name, value)
-    return [name, value]
   }
 
   /**
@@ -88,7 +82,8 @@ export class HpackDecoder {
         ? 2 * (index - 1)
         : this.#entries.length - 2 * (index - STATIC_ENTRIES)
     const text = (index <= STATIC_ENTRIES ? STATIC_TABLE : this.#entries)[at + part]
-    if (text === undefined) throw compressionError(`no table entry with index ${index}`)
+    if (text === undefined || (index > STATIC_ENTRIES && at < this.#evicted))
+      throw compressionError(`no table entry with index ${index}`)
     return text
   }
 
@@ -110,13 +105,15 @@ export class HpackDecoder {
 
   /** An entry larger than the table empties it, which is not an error (section 4.4). */
   #evict(): void {
-    let evicted = 0
-    while (this.#tableBytes > this.#maxTableBytes) {
-      const [name = '', value = ''] = [this.#entries[evicted], this.#entries[evicted + 1]]
+    const entries = this.#entries
+    for (; this.#tableBytes > this.#maxTableBytes; this.#evicted += 2) {
+      const name = entries[this.#evicted] as string
+      const value = entries[this.#evicted + 1] as string
       this.#tableBytes -= name.length + value.length + ENTRY_BYTES
-      evicted += 2
     }
-    if (evicted > 0) this.#entries.splice(0, evicted)
+    if (2 * this.#evicted <= entries.length) return
+    this.#entries = entries.slice(this.#evicted)
+    this.#evicted = 0
   }
 
   /**

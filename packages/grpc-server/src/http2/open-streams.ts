@@ -3,7 +3,11 @@ import { ResetStreams } from './reset-streams.ts'
 import type { Http2Stream } from './http2-stream.ts'
 
 export class OpenStreams {
-  readonly #streams = new Map<number, Http2Stream>()
+  /**
+   * A slot is emptied when its stream ends: V8 links the outgrown tables of a Map, which keep deleted
+   * values alive until the next full garbage collection.
+   */
+  readonly #streams = new Map<number, { stream: Http2Stream | undefined }>()
   readonly #resets = new ResetStreams()
   /** The stream of the last frame: the next frame is mostly for it, too. */
   #current: Http2Stream | null = null
@@ -18,12 +22,12 @@ export class OpenStreams {
     return this.#lastId
   }
 
-  values(): Iterable<Http2Stream> {
-    return this.#streams.values()
+  *values(): Iterable<Http2Stream> {
+    for (const { stream } of this.#streams.values()) if (stream !== undefined) yield stream
   }
 
   find(id: number): Http2Stream | undefined {
-    return this.#current?.id === id ? this.#current : this.#streams.get(id)
+    return this.#current?.id === id ? this.#current : this.#streams.get(id)?.stream
   }
 
   /** Whether the client has never opened the stream. */
@@ -37,11 +41,13 @@ export class OpenStreams {
   }
 
   add(stream: Http2Stream): void {
-    this.#streams.set(stream.id, stream)
+    this.#streams.set(stream.id, { stream })
     this.#current = stream
   }
 
   delete(stream: Http2Stream): void {
+    const slot = this.#streams.get(stream.id)
+    if (slot !== undefined) slot.stream = undefined
     this.#streams.delete(stream.id)
     if (this.#current === stream) this.#current = null
   }

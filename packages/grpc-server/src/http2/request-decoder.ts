@@ -5,11 +5,18 @@
 import { HpackDecoder } from '../hpack/hpack-decoder.ts'
 import { ErrorCode } from './frames.ts'
 import { RequestHeadCache } from './request-head-cache.ts'
-import { areTrailers, type RequestHead, requestHead } from './request-head.ts'
+import {
+  areTrailers,
+  type KnownHead,
+  type RequestHead,
+  requestHead,
+  withOtherTimeout,
+} from './request-head.ts'
 
 export class RequestDecoder {
   readonly #decoder: HpackDecoder
   readonly #cache = new RequestHeadCache()
+  #last: KnownHead | null = null
 
   constructor(maxHeaderListBytes: number) {
     this.#decoder = new HpackDecoder(maxHeaderListBytes)
@@ -22,10 +29,18 @@ export class RequestDecoder {
     if (known !== null) return known
     const { fields, isTooLarge } = this.#decoder.decode(bytes, start, end)
     if (isTooLarge) return ErrorCode.ENHANCE_YOUR_CALM
-    const head = requestHead(fields)
+    const head = this.#headOf(fields)
     if (head === null) return ErrorCode.PROTOCOL_ERROR
     if (this.#decoder.generation === generation)
       this.#cache.add(bytes.subarray(start, end), generation, head)
+    return head
+  }
+
+  #headOf(fields: readonly string[]): RequestHead | null {
+    const similar = this.#last === null ? null : withOtherTimeout(this.#last, fields)
+    if (similar !== null) return similar
+    const head = requestHead(fields)
+    this.#last = head === null ? null : { fields, head }
     return head
   }
 

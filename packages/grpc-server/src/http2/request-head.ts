@@ -76,6 +76,28 @@ export function requestHead(fields: readonly string[]): RequestHead | null {
   }
 }
 
+/** A head with the fields from which it was made. */
+export interface KnownHead {
+  readonly fields: readonly string[]
+  readonly head: RequestHead
+}
+
+/**
+ * The head of a request that differs from a valid call only in its timeout, or null. Calls with
+ * deadlines never repeat their header block, but need not be validated again.
+ */
+export function withOtherTimeout(known: KnownHead, fields: readonly string[]): RequestHead | null {
+  if (known.head.refusal !== null || fields.length !== known.fields.length) return null
+  let timeoutMs: number | null | undefined = null
+  for (let at = 0; at < fields.length; at += 2) {
+    if (fields[at] !== known.fields[at]) return null
+    if (fields[at] === 'grpc-timeout') timeoutMs = parseTimeout(fields[at + 1] as string)
+    else if (fields[at + 1] !== known.fields[at + 1]) return null
+    if (timeoutMs === undefined) return null
+  }
+  return { ...known.head, timeoutMs }
+}
+
 /**
  * The same test as etcd's. Types that only start like this, such as gRPC-Web, are rejected as gRPC.
  */
@@ -227,6 +249,6 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 
 /** Parses at most eight digits and a unit; undefined for anything else. */
 function parseTimeout(timeout: string): number | undefined {
-  const [, digits, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(timeout) ?? []
-  return digits === undefined ? undefined : Number(digits) * (UNIT_MS[unit] as number)
+  if (!/^\d{1,8}[HMSmun]$/.test(timeout)) return undefined
+  return Number.parseInt(timeout, 10) * (UNIT_MS[timeout.charAt(timeout.length - 1)] as number)
 }

@@ -14,9 +14,9 @@ export interface Proposal<Result> {
   /** Whether the caller has its result; later results are ignored. */
   settled: boolean
   /** Whether the caller still wants it; undefined for always. */
-  readonly isWanted: (() => boolean) | undefined
-  readonly resolve: (applied: Applied<Result>) => void
-  readonly reject: (reason: unknown) => void
+  isWanted: (() => boolean) | undefined
+  resolve: (applied: Applied<Result>) => void
+  reject: (reason: unknown) => void
 }
 
 type Limits = Pick<
@@ -205,6 +205,7 @@ export class Proposals<Result> {
           `an entry of term ${term} was committed at index ${index} instead of the proposal`,
         ),
       )
+    releaseCaller(proposal)
   }
 
   get hasPlaced(): boolean {
@@ -261,6 +262,18 @@ export class Proposals<Result> {
     for (const proposal of all) settle(proposal, reason)
   }
 }
+
+/**
+ * V8 links the outgrown tables of a Map, which keep deleted proposals alive until the next full
+ * garbage collection. They must not keep the caller's request alive, too.
+ */
+function releaseCaller<Result>(proposal: Proposal<Result>): void {
+  proposal.isWanted = undefined
+  proposal.resolve = ignore
+  proposal.reject = ignore
+}
+
+function ignore(): void {}
 
 function bytesOf(proposals: readonly { readonly command: Uint8Array }[]): number {
   let bytes = 0

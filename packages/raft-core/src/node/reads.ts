@@ -12,7 +12,7 @@ interface Read {
 }
 
 interface Request {
-  readonly reads: readonly Read[]
+  reads: readonly Read[]
   readonly tick: number
   readonly askedAtMs: number
 }
@@ -127,6 +127,8 @@ export class Reads {
     const { askedAtMs } = request
     if (askedAtMs > this.#confirmed.askedAtMs) this.#confirmed = { index, askedAtMs }
     const known = { index, askedAtMs, reads: request.reads }
+    // V8 keeps the deleted values of a Map alive until the next full garbage collection.
+    request.reads = []
     if (index <= appliedIndex) this.#serve(known, appliedIndex)
     else this.#wait(known)
   }

@@ -4,6 +4,7 @@
  * disk.
  */
 import { crc32 } from '../../codec/crc32.ts'
+import { joined } from '../../codec/joined.ts'
 import type { HeldSnapshot } from '../../contracts/transport.ts'
 import type { Position } from '../../types.ts'
 
@@ -93,9 +94,11 @@ export async function* verified(
   // The last bytes received so far may be part of the checksum.
   let kept = new Uint8Array(0)
   for await (const chunk of chunks) {
-    const all = joined(kept, chunk)
+    const isShort = chunk.length < CHECKSUM_BYTES
+    if (!isShort && kept.length > 0) yield count(counter, kept)
+    const all = isShort ? joined([kept, chunk]) : chunk
     const end = Math.max(0, all.length - CHECKSUM_BYTES)
-    kept = all.slice(end)
+    kept = Uint8Array.from(all.subarray(end))
     if (end > 0) yield count(counter, all.subarray(0, end))
   }
   const isWhole =
@@ -104,14 +107,6 @@ export async function* verified(
   if (isWhole) return
   Object.assign(counter, NOTHING_HELD)
   throw new Error('checksum mismatch: the received snapshot is corrupted')
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  if (first.length === 0) return second
-  const both = new Uint8Array(first.length + second.length)
-  both.set(first)
-  both.set(second, first.length)
-  return both
 }
 
 export interface WatchedStream {
