@@ -1,4 +1,5 @@
 import { fdatasync, fdatasyncSync, write, writeSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { Latency } from './latency.ts'
 
 /** The system calls that make a record durable. Tests replace them to inject errors and delays. */
@@ -33,6 +34,10 @@ export const SYSTEM_CALLS: DiskCalls = {
   now: () => performance.now(),
 }
 
+const PAGE_BYTES = 4096
+/** Allocated in one turn of the event loop, or by one call in the thread pool. */
+const ZEROS = new Uint8Array(128 * PAGE_BYTES)
+
 export interface DiskOptions {
   readonly fsync: boolean
   /** False: always in the thread pool. */
@@ -66,6 +71,20 @@ export class Disk {
     if (this.#fsync) calls.fdatasyncSync(file)
     this.#latency.add(begun, calls.now())
     return undefined
+  }
+
+  /**
+   * Allocates space by writing zeros, without a sync. On the event loop, page by page: Linux caches a
+   * larger write as one folio, and then scans all of it, and counts it as written, for each record.
+   */
+  async allocate(file: number, length: number): Promise<void> {
+    for (let at = 0; at < length; await setImmediate()) {
+      const end = Math.min(at + ZEROS.length, length)
+      while (at < end)
+        at += this.#blocking
+          ? writeSync(file, ZEROS, 0, Math.min(PAGE_BYTES, end - at), at)
+          : await SYSTEM_CALLS.write(file, ZEROS.subarray(0, end - at), 0, at)
+    }
   }
 
   async #writeInPool(file: number, bytes: Uint8Array, position: number): Promise<void> {

@@ -15,6 +15,34 @@ export async function syncFile(file: FileHandle): Promise<void> {
   await promisify(fsync)(file.fd)
 }
 
+/** Syncs a long file in parts, each while the next one is written. */
+export class BackgroundSync {
+  readonly #file: FileHandle
+  #last = Promise.resolve()
+
+  constructor(file: FileHandle) {
+    this.#file = file
+  }
+
+  /** Begins a sync when the previous one has ended. Rejects if that one failed. */
+  async begin(): Promise<void> {
+    await this.#last
+    this.#last = syncFile(this.#file)
+    this.#last.catch(() => {})
+  }
+
+  /** Resolves when all that was written is durable. */
+  async finish(): Promise<void> {
+    await this.begin()
+    await this.#last
+  }
+
+  /** Resolves when the file can be closed. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#last])
+  }
+}
+
 /** Fsyncs the entries of a directory: until then, a power loss may undo created and renamed files. */
 export async function syncDirectory(path: string): Promise<void> {
   const descriptor = await promisify(open)(path, 'r')
@@ -53,22 +81,6 @@ export async function readFully(
     filled += bytesRead
   }
   return bytes.subarray(0, filled)
-}
-
-const PAGE = new Uint8Array(4096)
-const PAGES_AT_ONCE = 32
-
-/**
- * Writes `length` zeros, which allocates the space. Page by page: Linux caches a larger write as one
- * folio, and later scans all of it, and counts it as written, for each record that changes a part.
- */
-export async function writeZeros(file: FileHandle, length: number): Promise<void> {
-  for (let at = 0; at < length;) {
-    const writes: Promise<void>[] = []
-    for (; at < length && writes.length < PAGES_AT_ONCE; at += PAGE.length)
-      writes.push(writeFully(file, PAGE.subarray(0, length - at), at))
-    await Promise.all(writes)
-  }
 }
 
 /** Atomically replaces a small file: a crash leaves the old content or the new one. */

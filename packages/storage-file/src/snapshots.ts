@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
 import { attempt, corruption } from './errors.ts'
-import { readFully, syncDirectory, syncFile, writeFully } from './files.ts'
+import { BackgroundSync, readFully, syncDirectory, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 
 /** The part of a snapshot that has one checksum, and is read at once. */
@@ -156,6 +156,7 @@ class Draft {
   #filled = 0
   #checksum = 0
   #pieces = 0
+  readonly #sync: BackgroundSync | null
 
   private constructor(
     parts: SnapshotParts,
@@ -165,6 +166,7 @@ class Draft {
     this.number = file.number
     this.#path = file.path
     this.#handle = file.handle
+    this.#sync = parts.fsync ? new BackgroundSync(file.handle) : null
   }
 
   static async create(parts: SnapshotParts, number: number): Promise<Draft> {
@@ -186,12 +188,13 @@ class Draft {
   /** Writes the rest, and resolves when the snapshot is durable. */
   async finish(): Promise<void> {
     if (this.#filled > 0) await this.#writePiece()
-    if (this.#parts.fsync) await syncFile(this.#handle)
+    await this.#sync?.finish()
     await this.#handle.close()
     if (this.#parts.fsync) await syncDirectory(this.#parts.location)
   }
 
   async remove(): Promise<void> {
+    await this.#sync?.settled()
     await this.#handle.close()
     await rm(this.#path, { force: true })
   }
@@ -203,7 +206,7 @@ class Draft {
     await writeFully(this.#handle, piece, this.#pieces * this.#piece.byteLength)
     this.#filled = 0
     this.#pieces += 1
-    if (this.#parts.fsync && this.#pieces % PIECES_PER_SYNC === 0) await syncFile(this.#handle)
+    if (this.#pieces % PIECES_PER_SYNC === 0) await this.#sync?.begin()
   }
 }
 

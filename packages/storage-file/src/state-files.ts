@@ -1,8 +1,8 @@
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { checkStateFileName, RaftError, type StateFiles } from '@coracle/raft-core'
 import { attempt, ioFailed } from './errors.ts'
-import { syncDirectory, syncFile, writeFully } from './files.ts'
+import { BackgroundSync, syncDirectory, writeFully } from './files.ts'
 import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { Latency } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
@@ -119,6 +119,10 @@ class DirectoryFiles implements StateFiles {
     const lock = await lockDirectory(location)
     try {
       await attempt(location, () => removeUnfinished(location))
+      // The directory may be new, or a process was killed before it had synced the name of a file.
+      if (this.#fsync)
+        for (const path of [location, dirname(location)])
+          await attempt(location, () => syncDirectory(path))
       return lock
     } catch (error) {
       await lock[Symbol.asyncDispose]()
@@ -130,6 +134,7 @@ class DirectoryFiles implements StateFiles {
     const { location } = this
     const unfinished = `${path}${UNFINISHED}`
     const file = await this.#withSpace(() => open(unfinished, 'w', 0o600))
+    const sync = new BackgroundSync(file)
     try {
       let position = 0
       let unsynced = 0
@@ -141,11 +146,12 @@ class DirectoryFiles implements StateFiles {
           position += part.byteLength
           unsynced += part.byteLength
           if (unsynced < MAX_SYNC_BYTES) continue
-          if (this.#fsync) await attempt(location, () => syncFile(file))
+          if (this.#fsync) await attempt(location, () => sync.begin())
           unsynced = 0
         }
-      if (this.#fsync) await attempt(location, () => syncFile(file))
+      if (this.#fsync) await attempt(location, () => sync.finish())
     } catch (error) {
+      await sync.settled()
       await file.close()
       await rm(unfinished, { force: true })
       throw error

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { corruption, ioFailed } from './errors.ts'
-import { readFully, syncDirectory, syncFile, writeZeros } from './files.ts'
+import { readFully, syncDirectory, syncFile } from './files.ts'
 import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { Place } from './places.ts'
@@ -278,7 +278,7 @@ export class WriteAheadLog {
     const path = join(location, nameOf({ number }))
     const handle = await open(path, 'w+', 0o600)
     try {
-      await writeZeros(handle, bytes)
+      await this.#parts.disk.allocate(handle.fd, bytes)
       if (fsync) await syncFile(handle)
       if (fsync) await syncDirectory(location)
       return { number, bytes, handle }
