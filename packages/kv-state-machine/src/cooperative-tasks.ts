@@ -108,7 +108,7 @@ export interface EventLoop {
 }
 
 /** Time slice of a turn: it ends after the batch that exceeds it, */
-const TURN_MS = 3
+const TURN_MS = 1
 /** or after this many batches, because in a simulation no time passes during execution. */
 const BATCHES_PER_TURN = 50
 

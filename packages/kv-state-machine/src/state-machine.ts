@@ -52,10 +52,16 @@ import { mayBeLarge } from './mvcc/large-commands.ts'
 import { CompactionHashes } from './mvcc/compaction-hashes.ts'
 import { checkRevision, deleteRange, findRange, pairsAt, readRange } from './mvcc/range.ts'
 import type { Readable } from './mvcc/reading.ts'
-import { type KeysView, Store, type StoreView, type SweepPace } from './mvcc/store.ts'
+import {
+  type HistoryView,
+  type KeysView,
+  Store,
+  type StoreView,
+  type SweepPace,
+} from './mvcc/store.ts'
 import {
   checkLease,
-  checkPut,
+  errorOfPut,
   executeTxn,
   isReadOnly,
   put,
@@ -243,7 +249,7 @@ export class KvMachine implements KvStateMachine {
    * The state before the current command, which readers see while a large command is executed in
    * batches.
    */
-  #isolatedView: StoreView | null = null
+  #isolatedView: (StoreView & KeysView) | null = null
   readonly #holdFiles: HoldFiles
 
   constructor(options: KvStateMachineOptions, holdFiles: HoldFiles = () => () => {}) {
@@ -346,7 +352,7 @@ export class KvMachine implements KvStateMachine {
 
   /** Isolation: readers see the state before the command until it is complete. */
   *#isolate(task: Task<KvResult>): Task<KvResult> {
-    this.#isolatedView = this.#store.freeze()
+    this.#isolatedView = { ...this.#store.freeze(), ...this.#store.freezeKeys() }
     const release = this.#holdFiles(this.#isolatedView.log)
     this.#store.leases.hide()
     const result = yield* task
@@ -458,6 +464,10 @@ export class KvMachine implements KvStateMachine {
     return this.#isolatedView ?? this.#store.freezeKeys()
   }
 
+  #freezeHistory(): HistoryView {
+    return this.#isolatedView ?? this.#store.freezeHistory()
+  }
+
   hash(): number {
     return finish(this.#hash())
   }
@@ -474,13 +484,13 @@ export class KvMachine implements KvStateMachine {
   *#hashKv(revision: number): Task<KvHash | KvFailure> {
     const code = checkRevision(this.#readable, revision)
     if (code !== null) return failure(code)
-    return yield* this.#held(hashChanges(this.#freezeKeys(), revision))
+    return yield* this.#held(hashChanges(this.#freezeHistory(), revision))
   }
 
   async #compactionHash(revision: number, scheduler: TaskScheduler): Promise<KvHash | null> {
     const hash = (await this.#compactionHashes?.get(revision)) ?? null
     if (hash?.type === 'recent-hash')
-      return await scheduler.run(this.#held(completeHash(hash, this.#freezeKeys())))
+      return await scheduler.run(this.#held(completeHash(hash, this.#freezeHistory())))
     return hash === null ? null : { ...hash, revision: this.revision }
   }
 
@@ -654,7 +664,7 @@ export class KvMachine implements KvStateMachine {
 
   /** Checks the lease before the key, as etcd does; in a transaction, etcd checks the key first. */
   #put(request: PutRequest): KvResult {
-    const code = checkLease(this.#store, request.lease) ?? checkPut(this.#store, request)
+    const code = checkLease(this.#store, request.lease) ?? errorOfPut(this.#store, request)
     if (code === null) return put(this.#store, request)
     if (code === 'KEY_NOT_FOUND') this.counts.ranges += 1
     return failure(code)
@@ -679,10 +689,13 @@ export class KvMachine implements KvStateMachine {
     const store = this.#store
     if (revision <= store.compactRevision) return failure('COMPACTED')
     if (revision > store.revision) return failure('FUTURE_REVISION')
-    const hash = store.sizeInUse > MAX_HASHED_BYTES ? hashRecentChanges : hashChanges
+    const isLarge = store.sizeInUse > MAX_HASHED_BYTES
+    // The hashes of recent changes cannot be completed after this compaction.
+    if (isLarge) this.#compactionHashes?.clear()
+    const hash = isLarge ? hashRecentChanges : hashChanges
     // A request for the hash of revision 0 means the latest revision, so none is stored.
     if (revision > 0)
-      this.#compactionHashes?.add(revision, this.#held(hash(store.freezeKeys(), revision)))
+      this.#compactionHashes?.add(revision, this.#held(hash(store.freezeHistory(), revision)))
     yield* store.compact(revision)
     // etcd counts a range here: it reads a key to get the revision of its response.
     this.counts.ranges += 1

@@ -11,23 +11,21 @@ export type WorkObserver = (work: KvWork) => (succeeded: boolean) => void
 
 /** The current subscribers. */
 export class WorkObservers {
-  readonly #observers = new Set<WorkObserver>()
+  #observers: readonly WorkObserver[] = []
 
   add(observer: WorkObserver): () => void {
-    this.#observers.add(observer)
+    this.#observers = [...new Set([...this.#observers, observer])]
     return () => {
-      this.#observers.delete(observer)
+      this.#observers = this.#observers.filter((each) => each !== observer)
     }
   }
 
   begin(work: KvWork): (succeeded: boolean) => void {
-    if (this.#observers.size === 0) return noop
-    const ends = [...this.#observers].map((observer) => observer(work))
-    return ends.length === 1 && ends[0] !== undefined
-      ? ends[0]
-      : (succeeded) => {
-          for (const end of ends) end(succeeded)
-        }
+    if (this.#observers.length <= 1) return this.#observers[0]?.(work) ?? noop
+    const ends = this.#observers.map((observer) => observer(work))
+    return (succeeded) => {
+      for (const end of ends) end(succeeded)
+    }
   }
 }
 

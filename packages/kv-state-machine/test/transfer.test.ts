@@ -39,8 +39,9 @@ function expectSame(machine: KvStateMachine, model: KvStateMachine): void {
   expect(machine.hash()).toBe(model.hash())
   for (const { id } of model.leases())
     expect(machine.keysOfLease(id)).toEqual(model.keysOfLease(id))
+  // The hash covers the values, but not the index.
   for (const revision of [0, model.compactRevision, model.revision - 2]) {
-    const request = { ...range('\0', '\0'), revision }
+    const request = { ...range('\0', '\0'), revision, keysOnly: true }
     expect(machine.range(request)).toEqual(model.range(request))
   }
 }

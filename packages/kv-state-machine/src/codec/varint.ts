@@ -18,6 +18,13 @@ export function varintBytes(value: number): number {
   return bytes
 }
 
+/** The end of the varint at `start`. */
+export function skipVarint(bytes: Uint8Array, start: number): number {
+  let at = start
+  while ((bytes[at] as number) >= 0x80) at += 1
+  return at + 1
+}
+
 const bits = new DataView(new ArrayBuffer(8))
 
 /** Writes a signed 64-bit integer in two's complement, and returns the end. */

@@ -1,3 +1,4 @@
+import type { Task } from '../cooperative-tasks.ts'
 import type { Segment } from '../mvcc/segment.ts'
 import type { Store } from '../mvcc/store.ts'
 import { MAX_UNSTORED_FILES } from '../sizes.ts'
@@ -9,8 +10,8 @@ import { nextTurn, type Run } from './run.ts'
 const CLEAN_FROM = 1 / 2
 /** and commands wait for it from this share on. */
 const BACKPRESSURE_FROM = 3 / 4
-/** A turn in the background sweeps as much as this many commands. */
-const SWEEPS_PER_TURN = 64
+/** A batch in the background sweeps as much as this many commands. */
+const SWEEPS_PER_BATCH = 64
 
 interface Machine {
   readonly store: Store
@@ -82,8 +83,10 @@ export class BackgroundWork {
 
   async #clean(maxDeadShare: number, run: Run): Promise<void> {
     const { store } = this.#machine
-    while (store.isSweeping)
-      await this.#betweenCommands(() => store.sweepSome(SWEEPS_PER_TURN), run)
+    while (store.isSweeping) {
+      await nextTurn(run)
+      await run.scheduler.run(this.#sweep(store, run))
+    }
     const log = store.freezeLog()
     const release = this.#checkpoints.hold(log)
     try {
@@ -102,14 +105,15 @@ export class BackgroundWork {
     }
   }
 
-  async #cleanSegment(store: Store, segment: Segment, run: Run): Promise<void> {
-    const loaded = await segment.load()
-    await this.#betweenCommands(() => store.rewrite(segment, loaded), run)
+  *#sweep(store: Store, { signal }: Run): Task<void> {
+    for (; store.isSweeping && !this.#machine.isWithinCommand && !signal.aborted; yield)
+      store.sweepSome(SWEEPS_PER_BATCH)
   }
 
-  async #betweenCommands(change: () => void, run: Run): Promise<void> {
+  async #cleanSegment(store: Store, segment: Segment, run: Run): Promise<void> {
+    const loaded = await segment.load()
     do await nextTurn(run)
     while (this.#machine.isWithinCommand)
-    change()
+    store.rewrite(segment, loaded)
   }
 }

@@ -21,7 +21,6 @@ import type { Disk, StoredFile } from './stored-file.ts'
 /** A checkpoint that is durable. */
 export interface StoredCheckpoint {
   readonly meta: SnapshotMeta
-  /** Without the index, whose pages would be copied when they change. */
   readonly state: FrozenState
   readonly index: StoredFile
   /** Everything but the keys, in the format of snapshots. */
@@ -76,7 +75,7 @@ export class Checkpoints {
       await nextTurn(run)
     }
     store.loadKeys(checkpoint.keys, Tree.of(pages), segments)
-    this.#replaceNewest({ meta, state: freezeWithoutIndex(state), index, rest }, [file, ...files])
+    this.#replaceNewest({ meta, state: freezeState(state), index, rest }, [file, ...files])
     await this.removeUnused(() => store.log, run)
     return state
   }
@@ -88,8 +87,8 @@ export class Checkpoints {
   async write(meta: SnapshotMeta, of: KvState, run: Run): Promise<number> {
     const { scheduler, signal } = run
     const { store } = of
-    const state = freezeWithoutIndex(of)
-    const pages = indexFile(store.root, scheduler)
+    const state = freezeState(of)
+    const pages = indexFile(store.freezeKeys().root, scheduler)
     const { view: keys } = state
     const { files, segments } = await this.#storing(store, async () => {
       await this.#segments.storeAll(keys.log, run)
@@ -171,12 +170,7 @@ export class Checkpoints {
   }
 }
 
-const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeKeys()
-
-function freezeWithoutIndex(of: KvState): FrozenState {
-  const state = freezeState(of)
-  return { ...state, view: { ...state.view, root: NO_KEYS.root } }
-}
+const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()
 
 async function encodeRest(state: FrozenState, scheduler: TaskScheduler): Promise<Uint8Array> {
   const view = { ...state.view, log: NO_KEYS.log, sweep: NO_KEYS.sweep }

@@ -140,6 +140,17 @@ export class ChangeLog implements LogView {
     return true
   }
 
+  /** Releases the links of the segments that end in (from, to]: all that they lead to is compacted. */
+  dropLinks(from: Sequence, to: Sequence): void {
+    const end = segmentIndex(this.#firsts, to)
+    for (let at = Math.max(segmentIndex(this.#firsts, from), 0); at < end; at++) {
+      const segment = this.#segments[at] as Segment
+      if (!segment.columns.hasLinks) continue
+      this.#ownArrays()
+      this.#segments[at] = segment.withoutLinks(this.#owner)
+    }
+  }
+
   #noteWaste(segment: Segment): void {
     if (segment.deadBytes * 2 >= segment.usedBytes && needsNoFile(segment))
       this.#wasteful.add(segment.first)

@@ -1,13 +1,13 @@
 import { pause, type TaskScheduler } from '../cooperative-tasks.ts'
 import type { KvChange } from '../contents.ts'
-import type { KeysView } from './store.ts'
+import type { HistoryView } from './store.ts'
 import { removedBy } from './superseded.ts'
 
-const BATCH_BYTES = 64 * 1024
+const BATCH_BYTES = 128 * 1024
 
 /** The changes of a frozen view in order, without compacted ones. Yields between the batches. */
 export async function* changesOf(
-  view: KeysView,
+  view: HistoryView,
   scheduler: TaskScheduler,
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
   const dead = await scheduler.run(removedBy(view.sweep, view.log))

@@ -84,6 +84,16 @@ export class Columns {
     this.#resize(this.#count)
   }
 
+  /** The same rows without links, which take most of the memory. No row may follow. */
+  withoutLinks(): Columns {
+    const columns = new Columns(this.first, this.firstRevision, 0)
+    columns.#count = this.#count
+    columns.#offsets = this.#offsets
+    columns.#revisions = this.#revisions
+    columns.#sequences = this.#sequences
+    return columns
+  }
+
   /** The offset of a record, or the end of the last one. */
   offset(slot: number): number {
     return this.#offsets[slot] as number

@@ -7,7 +7,7 @@ import type { Lease } from '../types.ts'
 import { endOfRevision, segmentIndex } from './change-log.ts'
 import type { Sequence } from './ref.ts'
 import type { Segment } from './segment.ts'
-import type { KeysView, StoreView } from './store.ts'
+import type { HistoryView, StoreView } from './store.ts'
 import { removedBy } from './superseded.ts'
 
 /** The result of etcd's HashKV. Members with equal data have equal values in all four numbers. */
@@ -33,7 +33,7 @@ const TOMBSTONE = 0x74
  * compaction kept, those no longer visible at the hashed revision. Revision 0 means the latest; a
  * negative one includes nothing.
  */
-export function* hashChanges(view: KeysView, revision: number): Task<KvHash> {
+export function* hashChanges(view: HistoryView, revision: number): Task<KvHash> {
   const { compactRevision } = view
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
@@ -55,18 +55,18 @@ export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
 }
 
 /** Takes time in proportion to the changes since the last compaction. */
-export function* hashRecentChanges(view: KeysView, revision: number): Task<RecentHash | KvHash> {
+export function* hashRecentChanges(view: HistoryView, revision: number): Task<RecentHash | KvHash> {
   const { log, compactRevision } = view
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
   // Later changes cannot have created more keys than there are of them.
-  const hasVisibleKey = view.root.live > log.end - to || (yield* visibleBefore(view, to)) !== null
+  const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
   if (!hasVisibleKey) return yield* hashChanges(view, revision)
   const recent = yield* hashLog(view, { from, to, continued: 0 })
   return { type: 'recent-hash', ...recent, compactRevision, hashRevision: revision }
 }
 
 /** Adds the versions that have survived. Null if a later compaction may have removed some. */
-export function* completeHash(recent: RecentHash, view: KeysView): Task<KvHash | null> {
+export function* completeHash(recent: RecentHash, view: HistoryView): Task<KvHash | null> {
   const { compactRevision, hashRevision } = recent
   if (view.compactRevision !== hashRevision) return null
   const survivors = yield* hashLog(view, { to: endOfRevision(view.log, compactRevision) })
@@ -78,7 +78,7 @@ type Filter = (segment: Segment, slot: number) => boolean
 
 /** Selects the versions that are visible before the change `end`; null if there is none. */
 function* visibleBefore(
-  { log, sweep, compactRevision }: KeysView,
+  { log, sweep, compactRevision }: HistoryView,
   end: Sequence,
 ): Task<Filter | null> {
   const next = sweep.next < sweep.end ? sweep.next : endOfRevision(log, compactRevision)
@@ -103,7 +103,7 @@ interface Hashed {
 
 /** Hashes the changes in [from, to), one segment per batch. */
 function* hashLog(
-  { log, sweep, compactRevision }: KeysView,
+  { log, sweep, compactRevision }: HistoryView,
   { from = 0, to, isExcluded, continued = BUCKET_HASH }: Hashed,
 ): Task<{ readonly hash: number; readonly bytes: number }> {
   const unswept = yield* removedBy(sweep, log)

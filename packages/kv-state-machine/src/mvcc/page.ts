@@ -1,5 +1,11 @@
 import type { Reader, Writer } from '@coracle/raft-core/codec'
-import { varintBytes, VarintReader, writeVarint, writeVarint64 } from '../codec/varint.ts'
+import {
+  skipVarint,
+  varintBytes,
+  VarintReader,
+  writeVarint,
+  writeVarint64,
+} from '../codec/varint.ts'
 import { BytePool } from './byte-pool.ts'
 import { bytesOf, type Key, keyOf } from './key.ts'
 import { isLive, type Ref } from './ref.ts'
@@ -19,6 +25,10 @@ const STEP_SLOTS = 16
 
 const REF_BYTES = 6
 const HAS_LEASE = 1
+
+/** Shared by empty pages, and replaced before the first entry is written. */
+const NO_OFFSETS = new Uint32Array(1)
+const NO_BYTES = new Uint8Array(0)
 
 const pool = new BytePool()
 
@@ -40,8 +50,8 @@ export class Page {
   #count = 0
   #live = 0
   /** The offset of each entry, and the end of the last one. */
-  #offsets: Uint32Array = new Uint32Array(STEP_SLOTS)
-  #bytes: Uint8Array = new Uint8Array(STEP_BYTES)
+  #offsets: Uint32Array = NO_OFFSETS
+  #bytes: Uint8Array = NO_BYTES
 
   constructor(owner: object) {
     this.owner = owner
@@ -54,11 +64,18 @@ export class Page {
     page.#count = reader.u32()
     page.#bytes = reader.bytes().slice()
     page.#offsets = new Uint32Array(page.#count + 1)
+    const bytes = page.#bytes
+    // A start reads millions of entries, so numbers are skipped: the flags are their lowest bits.
     for (let slot = 0; slot < page.#count; slot++) {
-      const { ref, lease } = page.newest(slot)
-      page.#offsets[slot + 1] = cursor.at
-      page.#live += Number(isLive(ref))
-      if (lease !== 0n) attach(lease, page.key(slot))
+      const refAt = page.#enter(slot) + cursor.at
+      const versionAt = skipVarint(bytes, refAt + REF_BYTES)
+      let end = skipVarint(bytes, versionAt)
+      if (((bytes[refAt] as number) & 1) === 0) page.#live += 1
+      if ((bytes[versionAt] as number) & HAS_LEASE) {
+        end = skipVarint(bytes, end)
+        attach(page.newest(slot).lease, page.key(slot))
+      }
+      page.#offsets[slot + 1] = end
     }
     return page
   }
@@ -142,6 +159,11 @@ export class Page {
   key(slot: number): Key {
     const length = this.#enter(slot)
     return this.#prefix + keyOf(this.#bytes.subarray(cursor.at, cursor.at + length))
+  }
+
+  /** The first key as a flat string, which inner nodes compare with fewer cache misses. */
+  separator(): Key {
+    return keyOf(bytesOf(this.key(0), pool))
   }
 
   ref(slot: number): Ref {

@@ -83,6 +83,11 @@ export class Segment {
     return this.#copyWith(owner, this.records)
   }
 
+  /** A copy for records whose earlier versions are all compacted. */
+  withoutLinks(owner: object): Segment {
+    return this.#copyWith(owner, this.records, this.columns.withoutLinks())
+  }
+
   /** This segment with its records in memory, to read many of them. */
   loaded(): Segment {
     const { records } = this
@@ -308,8 +313,8 @@ export class Segment {
     return loaded
   }
 
-  #copyWith(owner: object, records: RecordBytes): Segment {
-    const copy = new Segment(owner, this.columns, records)
+  #copyWith(owner: object, records: RecordBytes, columns: Columns = this.columns): Segment {
+    const copy = new Segment(owner, columns, records)
     copy.#dead = this.#dead === null ? null : this.#dead.slice()
     copy.#deadCount = this.#deadCount
     copy.#deadBytes = this.#deadBytes

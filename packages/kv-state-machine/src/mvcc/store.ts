@@ -66,13 +66,17 @@ export interface KeysInfo {
   readonly keyBytes: number
 }
 
-/** A frozen view of all versions of all keys, copied on write. */
-export interface KeysView extends Readable, KeysInfo {
+/** A frozen view of the changes alone, for which no page of the index has to be copied. */
+export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
   readonly revision: number
+  readonly keyCount: number
 }
 
-/** A frozen view with leases. */
-export interface StoreView extends KeysView {
+/** A frozen view of all versions of all keys, copied on write. */
+export interface KeysView extends HistoryView, Readable {}
+
+/** A frozen history with leases: all that a snapshot contains of the store. */
+export interface StoreView extends HistoryView {
   readonly leases: LeasesView
 }
 
@@ -127,6 +131,7 @@ export class Store implements Readable {
     this.origin = keys.origin
     this.#sweep = keys.sweep
     this.#keyBytes = keys.keyBytes
+    this.#dropLinks(0, keys.sweep.next)
   }
 
   /** The revision before the current request. */
@@ -271,13 +276,17 @@ export class Store implements Readable {
   }
 
   freeze(): StoreView {
-    return { ...this.freezeKeys(), leases: this.leases.freeze() }
+    return { ...this.freezeHistory(), leases: this.leases.freeze() }
   }
 
   /** Takes constant time. */
   freezeKeys(): KeysView {
+    return { ...this.freezeHistory(), root: this.#tree.freeze() }
+  }
+
+  freezeHistory(): HistoryView {
     return {
-      root: this.#tree.freeze(),
+      keyCount: this.keyCount,
       log: this.#log.freeze(),
       revision: this.#revision,
       readRevision: this.#revision,
@@ -353,8 +362,14 @@ export class Store implements Readable {
       if (segment.isTombstone(slot) && segment.main(slot) < revision)
         this.#dropTombstone(segment.key(slot), segment.refAt(slot))
     })
+    this.#dropLinks(next, to)
     this.#log.reclaim()
     this.#sweep = { next: to, end, revision }
+  }
+
+  /** Watchers can start at the compacted revision, and follow the links of its changes. */
+  #dropLinks(from: Sequence, to: Sequence): void {
+    this.#log.dropLinks(from, Math.min(to, this.endOfRevision(this.#compactRevision - 1)))
   }
 
   #drop(ref: Ref): void {

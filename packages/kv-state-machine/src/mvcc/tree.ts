@@ -59,7 +59,7 @@ export class Tree {
   static of(pages: readonly Page[]): Tree {
     const tree = new Tree()
     let nodes: readonly TreeNode[] = pages
-    let firsts = pages.map((page) => page.key(0))
+    let firsts = pages.map((page) => page.separator())
     while (nodes.length > 1) {
       const parents: TreeNode[] = []
       for (let at = 0; at < nodes.length; at += CAPACITY) {
@@ -127,7 +127,7 @@ export class Tree {
     if (page.usedBytes <= PAGE_BYTES || page.count === 1) return null
     const isLast = ~slot === page.count - 1
     const sibling = page.splitAt(isLast ? page.count - 1 : page.count >> 1)
-    this.#separator = sibling.key(0)
+    this.#separator = sibling.separator()
     return sibling
   }
 

@@ -80,7 +80,7 @@ export function isReadOnly(request: TxnRequest): boolean {
  * The error of a put, or null: it would keep the value or lease of a missing key, or its lease does
  * not exist.
  */
-export function checkPut(store: Store, request: PutRequest): KvErrorCode | null {
+export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
   if (request.ignoreValue || request.ignoreLease) {
     if (store.newest(keyOf(request.key)) === null) return 'KEY_NOT_FOUND'
   }
@@ -92,7 +92,7 @@ export function checkLease(store: Store, lease: bigint): KvErrorCode | null {
   return lease === 0n || store.leases.has(lease) ? null : 'LEASE_NOT_FOUND'
 }
 
-/** Executes a put that passed {@link checkPut}. */
+/** Executes a put that passed {@link errorOfPut}. */
 export function put(store: Store, request: PutRequest): PutResult {
   const { ignoreValue, ignoreLease } = request
   const key = keyOf(request.key)
@@ -135,7 +135,7 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
       return checkTxnRevision(store, step.request.revision)
     case 'put':
       if (step.request.ignoreValue || step.request.ignoreLease) store.counts.ranges += 1
-      return checkPut(store, step.request)
+      return errorOfPut(store, step.request)
     case 'delete-range':
       return null
     case 'path':

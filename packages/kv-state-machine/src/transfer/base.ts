@@ -2,11 +2,11 @@
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { segmentIndex } from '../mvcc/change-log.ts'
 import type { Sequence } from '../mvcc/ref.ts'
-import type { KeysView } from '../mvcc/store.ts'
+import type { HistoryView } from '../mvcc/store.ts'
 import { TRANSFER_VERSION } from './frames.ts'
 
 /** The newest checkpoint of the receiver. */
-export type Base = Pick<KeysView, 'origin' | 'end' | 'compactRevision'>
+export type Base = Pick<HistoryView, 'origin' | 'end' | 'compactRevision'>
 
 export const NO_BASE: Base = { origin: 0, end: 0, compactRevision: -1 }
 
@@ -32,7 +32,10 @@ export function decodeBase(bytes: Uint8Array): Base | null {
 }
 
 /** The start of the first segment that has to be sent: the receiver has what is readable before it. */
-export function sharedEnd({ origin, log, sweep, compactRevision }: KeysView, base: Base): Sequence {
+export function sharedEnd(
+  { origin, log, sweep, compactRevision }: HistoryView,
+  base: Base,
+): Sequence {
   if (base.origin !== origin || base.compactRevision > compactRevision) return 0
   // The receiver continues this sweep, and needs the changes for it that its own may have removed.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
