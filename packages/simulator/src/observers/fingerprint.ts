@@ -1,10 +1,14 @@
 /** A hash of everything that happened, in order: equal for equal runs. */
 export class Fingerprint {
-  #high = 0x811c9dc5
+  #high = 0x811c9dc5 | 0
   #low = 0x1b873593
 
   add(text: string): void {
-    for (let at = 0; at < text.length; at++) this.#mix(text.charCodeAt(at))
+    // Every event has several strings, and the fields are slower than a local variable.
+    let hash = 0x811c9dc5 | 0
+    for (let at = 0; at < text.length; at++)
+      hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
+    this.#mix(hash)
     this.#mix(-1)
   }
 
@@ -20,7 +24,7 @@ export class Fingerprint {
       this.#mix(data | 0)
       this.#mix(Math.floor(data / 2 ** 32) | 0)
     } else if (typeof data === 'object' && data !== null) {
-      for (const key in data) this.addData((data as Record<string, unknown>)[key])
+      for (const value of Object.values(data)) this.addData(value)
       this.#mix(-2)
     } else this.add(String(data))
   }

@@ -78,7 +78,10 @@ export class MachineOnFiles implements DurableStateMachine {
     const snapshot = await inner.readSnapshot(base)
     if (snapshot === null) return null
     const header = this.#headerAt(snapshot.meta.position.index)
-    return { ...snapshot, chunks: observed.withHeader(header, snapshot.chunks) }
+    // Chunks that are never requested may be released by the garbage collector, which no seed replays.
+    const body = snapshot.chunks[Symbol.asyncIterator]()
+    const chunks = observed.withHeader(header, { [Symbol.asyncIterator]: () => body })
+    return { ...snapshot, chunks }
   }
 
   async writeSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
