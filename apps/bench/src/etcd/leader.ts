@@ -55,13 +55,18 @@ async function moveLeader(address: string, targetID: Int64): Promise<void> {
   client.close()
 }
 
-export async function addLearner(address: string, peerUrl: string): Promise<void> {
-  const { requests } = codecsOf('etcdserverpb.Cluster/MemberAdd')
-  const client = connect(address)
-  try {
-    const request = requests.encode({ peerURLs: [peerUrl], isLearner: true })
-    await call(client, '/etcdserverpb.Cluster/MemberAdd', request)
-  } finally {
-    client.close()
+/** Resolves with the function that removes the learner. */
+export async function addLearner(
+  address: string,
+  peerUrl: string,
+): Promise<() => Promise<unknown>> {
+  const send = (method: string, request: Uint8Array): Promise<Uint8Array> => {
+    const client = connect(address)
+    return call(client, `/etcdserverpb.Cluster/${method}`, request).finally(() => client.close())
   }
+  const add = codecsOf('etcdserverpb.Cluster/MemberAdd')
+  const remove = codecsOf('etcdserverpb.Cluster/MemberRemove')
+  const request = add.requests.encode({ peerURLs: [peerUrl], isLearner: true })
+  const { member } = add.responses.decode(await send('MemberAdd', request))
+  return () => send('MemberRemove', remove.requests.encode({ ID: member?.ID ?? 0 }))
 }

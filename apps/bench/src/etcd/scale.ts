@@ -5,10 +5,11 @@ import { statusOf } from './leader.ts'
 import type { DataSetLoad, Generator, Measured } from './load.ts'
 import { measureOutage } from './restarts.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
-import { type Cluster, type Product, startClusters } from './servers.ts'
+import { type Cluster, CORACLE, type Product, startCluster, startClusters } from './servers.ts'
 
 const KEY_BYTES = 27
 const VALUE_BYTES = 512
+const FEW_KEYS = 1_000
 const ROUNDS = 3
 /** Long enough for compactions, cleaning and checkpoints to be part of every round. */
 const SECONDS = 10
@@ -40,6 +41,7 @@ export async function* measureScale(
   yield row(['p99.9 of a put', 'ms'], puts, ({ p999Ms }) => p999Ms)
   yield row(['slowest put of a round', 'ms'], puts, ({ maxMs }) => maxMs)
   yield row(['written for each byte put', 'bytes'], puts, ({ amplification }) => amplification)
+  if (keys > FEW_KEYS) yield await compareWithFewKeys(all[0], generator, keys)
   const memory = await inTurn(all, 1, (cluster) => cluster.memory())
   yield row(['memory', 'MiB'], memory, ([bytes = 0]) => bytes / 2 ** 20)
   yield await measureOutage(all, size, 1)
@@ -47,11 +49,36 @@ export async function* measureScale(
   const megabytes = (keys * (KEY_BYTES + VALUE_BYTES)) / 1e6
   // A small store is there before the new member has started.
   if (megabytes >= 100) {
+    const idle = await inTurn(all, 1, (cluster) => join(cluster, null))
+    yield row(['transfer to a new member', 'MB/s'], idle, ({ seconds }) => megabytes / seconds)
     const joins = await inTurn(all, 1, (cluster) => join(cluster, run))
-    yield row(['transfer to a new member', 'MB/s'], joins, ({ seconds }) => megabytes / seconds)
+    yield row(['transfer under full load', 'MB/s'], joins, ({ seconds }) => megabytes / seconds)
     yield row(['put during the transfer', '/s'], joins, ({ calls, seconds }) => calls / seconds)
   }
   yield row(['graceful shutdown', 's'], await inTurn(all, 1, stop), (seconds) => seconds)
+}
+
+/** In turn, because the speed of a shared machine changes more within minutes than by the size. */
+async function compareWithFewKeys(
+  large: Cluster,
+  generator: Generator<DataSetLoad>,
+  keys: number,
+): Promise<Row> {
+  await using small = await startCluster(CORACLE, 1, FLAGS)
+  const loads = [
+    { addresses: large.addresses, keys },
+    { addresses: small.addresses, keys: FEW_KEYS },
+  ] as const
+  const rounds = await inTurn(loads, 7, (load) =>
+    generator.run({ ...LOAD, ...load, operation: 'put', seconds: 2 }),
+  )
+  // The first rounds warm the new member up.
+  const { ratio = 0 } = compare(rounds.slice(2), ({ calls, seconds }) => calls / seconds)
+  return {
+    what: `put, ${figure(keys)} keys relative to ${figure(FEW_KEYS)}`,
+    unit: '%',
+    value: 100 * ratio,
+  }
 }
 
 async function overwrite(
@@ -65,18 +92,22 @@ async function overwrite(
   return { ...measured, amplification: (after - before) / putBytes }
 }
 
-/** Clients write until a new member has the revision that the leader had when it was added. */
-async function join(cluster: Cluster, run: Run): Promise<Pick<Measured, 'calls' | 'seconds'>> {
+/** Waits, or lets clients write, until a new member has the revision that the leader had when it was added. */
+async function join(
+  cluster: Cluster,
+  run: Run | null,
+): Promise<Pick<Measured, 'calls' | 'seconds'>> {
   // etcd accepts connections before it responds.
   const revisionOf = async (address: string): Promise<bigint> =>
     (await Promise.race([statusOf(address), setTimeout(100, null)]))?.revision ?? 0n
   const wanted = (await statusOf(cluster.leader))?.revision ?? 0n
-  const learner = await cluster.join()
+  await using learner = await cluster.join()
   const began = performance.now()
   for (let calls = 0; ;) {
-    calls += (await run(cluster, 'put', 1)).calls
+    if (run === null) await setTimeout(100)
+    else calls += (await run(cluster, 'put', 1)).calls
     const seconds = (performance.now() - began) / 1_000
-    if ((await revisionOf(learner)) >= wanted) return { calls, seconds }
+    if ((await revisionOf(learner.address)) >= wanted) return { calls, seconds }
     if (seconds > MAX_SECONDS) throw new Error('the new member did not catch up')
   }
 }

@@ -81,8 +81,8 @@ export interface Cluster extends AsyncDisposable {
   memory(): Promise<readonly number[]>
   /** What each member has written to the disk so far. */
   writtenBytes(): Promise<readonly number[]>
-  /** Adds a learner and starts it. Resolves with its client address; it ends with the others. */
-  join(): Promise<string>
+  /** Adds a learner and starts it. Disposal removes it. */
+  join(): Promise<AsyncDisposable & { readonly address: string }>
   /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
   restart(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
 }
@@ -126,10 +126,17 @@ export async function startCluster(
     writtenBytes: () => Promise.all(members.map(({ pid }) => writtenBytesOf(pid))),
     async join() {
       const learner = withLearner.members[size] as MemberPlan
-      await addLearner(addresses[0] ?? '', `http://127.0.0.1:${learner.peerPort}`)
+      const remove = await addLearner(addresses[0] ?? '', `http://127.0.0.1:${learner.peerPort}`)
       const joining = [...flagsOf(withLearner, learner), '--initial-cluster-state=existing']
-      members = [...members, product.start(joining)]
-      return addressOf(learner)
+      const running = product.start(joining)
+      return {
+        address: addressOf(learner),
+        async [Symbol.asyncDispose]() {
+          await running.end('SIGKILL')
+          await remove()
+          await rm(learner.dataDir, { recursive: true })
+        },
+      }
     },
     async restart(signal) {
       await end(signal)
