@@ -1,4 +1,4 @@
-// Preloaded into a member: while the file $DISK_IS_FULL exists, no file can grow.
+// Preloaded into a member: while the file $DISK_IS_FULL exists, no file of the state can grow.
 import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 

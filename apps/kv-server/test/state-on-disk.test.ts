@@ -120,6 +120,26 @@ test('a corrupted file stops the member, which names it, and one command repairs
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
+test.each(['tcp', 'grpc'])(
+  'a member that was away keeps the files that it has, over %s',
+  async (transport) => {
+    const flags = ['--snapshot-catchup-entries=1', `--peer-transport=${transport}`]
+    await using cluster = await startCluster({ flags })
+    const leader = await cluster.leader()
+    const away = cluster.members.find((member) => member !== leader) as TestMember
+    const acknowledged = await fill(away, 100)
+    await post(away, 'maintenance/defragment')
+    await away.kill()
+    const [kept] = await segmentFiles(away)
+    await fill(leader, 10)
+    await post(leader, 'maintenance/defragment')
+    await away.restart()
+    await away.logged(({ msg }) => msg === 'installed snapshot from leader')
+    await expectAllHold(cluster.members, 'key/', acknowledged)
+    expect(await segmentFiles(away)).toContainEqual(kept)
+  },
+)
+
 test('dbSize is what the files take, and a defragmentation returns the unused part', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
