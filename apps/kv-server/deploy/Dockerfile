@@ -16,6 +16,7 @@ RUN ln -s /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
 
 # Flags override these. Clients connect from outside the container, so localhost is not enough.
 ENV NODE_ENV=production \
+    NODE_OPTIONS=--max-semi-space-size=8 \
     ETCD_DATA_DIR=/var/lib/etcd \
     ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
     ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2379 \
