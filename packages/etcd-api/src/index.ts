@@ -35,11 +35,12 @@ export {
   decodeSnapshotInfo,
   SNAPSHOT_BLOCK_BYTES,
   type SnapshotInfo,
+  snapshotPieces,
 } from './maintenance/earlier-snapshot.ts'
 export {
   SNAPSHOT_DIGEST_BYTES,
   type SnapshotPiece,
-  snapshotPieces,
+  etcdSnapshotPieces,
   type SnapshotSource,
 } from './maintenance/snapshot-file.ts'
 export {

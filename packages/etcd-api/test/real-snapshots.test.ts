@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { describeEtcdDatabase, snapshotPieces } from '../src/index.ts'
+import { describeEtcdDatabase, etcdSnapshotPieces } from '../src/index.ts'
 import { fillWithEverything, inMemory } from './databases.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { isInstalled, type RealEtcd, startRealEtcd } from './real-etcd.ts'
@@ -24,7 +24,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     own = await startHarness()
     fillWithEverything(own.stateMachine)
     const pieces: Uint8Array[] = []
-    for await (const { bytes } of snapshotPieces(own.stateMachine, () => Promise.resolve()))
+    for await (const { bytes } of etcdSnapshotPieces(own.stateMachine, () => Promise.resolve()))
       pieces.push(bytes)
     file = new Uint8Array(Buffer.concat(pieces))
     await writeFile(path, file)

@@ -2,7 +2,10 @@
  * The snapshot files of earlier releases: a header of 512 bytes, the state machine's snapshot, zero
  * padding to the next multiple of 512, and the SHA-256 checksum of all of it.
  */
-import { CodecError, Reader } from '@coracle/raft-core/codec'
+import type { KvStateMachine } from '@coracle/kv-state-machine'
+import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { ETCD_STORAGE_VERSION } from '../protocol/version.ts'
+import { piecesWithDigest, type SnapshotPiece } from './snapshot-file.ts'
 
 export const SNAPSHOT_BLOCK_BYTES = 512
 
@@ -32,4 +35,45 @@ export function decodeSnapshotInfo(block: Uint8Array): SnapshotInfo {
     keyCount: reader.u64(),
     version: reader.string(),
   }
+}
+
+function encodeSnapshotInfo({
+  payloadBytes,
+  revision,
+  keyCount,
+  version,
+}: SnapshotInfo): Uint8Array {
+  const writer = new Writer(SNAPSHOT_BLOCK_BYTES)
+  writer.raw(new TextEncoder().encode(MAGIC))
+  writer.u32(FORMAT)
+  for (const number of [payloadBytes, revision, keyCount]) writer.u64(number)
+  writer.string(version)
+  writer.raw(new Uint8Array(SNAPSHOT_BLOCK_BYTES - writer.length))
+  return writer.finish()
+}
+
+/**
+ * The current state as a file that {@link decodeSnapshotInfo} describes. `turn` is awaited regularly
+ * while it is measured.
+ *
+ * @deprecated etcd cannot read this format: use {@link etcdSnapshotPieces}.
+ */
+export async function* snapshotPieces(
+  stateMachine: KvStateMachine,
+  turn: () => Promise<void>,
+): AsyncGenerator<SnapshotPiece> {
+  const [measured, payload] = [stateMachine.snapshot(), stateMachine.snapshot()]
+  const { revision, keyCount } = stateMachine
+  let payloadBytes = 0
+  for await (const chunk of measured) {
+    payloadBytes += chunk.length
+    await turn()
+  }
+  const paddedBytes = SNAPSHOT_BLOCK_BYTES * Math.ceil(payloadBytes / SNAPSHOT_BLOCK_BYTES)
+  async function* file(): AsyncGenerator<Uint8Array> {
+    yield encodeSnapshotInfo({ payloadBytes, revision, keyCount, version: ETCD_STORAGE_VERSION })
+    yield* payload
+    yield new Uint8Array(paddedBytes - payloadBytes)
+  }
+  yield* piecesWithDigest(file(), SNAPSHOT_BLOCK_BYTES + paddedBytes)
 }

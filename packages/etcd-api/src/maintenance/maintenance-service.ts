@@ -25,7 +25,7 @@ import type {
 import { describeAlarm, handleAlarm } from './alarms.ts'
 import { downgrade } from './downgrade.ts'
 import { reportedQuota } from './quota.ts'
-import { snapshotPieces } from './snapshot-file.ts'
+import { etcdSnapshotPieces } from './snapshot-file.ts'
 
 export function maintenanceService(
   context: ServiceContext,
@@ -137,7 +137,7 @@ async function* snapshot(
   const { environment } = context.options
   const stop = times.snapshot()
   try {
-    for await (const piece of snapshotPieces(store, () => yieldToEventLoop(environment)))
+    for await (const piece of etcdSnapshotPieces(store, () => yieldToEventLoop(environment)))
       yield {
         remaining_bytes: piece.remainingBytes,
         blob: piece.bytes,

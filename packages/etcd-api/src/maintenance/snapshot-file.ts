@@ -26,14 +26,22 @@ export interface SnapshotSource {
  * tells the remaining bytes, so the file is measured before it is sent. Both passes read the same
  * point in time (copy on write). `turn` is awaited regularly, to yield to the event loop.
  */
-export async function* snapshotPieces(
+export async function* etcdSnapshotPieces(
   source: SnapshotSource,
   turn: () => Promise<void>,
 ): AsyncGenerator<SnapshotPiece> {
   const database = await etcdDatabase(source.contents(), turn)
-  let remainingBytes = database.sizeBytes
+  yield* piecesWithDigest(database.pages(), database.sizeBytes)
+}
+
+/** Chunks of `sizeBytes` in total as pieces of 32 KiB, then their checksum. */
+export async function* piecesWithDigest(
+  chunks: AsyncIterable<Uint8Array>,
+  sizeBytes: number,
+): AsyncGenerator<SnapshotPiece> {
+  let remainingBytes = sizeBytes
   const digest = createHash('sha256')
-  for await (const bytes of pieces(database.pages())) {
+  for await (const bytes of pieces(chunks)) {
     digest.update(bytes)
     remainingBytes -= bytes.length
     yield { bytes, remainingBytes }
