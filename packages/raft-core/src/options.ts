@@ -22,7 +22,7 @@ export interface ProtocolOptions {
    * restarted cluster elects a leader sooner. Less than `electionTicks`; needs `preVote`, which keeps
    * the node from disrupting a cluster that has a leader. Default 0.
    */
-  readonly initialElectionTickAdvance: number
+  readonly initialElectionTickAdvance?: number
   /**
    * CheckQuorum: a leader without replies from a majority for `electionTicks` steps down, and nodes
    * that hear from a leader refuse to vote (thesis 4.2.3, 6.2). Default true.
@@ -213,7 +213,7 @@ export type LiveOptions = Omit<NodeOptions, (typeof FIXED)[number]>
  */
 export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
   const resolved = complete(options, DEFAULTS)
-  const { initialElectionTickAdvance: advance, electionTicks, preVote } = resolved
+  const { initialElectionTickAdvance: advance = 0, electionTicks, preVote } = resolved
   if (advance > 0 && (advance >= electionTicks || !preVote))
     throw new RangeError(
       'initialElectionTickAdvance must be less than electionTicks, and needs preVote',

@@ -1,9 +1,24 @@
 import { describe, expect, test } from 'vitest'
 import { changeOptions, type NodeOptions, resolveOptions } from '../src/options.ts'
+import { Raft } from '../src/protocol/raft.ts'
+import { Disk } from './support/disk.ts'
+import { voters } from './support/messages.ts'
 
 const defaults = resolveOptions({})
 
 describe('options', () => {
+  test('those of the first release are enough for the protocol to hold an election', () => {
+    const { initialElectionTickAdvance: _, ...options } = defaults
+    const start = { stored: new Disk().load(), bootstrap: voters('a', 'b'), appliedIndex: 0 }
+    const raft = new Raft({ id: 'a', options, random: () => 0, ...start })
+    raft.effects()
+    raft.appendDone()
+    raft.tick()
+    expect(raft.role).toBe('follower')
+    for (let tick = 1; tick < options.electionTicks; tick++) raft.tick()
+    expect(raft.role).toBe('pre-candidate')
+  })
+
   test.each<[Partial<Record<keyof NodeOptions, unknown>>, RegExp]>([
     [{ electionTicks: 0 }, /^electionTicks/],
     [{ electionTicks: 1.5 }, /^electionTicks/],

@@ -85,7 +85,7 @@ export class Raft {
     this.#raft = createState(init)
     restart(this.#raft, init)
     restartElectionTimer(this.#raft)
-    this.#raft.electionElapsed = init.options.initialElectionTickAdvance
+    this.#raft.electionElapsed = init.options.initialElectionTickAdvance ?? 0
     // The only voter needs no election timeout: no other node can be elected.
     if (isOnlyVoter(membership(this.#raft), init.id)) campaignNow(this.#raft)
   }
