@@ -114,6 +114,8 @@ test('a corrupted file stops the member, which names it, and one command repairs
 
   await expect(repair(damaged.plan.peerPort)).rejects.toThrow(/not repaired: .*ECONNREFUSED/)
   expect(await readdir(damaged.plan.dataDir)).toEqual(['member.json', 'raft', 'state'])
+  await rm(join(damaged.plan.dataDir, 'state'), { recursive: true })
+  await expect(damaged.restart()).rejects.toThrow('coracle repair --data-dir')
   await until('the others go on', () => other.client.put('key/later', '1').catch(() => null))
   await repair()
   await damaged.restart()

@@ -7,8 +7,9 @@ import { causes } from '../log/explain.ts'
 
 type Lost = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
 
-/** A suffix for errors after which the member must be replaced. Empty for other errors. */
+/** A suffix for errors after which the member must be repaired or replaced. Empty for other errors. */
 export async function howToReplace(member: Lost, error: unknown): Promise<string> {
+  if (causes(error).some(isStateMissing)) return howToRepair(member)
   const advice = causes(error)
     .map(adviceAfter)
     .find((each) => each !== null)
@@ -41,11 +42,19 @@ export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
   )
 }
 
+function isStateMissing(error: Error): boolean {
+  return (
+    error instanceof RaftError &&
+    error.code === 'WRONG_STORAGE' &&
+    error.message.includes('state machine')
+  )
+}
+
 /** Null if the member need not be replaced. Errors about corruption contain the advice already. */
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
-    return '; put its own files back, or, if only `state` is lost, run `coracle repair`, or replace this member of the cluster by a new one'
+    return '; put its own log back, or replace this member of the cluster by a new one'
   // The log contradicts what this member acknowledged: it may be an older copy of the data.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null
