@@ -11,7 +11,6 @@ const KEY_BYTES = 27
 const VALUE_BYTES = 512
 const FEW_KEYS = 1_000
 const ROUNDS = 3
-/** Long enough for compactions, cleaning and checkpoints to be part of every round. */
 const SECONDS = 10
 const LOAD = { connections: 4, clients: 64, valueBytes: VALUE_BYTES, compactEvery: 100_000 }
 const FLAGS = [`--quota-backend-bytes=${2 ** 35}`]
