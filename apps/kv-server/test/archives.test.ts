@@ -8,6 +8,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
 } from 'node:fs'
@@ -47,11 +48,11 @@ function emptyRoot(programs: readonly string[]): string {
   const root = join(folder, 'root')
   for (const program of programs) {
     const libraries = execFileSync('ldd', [program], { encoding: 'utf8' }).matchAll(/\/\S+/g)
-    for (const [path] of libraries) cpSync(path, join(root, path), { dereference: true })
+    for (const [path] of libraries) cpSync(realpathSync(path), join(root, path))
   }
   mkdirSync(join(root, 'bin'))
   for (const program of ['sh', 'readlink'])
-    cpSync(`/bin/${program}`, join(root, 'bin', program), { dereference: true })
+    cpSync(realpathSync(`/bin/${program}`), join(root, 'bin', program))
   return root
 }
 

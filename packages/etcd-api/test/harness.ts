@@ -148,6 +148,8 @@ function isEmptyList(value: unknown): boolean {
 
 export function rawClient(address: string): RawClient {
   const client = new Client(address, credentials.createInsecure(), {
+    // A shared connection may still be in backoff from an earlier server on the same port.
+    'grpc.use_local_subchannel_pool': 1,
     'grpc.max_send_message_length': -1,
     'grpc.max_receive_message_length': -1,
   })

@@ -32,7 +32,9 @@ interface Stream {
 }
 
 function keepAlives({ address } = harness): Stream & Disposable {
-  const client = new Client(address, credentials.createInsecure())
+  const client = new Client(address, credentials.createInsecure(), {
+    'grpc.use_local_subchannel_pool': 1,
+  })
   const requests = codecOf('etcdserverpb.LeaseKeepAliveRequest')
   const responses = codecOf('etcdserverpb.LeaseKeepAliveResponse')
   const path = '/etcdserverpb.Lease/LeaseKeepAlive'

@@ -24,7 +24,9 @@ const requests = codecOf('grpc.reflection.v1.ServerReflectionRequest')
 const answers = codecOf('grpc.reflection.v1.ServerReflectionResponse')
 
 function ask(version: string, request: object): Promise<Answer> {
-  const client = new Client(harness.address, credentials.createInsecure())
+  const client = new Client(harness.address, credentials.createInsecure(), {
+    'grpc.use_local_subchannel_pool': 1,
+  })
   const call = client.makeBidiStreamRequest(
     `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`,
     (message: object) => Buffer.from(requests.encode(message)),

@@ -86,6 +86,7 @@ beforeAll(async () => {
     },
   })
   client = new Client(server.addresses[0] ?? '', credentials.createInsecure(), {
+    'grpc.use_local_subchannel_pool': 1,
     'grpc.max_send_message_length': -1,
     'grpc.max_receive_message_length': -1,
   })

@@ -106,7 +106,9 @@ export async function call(
   metadata: Metadata,
   frames: readonly Uint8Array[] = [],
 ): Promise<StatusObject> {
-  const client = new Client(node.address, credentials.createInsecure())
+  const client = new Client(node.address, credentials.createInsecure(), {
+    'grpc.use_local_subchannel_pool': 1,
+  })
   onTestFinished(() => client.close())
   const ended = await new Promise<StatusObject>((resolve) => {
     const stream =
