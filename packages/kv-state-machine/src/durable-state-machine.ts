@@ -73,6 +73,8 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly #background: BackgroundWork
   readonly #disposed = new AbortController()
   readonly #run: Run = { scheduler: synchronous, signal: this.#disposed.signal }
+  /** A defragmentation waits for large commands, so it has to yield to their event loop. */
+  #cooperativeRun: Run | null = null
   readonly loadSnapshot: Snapshots['loadSnapshot']
   readonly persist: Snapshots['persist']
   readonly snapshotBase: Snapshots['snapshotBase']
@@ -105,12 +107,13 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   }
 
   defragment(): Promise<void> {
-    return this.#background.defragment(this.#run)
+    return this.#background.defragment(this.#cooperativeRun ?? this.#run)
   }
 
   override cooperative(loop: EventLoop): CooperativeKvStateMachine & KvOnDisk {
     const base = super.cooperative(loop)
     const run = { ...this.#run, scheduler: taskScheduler(loop) }
+    this.#cooperativeRun = run
     const afterApply = (results: readonly KvResult[]): MaybePromise<readonly KvResult[]> => {
       this.#background.start(run)
       return this.#background.backpressure?.then(() => results) ?? results

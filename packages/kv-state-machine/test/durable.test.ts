@@ -1,4 +1,4 @@
-import { memoryStateDisk, type StateFiles } from '@coracle/raft-core'
+import { memoryStateDisk, type StateFiles, systemEnvironment } from '@coracle/raft-core'
 import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import {
@@ -10,7 +10,7 @@ import {
 } from '../src/index.ts'
 import { bytesIn, metaAt, open, rounds, signal } from './on-disk.ts'
 import { command, range as anyRange } from './random-commands.ts'
-import { applyCompact, applyDelete, applyPut, pairs, range, read } from './requests.ts'
+import { applyCompact, applyDelete, applyPut, del, pairs, range, read } from './requests.ts'
 
 // A few commands fill segments, pages and files, as millions do in production.
 vi.mock('../src/sizes.ts', () => ({
@@ -236,6 +236,19 @@ describe('the durable store', { timeout: 60_000 }, () => {
     const restored = kvStateMachine()
     await restored.restore(chunks)
     expect(restored.hash()).toBe(hash)
+  })
+
+  test('a defragmentation lets a large command finish', async () => {
+    const machine = await open(memoryStateDisk().open(), { segmentBytes: 10_000, sweepAtOnce: 0 })
+    for (let at = 0; at < 3_000; at++) applyPut(machine, `k${at % 2_900}`, 'v')
+    await machine.persist(metaAt(1), { signal })
+    const cooperative = machine.cooperative(systemEnvironment())
+    const applying = cooperative.apply([
+      commandAt(2, { type: 'compact', request: { revision: machine.revision } }),
+      commandAt(3, { type: 'delete-range', request: del('\0', '\0') }),
+    ])
+    await Promise.all([machine.defragment(), applying])
+    expect(machine.keyCount).toBe(0)
   })
 
   test('a compaction frees its data without further commands', async () => {
