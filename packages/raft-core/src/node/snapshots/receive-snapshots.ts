@@ -2,7 +2,7 @@ import type { HeldSnapshot, OpenSnapshot, SnapshotRest } from '../../contracts/t
 import type { InstallSnapshot } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
-import type { LogIndex, SnapshotMeta } from '../../types.ts'
+import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Ticking } from '../ticking.ts'
 import type { Turns } from '../turns.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
@@ -39,6 +39,8 @@ export class SnapshotReceiver {
   /** The number of streams that are being received or wait. */
   #count = 0
   #last: Promise<unknown> = Promise.resolve()
+  /** The newest stream that was opened. */
+  #stream: { readonly from: NodeId; readonly end: AbortController } | null = null
 
   constructor(parts: {
     readonly raft: Raft
@@ -57,6 +59,7 @@ export class SnapshotReceiver {
     this.#turns = parts.turns
     this.#ticking = parts.ticking
     this.#signal = parts.signal
+    this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
 
   /** Meanwhile this node takes no snapshot itself. */
@@ -69,10 +72,19 @@ export class SnapshotReceiver {
    * needed.
    */
   tick(): Promise<void> | null {
+    this.#endStreamOfFormerLeader()
     const { unfinished, isWriting } = this.#store
     if (unfinished === null || isWriting || this.isReceiving) return null
     const isNeeded = unfinished.position.index > this.#raft.commitIndex
     return isNeeded && this.#ticking.now < unfinished.keptUntil ? null : this.#store.drop()
+  }
+
+  /** The stream of a stalled process never ends, and the snapshot of its successor waits behind it. */
+  #endStreamOfFormerLeader(): void {
+    const { leader } = this.#raft
+    if (this.#stream === null || leader === null || leader === this.#stream.from) return
+    this.#stream.end.abort(new Error('the sender of the snapshot is no longer the leader'))
+    this.#stream = null
   }
 
   /**
@@ -112,12 +124,15 @@ export class SnapshotReceiver {
 
   /** Stores the stream, after the part of the same snapshot that is kept here. */
   async #write(
-    { meta, incremental }: InstallSnapshot,
+    { from, meta, incremental }: InstallSnapshot,
     open: OpenSnapshot,
   ): Promise<StreamFailure | null> {
+    const end = new AbortController()
+    if (this.#signal.aborted) end.abort(this.#signal.reason)
+    this.#stream = { from, end }
     const held = this.#heldOf(meta)
     const base = incremental === true ? this.#store.base : null
-    const rest = await this.#opened(open, base === null ? held : { ...held, base })
+    const rest = await this.#opened(open, base === null ? held : { ...held, base }, end.signal)
     if ('failure' in rest) return rest
     const { offset } = rest
     if (offset !== 0 && offset !== held.bytes)
@@ -127,7 +142,9 @@ export class SnapshotReceiver {
         ),
       }
     const counter: Counter = offset === 0 ? { ...NOTHING_HELD } : { ...held }
-    const stream = watchFailure(verified(rest.chunks, counter), this.#signal)
+    // It ends before the counter: what is counted must reach the store, or it could not resume.
+    const { chunks } = watchFailure(rest.chunks, end.signal)
+    const stream = watchFailure(verified(chunks, counter), this.#signal)
     try {
       await this.#store.write(meta, stream.chunks, offset)
       return null
@@ -145,9 +162,13 @@ export class SnapshotReceiver {
     return { bytes: unfinished.bytes, checksum: unfinished.checksum }
   }
 
-  async #opened(open: OpenSnapshot, held: HeldSnapshot): Promise<SnapshotRest | StreamFailure> {
+  async #opened(
+    open: OpenSnapshot,
+    held: HeldSnapshot,
+    signal: AbortSignal,
+  ): Promise<SnapshotRest | StreamFailure> {
     try {
-      return await unlessAborted(open(held), this.#signal)
+      return await unlessAborted(open(held), signal)
     } catch (failure) {
       return { failure }
     }
