@@ -443,16 +443,19 @@ async function expectRefused(
   flags: readonly string[],
   why: string,
 ): Promise<void> {
-  const restarted = member.restart({ flags })
-  const { fields } = await by.logged(
-    ({ msg, fields: { why: said } }) => msg === 'connection refused' && String(said).includes(why),
+  const restarted = member.restart({ flags }).catch(() => {})
+  // A connection that a killed process has reset is refused too, and has no address any more.
+  await by.logged(
+    ({ msg, fields: { why: said, remote } }) =>
+      msg === 'connection refused' &&
+      String(said).includes(why) &&
+      /^127\.0\.0\.1:\d+$/.test(String(remote)),
   )
-  expect(fields['remote']).toMatch(/^127\.0\.0\.1:\d+$/)
   // The rejected side only sees a closed connection, and logs the certificate that it used.
   await member.logged(
     ({ msg, fields: { cert } }) =>
       msg === 'peer unreachable' && flags.includes(`--peer-cert-file=${String(cert)}`),
   )
   await member.kill()
-  await restarted.catch(() => {})
+  await restarted
 }
