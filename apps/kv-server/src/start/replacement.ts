@@ -43,11 +43,7 @@ export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
 }
 
 function isStateMissing(error: Error): boolean {
-  return (
-    error instanceof RaftError &&
-    error.code === 'WRONG_STORAGE' &&
-    error.message.includes('state machine')
-  )
+  return error instanceof RaftError && error.code === 'STATE_MISSING'
 }
 
 /** Null if the member need not be replaced. Errors about corruption contain the advice already. */

@@ -314,6 +314,24 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkAlike(copy.machine, await after(all), all)
   })
 
+  test('the chunks for the base of a node give it the whole state, also after a crash', async () => {
+    const leader = await after(half)
+    await leader.persist(metaAt(half), { signal })
+    for (const count of [0, 1, half - 1]) {
+      const node = bench.create()
+      await node.open()
+      await applyEach(node.machine, commands.slice(0, count))
+      if (count > 0) await node.machine.persist(metaAt(count), { signal })
+      const base = node.machine.snapshotBase?.()
+      check((base?.byteLength ?? 0) <= 1024, 'a base has at most 1 KiB')
+      const snapshot = await leader.readSnapshot(base)
+      check(snapshot !== null, 'there is a snapshot')
+      await receive(node.machine, half, await collect(snapshot.chunks))
+      await node.crash()
+      await checkAlike(node.machine, await after(half), half)
+    }
+  })
+
   test('chunk boundaries may differ, and chunks may be empty', async () => {
     const bytes = await snapshotOf(half)
     for (const size of [1, 7, 64, bytes.byteLength]) {

@@ -26,8 +26,8 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
   /**
    * Makes the state after the last `apply` the newest snapshot, which `meta` describes. The call
    * must not block, and later commands, applied meanwhile, do not belong to the snapshot. Resolves
-   * when it is durable, with the number of bytes written for it: the more, the later the next one
-   * is due. A crash before that leaves the old snapshot or the new one, complete.
+   * when it is durable, with its cost, usually the number of bytes written for it: the more, the later
+   * the next one is due. A crash before that leaves the old snapshot or the new one, complete.
    */
   persist(meta: SnapshotMeta, options: { readonly signal: AbortSignal }): Promise<number>
 

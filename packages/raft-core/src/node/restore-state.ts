@@ -43,7 +43,7 @@ export async function restoreState(
   const appliedIndex = indexOf(snapshot)
   if (appliedIndex < stored.compacted.index)
     throw new RaftError(
-      'WRONG_STORAGE',
+      'STATE_MISSING',
       `the log starts at entry ${stored.compacted.index + 1}, and the newest snapshot of the state ` +
         `machine ends at ${appliedIndex}: start the node with the state that belongs to its log`,
     )

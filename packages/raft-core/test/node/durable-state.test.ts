@@ -75,6 +75,17 @@ describe('a durable state machine', () => {
     expect(await indexAfter(2_000)).toBe(5)
   })
 
+  test('is not asked for a snapshot while the log of the start is applied', async () => {
+    const { world, a } = await single({ snapshotEntries: 0 })
+    await using _ = world
+    await proposeAll(world, 'a', 20)
+    await proposeAll(world, 'a', 1)
+    const stateMachine = new DurableListMachine(a.machine.disk)
+    const { events } = await world.restart('a', { ...OPTIONS, maxApplyBytes: 1, stateMachine })
+    await world.elect('a')
+    expect(events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(1)
+  })
+
   test('gets a signal when the node stops during persist', async () => {
     const { world, a } = await single()
     await using _ = world
@@ -102,7 +113,7 @@ describe('a durable state machine', () => {
     await proposeAll(world, 'a', 9)
     const lost = world.restart('a', { stateMachine: new DurableListMachine() })
     await expect(lost).rejects.toMatchObject({
-      code: 'WRONG_STORAGE',
+      code: 'STATE_MISSING',
       message: expect.stringMatching(
         /log starts at entry \d+, .* ends at 0: start the node with the state that belongs to its log/,
       ),

@@ -343,6 +343,17 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').events.some(({ type }) => type === 'node-failed')).toBe(false)
   })
 
+  test('a leader that stalls during a transfer does not block that of its successor', async () => {
+    await using world = await lagging()
+    world.stalls = ({ from }) => from === 'a'
+    world.heal()
+    await world.tick(3)
+    world.isolate('a')
+    await world.tick(60, ['b', 'c'])
+    expect(world.streams.map(({ from }) => from)).toEqual(['a', 'b'])
+    expect(world.at('c').machine.state).toEqual(world.at('b').machine.state)
+  })
+
   test('during a transfer the next snapshot is delayed', async () => {
     await using world = await lagging()
     const before = world.at('a').node.status().snapshotIndex

@@ -173,6 +173,8 @@ export class World implements AsyncDisposable {
   breaks: (message: InstallSnapshot) => Error | null = () => null
   /** Snapshot streams for which this answers true carry something else than was sent. */
   alters: (message: InstallSnapshot) => boolean = () => false
+  /** Whether a stream neither delivers a chunk nor ends. */
+  stalls: (message: InstallSnapshot) => boolean = () => false
   /** The stream breaks before anything is sent: while the leader opens the snapshot, or after it has. */
   abandons: (message: InstallSnapshot) => 'opening' | 'opened' | null = () => null
   readonly sent: Message[] = []
@@ -338,6 +340,7 @@ export class World implements AsyncDisposable {
           if (abandoned !== null) throw new Error('the stream broke before anybody read it')
           const { offset, chunks } = await opening
           this.offsets.push(offset)
+          if (this.stalls(message)) return { offset, chunks: STALLED }
           if (this.alters(message)) return { offset, chunks: altered(chunks) }
           return { offset, chunks: failure === null ? chunks : broken(chunks, failure) }
         })
@@ -354,6 +357,10 @@ export class World implements AsyncDisposable {
       await node[Symbol.asyncDispose]()
     }
   }
+}
+
+const STALLED: AsyncIterable<Uint8Array> = {
+  [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }),
 }
 
 async function* altered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -37,6 +37,7 @@ export class SnapshotTaker {
   #bytesAppliedAtLast = 0
   #takenAtMs: number
   readonly #sizes: AppliedSizes
+  readonly #lastIndexAtStart: LogIndex
 
   constructor(parts: {
     readonly raft: Raft
@@ -64,6 +65,7 @@ export class SnapshotTaker {
     this.#trace = parts.trace
     this.#takenAtMs = parts.environment.now()
     this.#sizes = new AppliedSizes(parts.raft.appliedIndex)
+    this.#lastIndexAtStart = parts.raft.lastIndex
   }
 
   /** Called in every turn. */
@@ -100,6 +102,11 @@ export class SnapshotTaker {
     return { index: this.#raft.appliedIndex, bytes: this.#applier.bytesApplied }
   }
 
+  /** Clients wait until the log of the start is applied, and a snapshot would slow that down. */
+  get #isReplaying(): boolean {
+    return this.#raft.appliedIndex < Math.min(this.#lastIndexAtStart, this.#raft.commitIndex)
+  }
+
   /** Takes a snapshot in the background, or returns null if it has to wait for a later turn. */
   #begin(): { readonly taking: Promise<SnapshotMeta> } | null {
     if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return null
@@ -121,7 +128,7 @@ export class SnapshotTaker {
    */
   #isDue(): boolean {
     const entries = this.#raft.appliedIndex - this.#store.index
-    if (entries <= 0) return false
+    if (entries <= 0 || this.#isReplaying) return false
     const { snapshotEntries, snapshotBytes, snapshotAgeMs } = this.#options
     const factor = this.#sender.isNeeded ? 2 : 1
     const bytes = this.#applier.bytesApplied - this.#bytesAppliedAtLast
