@@ -36,7 +36,7 @@ export const SYSTEM_CALLS: DiskCalls = {
 
 const PAGE_BYTES = 4096
 /** Allocated in one turn of the event loop, or by one call in the thread pool. */
-const ZEROS = new Uint8Array(128 * PAGE_BYTES)
+const ZEROS = new Uint8Array(64 * PAGE_BYTES)
 
 export interface DiskOptions {
   readonly fsync: boolean
@@ -74,8 +74,9 @@ export class Disk {
   }
 
   /**
-   * Allocates space by writing zeros, without a sync. On the event loop, page by page: Linux caches a
-   * larger write as one folio, and then scans all of it, and counts it as written, for each record.
+   * Allocates space by writing zeros. On the event loop, page by page: Linux caches a larger write as
+   * one folio, and then scans all of it, and counts it as written, for each record. The caller syncs the last
+   * part. One sync for a whole segment would hold up that of a record by 30 ms.
    */
   async allocate(file: number, length: number): Promise<void> {
     for (let at = 0; at < length; await setImmediate()) {
@@ -84,6 +85,7 @@ export class Disk {
         at += this.#blocking
           ? writeSync(file, ZEROS, 0, Math.min(PAGE_BYTES, end - at), at)
           : await SYSTEM_CALLS.write(file, ZEROS.subarray(0, end - at), 0, at)
+      if (this.#fsync && at < length) await SYSTEM_CALLS.fdatasync(file)
     }
   }
 

@@ -19,15 +19,21 @@ export async function syncFile(file: FileHandle): Promise<void> {
 export class BackgroundSync {
   readonly #file: FileHandle
   #last = Promise.resolve()
+  #isSyncing = false
 
   constructor(file: FileHandle) {
     this.#file = file
   }
 
+  get isSyncing(): boolean {
+    return this.#isSyncing
+  }
+
   /** Begins a sync when the previous one has ended. Rejects if that one failed. */
   async begin(): Promise<void> {
     await this.#last
-    this.#last = syncFile(this.#file)
+    this.#isSyncing = true
+    this.#last = syncFile(this.#file).finally(() => (this.#isSyncing = false))
     this.#last.catch(() => {})
   }
 

@@ -30,8 +30,12 @@ export function fileStateFiles({
 
 /** The suffix of files that are being written. */
 const UNFINISHED = '.new'
-/** The maximum number of bytes per fsync: a larger one would delay the fsync of the log. */
+/** The fsync of the log waits for that of a file, so a file is synced after this many bytes, */
+const MIN_SYNC_BYTES = 192 << 10
+/** or up to this many, if the disk is still busy with the previous part. */
 const MAX_SYNC_BYTES = 1 << 20
+/** A read of this size goes to the thread pool: it rarely is all in the page cache. */
+const MIN_POOL_BYTES = 128 << 10
 /** The maximum number of open files: a server reserves few descriptors for its storage. */
 const MAX_OPEN = 32
 
@@ -74,7 +78,8 @@ class DirectoryFiles implements StateFiles {
   }
 
   read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array> {
-    if (this.#latency.usesEventLoop(performance.now())) return this.readNow(name, offset, length)
+    if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(performance.now()))
+      return this.readNow(name, offset, length)
     return attempt(this.location, () => this.#file(name).read(offset, length))
   }
 
@@ -145,7 +150,7 @@ class DirectoryFiles implements StateFiles {
           at += part.byteLength
           position += part.byteLength
           unsynced += part.byteLength
-          if (unsynced < MAX_SYNC_BYTES) continue
+          if (unsynced < (sync.isSyncing ? MAX_SYNC_BYTES : MIN_SYNC_BYTES)) continue
           if (this.#fsync) await attempt(location, () => sync.begin())
           unsynced = 0
         }
