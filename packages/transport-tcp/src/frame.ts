@@ -39,7 +39,8 @@ export function sealHead(kind: number, rest: Uint8Array): Uint8Array {
   return head
 }
 
-const FIRST_CAPACITY_BYTES = 64 << 10
+/** Enough for a chunk of a snapshot, which is then copied only once. */
+const FIRST_CAPACITY_BYTES = 272 << 10
 
 /**
  * Parses frames from a stream of chunks with any boundaries. Memory grows with the received bytes,
