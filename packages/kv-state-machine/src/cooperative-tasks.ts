@@ -50,17 +50,35 @@ export function finish<Result>(task: Task<Result>): Result {
   }
 }
 
-/** Maps all items, with a yield after each batch. */
+/** Visits all items, with a yield after each batch. */
+export function* forEach<Item>(
+  items: ArrayLike<Item>,
+  visit: (item: Item, at: number) => void,
+): Task<void> {
+  for (let at = 0; at < items.length; at++) {
+    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
+    visit(items[at] as Item, at)
+  }
+}
+
 export function* mapped<Item, Result>(
   items: ArrayLike<Item>,
   map: (item: Item) => Result,
 ): Task<Result[]> {
   const results: Result[] = []
-  for (let at = 0; at < items.length; at++) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
-    results.push(map(items[at] as Item))
-  }
+  yield* forEach(items, (item) => results.push(map(item)))
   return results
+}
+
+export function* filtered<Item>(
+  items: ArrayLike<Item>,
+  keeps: (item: Item, at: number) => boolean,
+): Task<Item[]> {
+  const kept: Item[] = []
+  yield* forEach(items, (item, at) => {
+    if (keeps(item, at)) kept.push(item)
+  })
+  return kept
 }
 
 /** Cancels a task: once `cancelled` is true, the task ends and rejects. */

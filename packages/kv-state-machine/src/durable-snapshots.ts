@@ -8,6 +8,7 @@ import type { KvState } from './codec/snapshot.ts'
 import type { TaskScheduler } from './cooperative-tasks.ts'
 import type { Checkpoints, StoredCheckpoint } from './disk/checkpoints.ts'
 import { holding } from './disk/holding.ts'
+import { Pace, type Throttle } from './disk/pace.ts'
 import type { Run } from './disk/run.ts'
 import { encodeState } from './frozen-state.ts'
 import type { KvMachine } from './state-machine.ts'
@@ -22,10 +23,12 @@ export type Snapshots = Required<Omit<DurableStateMachine, 'apply'>>
 export class DurableSnapshots {
   readonly #machine: KvMachine
   readonly #checkpoints: Checkpoints
+  readonly #throttle: Throttle
   /** The state of a received snapshot, until it is adopted. */
   #received: KvState | null = null
 
-  constructor(machine: KvMachine, checkpoints: Checkpoints) {
+  constructor(machine: KvMachine, checkpoints: Checkpoints, throttle: Throttle) {
+    this.#throttle = throttle
     this.#machine = machine
     this.#checkpoints = checkpoints
   }
@@ -65,7 +68,8 @@ export class DurableSnapshots {
       const snapshot = await (base === null
         ? encodeWhole(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
-      return { ...snapshot, chunks: holding(snapshot.chunks, release) }
+      const pace = new Pace(this.#machine.counts, this.#throttle)
+      return { ...snapshot, chunks: holding(pace.of(snapshot.chunks), release) }
     } catch (error) {
       release()
       throw error
@@ -94,7 +98,7 @@ export class DurableSnapshots {
   }
 
   #removeUnused(run: Run): Promise<void> {
-    return this.#checkpoints.removeUnused(() => this.#machine.store.log, run)
+    return this.#checkpoints.removeUnused(() => this.#machine.store.freezeLog(), run)
   }
 }
 

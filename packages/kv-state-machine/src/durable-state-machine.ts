@@ -1,4 +1,5 @@
 import type { Command, DurableStateMachine, StateFiles, StorageError } from '@coracle/raft-core'
+import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
 import {
   type EventLoop,
   type MaybePromise,
@@ -11,12 +12,7 @@ import type { Run } from './disk/run.ts'
 import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
 import type { CooperativeKvStateMachine } from './mvcc/cooperative-state-machine.ts'
 import { FILE_BYTES } from './sizes.ts'
-import {
-  checkInteger,
-  KvMachine,
-  type KvStateMachine,
-  type KvStateMachineOptions,
-} from './state-machine.ts'
+import { checkInteger, KvMachine } from './state-machine.ts'
 import type { KvResult } from './types.ts'
 
 /** What a key-value store on disk has besides the operations of one in memory. */
@@ -49,6 +45,12 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
    * it throws the same error.
    */
   readonly onCorruption?: (error: StorageError) => void
+  /**
+   * Called between the steps of a snapshot transfer and of cleaning, if clients use the store. If it
+   * returns a promise, the work rests until that resolves. Work that is not twice as fast as the puts,
+   * in bytes, does not rest. Default: no rests.
+   */
+  readonly throttle?: () => Promise<void> | undefined
 }
 
 /**
@@ -82,11 +84,12 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly writeSnapshot: Snapshots['writeSnapshot']
   readonly adopt: Snapshots['adopt']
 
-  constructor(checkpoints: Checkpoints, options: KvStateMachineOptions) {
+  constructor(checkpoints: Checkpoints, options: DurableKvStateMachineOptions) {
     super(options, (log) => checkpoints.hold(log))
+    const { throttle = () => undefined } = options
     this.#checkpoints = checkpoints
-    this.#background = new BackgroundWork(this, checkpoints)
-    this.#snapshots = new DurableSnapshots(this, checkpoints)
+    this.#background = new BackgroundWork(this, checkpoints, throttle)
+    this.#snapshots = new DurableSnapshots(this, checkpoints, throttle)
     const own = this.#snapshots.on(this.#run)
     this.loadSnapshot = own.loadSnapshot
     this.persist = own.persist

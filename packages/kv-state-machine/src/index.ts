@@ -12,7 +12,8 @@ import {
 } from './cooperative-tasks.ts'
 import type { CooperativeKvStateMachine } from './mvcc/cooperative-state-machine.ts'
 
-export { kvStateMachine, type KvStateMachine, type KvStateMachineOptions } from './state-machine.ts'
+export type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
+export { kvStateMachine } from './state-machine.ts'
 export {
   durableKvStateMachine,
   type DurableKvStateMachine,

@@ -1,7 +1,6 @@
-import type { Command, StateMachine } from '@coracle/raft-core'
+import type { Command } from '@coracle/raft-core'
 import { CodecError } from '@coracle/raft-core/codec'
 import { type Access, accessOf } from './auth/auth-access.ts'
-import { BATCH_SIZE } from './batch-size.ts'
 import { AuthObservers, changeAuth } from './auth/auth-commands.ts'
 import { AuthStore } from './auth/auth-store.ts'
 import type { Auth, AuthObserver, AuthRequest, Identity } from './auth/auth-types.ts'
@@ -16,10 +15,10 @@ import {
   setDowngrade,
 } from './cluster-state.ts'
 import { decodeCommand, identityOf } from './codec/command-codec.ts'
-import type { KvChange, KvContents } from './contents.ts'
+import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
+import type { KvContents } from './contents.ts'
 import { type KvState, readSnapshot } from './codec/snapshot.ts'
-import { heldFor, holding } from './disk/holding.ts'
-import { contentsOf, encodeState, freezeState, type FrozenState } from './frozen-state.ts'
+import { failure } from './failure.ts'
 import {
   checkpointLeases,
   grantLease,
@@ -29,54 +28,24 @@ import {
   revokeLease,
 } from './lease/lease-commands.ts'
 import { byId } from './lease/leases.ts'
-import { MAX_HASHED_BYTES, SEGMENT_BYTES } from './sizes.ts'
-import type { LogView } from './mvcc/change-log.ts'
+import { type HoldFiles, Reads } from './reads.ts'
+import { SEGMENT_BYTES } from './sizes.ts'
 import { BytePool } from './mvcc/byte-pool.ts'
-import { countedSnapshot, Counts, type KvCounts } from './mvcc/counts.ts'
-import {
-  completeHash,
-  hashChanges,
-  hashRecentChanges,
-  hashStore,
-  type KvHash,
-} from './mvcc/hash.ts'
-import { ReadViews } from './mvcc/read-views.ts'
-import {
-  cooperative,
-  type CooperativeKvStateMachine,
-  type RangeReading,
-  type TxnReading,
-} from './mvcc/cooperative-state-machine.ts'
+import { Counts } from './mvcc/counts.ts'
+import type { KvHash } from './mvcc/hash.ts'
+import { cooperative, type CooperativeKvStateMachine } from './mvcc/cooperative-state-machine.ts'
 import { bytesOf } from './mvcc/key.ts'
 import { mayBeLarge } from './mvcc/large-commands.ts'
-import { CompactionHashes } from './mvcc/compaction-hashes.ts'
-import { checkRevision, deleteRange, findRange, pairsAt, readRange } from './mvcc/range.ts'
-import type { Readable } from './mvcc/reading.ts'
-import {
-  type HistoryView,
-  type KeysView,
-  Store,
-  type StoreView,
-  type SweepPace,
-} from './mvcc/store.ts'
-import {
-  checkLease,
-  errorOfPut,
-  executeTxn,
-  isReadOnly,
-  put,
-  readTxn,
-  type TxnOf,
-} from './mvcc/txn.ts'
+import { deleteRange } from './mvcc/range.ts'
+import { Store, type SweepPace } from './mvcc/store.ts'
+import { checkLease, errorOfPut, executeTxn, put } from './mvcc/txn.ts'
 import {
   synchronous,
   type EventLoop,
   finish,
-  runBatch,
   type Task,
   type TaskScheduler,
   taskScheduler,
-  waitFor,
 } from './cooperative-tasks.ts'
 import type {
   Alarm,
@@ -96,116 +65,7 @@ import type {
 } from './types.ts'
 import { WatchHub } from './watch/watch-hub.ts'
 import type { WatchCounts, WatchStream, WatchStreamOptions } from './watch/watch.ts'
-import { type KvWork, type WorkObserver, WorkObservers } from './work-observers.ts'
-
-/**
- * The replicated key-value store, with reads that do not go through the log. They see the last
- * applied command; the caller must make sure that this is recent enough (read index).
- */
-export interface KvStateMachine extends StateMachine<KvResult> {
-  /** The revision of the last change; 1 for a new store. */
-  readonly revision: number
-  /** The last compacted revision, the lowest that can be read; -1 before the first compaction. */
-  readonly compactRevision: number
-  /** The number of live keys. */
-  readonly keyCount: number
-  /** Estimated size of the store in memory and in files, in bytes. */
-  readonly size: number
-  /** The estimated part of {@link size} that holds readable data. */
-  readonly sizeInUse: number
-  /** Operation counters of this member since it started. */
-  readonly counts: KvCounts
-
-  apply(commands: readonly Command[]): readonly KvResult[]
-
-  /**
-   * Reads an interval. Fails with FUTURE_REVISION or COMPACTED. Values are views of the store: do
-   * not modify them.
-   */
-  range(request: RangeRequest): RangeResult | KvFailure
-  /**
-   * Executes a read-only transaction. Throws a TypeError if a branch contains anything but ranges.
-   */
-  readTxn(request: TxnRequest): TxnResult | KvFailure
-  /** A frozen view of the whole state, for conversion to other formats. */
-  contents(): KvContents
-  /**
-   * A checksum of the whole state: keys, history, members, leases, users. Equal on members that
-   * have applied the same commands.
-   */
-  hash(): number
-  /** etcd's HashKV: a checksum of the history up to `revision`, 0 or less for all of it. */
-  hashKv(revision: number): KvHash | KvFailure
-  /** The published attributes of all members, ordered by id. */
-  members(): readonly MemberAttributes[]
-  /** The published attributes of a member, or null. */
-  member(id: string): MemberAttributes | null
-  /** The active alarms, ordered by member. They cause some commands to be rejected. */
-  alarms(): readonly Alarm[]
-  /** The target version of a downgrade in progress; empty if there is none. */
-  readonly downgradeTarget: string
-  /**
-   * Defragments a small part of the memory after compactions. Returns whether more remains.
-   * Readable data does not change.
-   */
-  tidySome(): boolean
-  /** All leases, ordered by id. */
-  leases(): readonly Lease[]
-  /** The lease with this id, or null. */
-  lease(id: bigint): Lease | null
-  /** The keys attached to a lease, in order; empty if the lease does not exist. */
-  keysOfLease(id: bigint): readonly Uint8Array[]
-  /** Subscribes to changes of leases. Returns the function to unsubscribe. */
-  followLeases(observer: LeaseObserver): () => void
-  /** The numbers of watch streams and watchers, and of watchers that read the history. */
-  watchCounts(): WatchCounts
-  /** Users and roles. */
-  readonly auth: Auth
-  /**
-   * The permissions of a user (null: not authenticated), evaluated against the state at each call.
-   */
-  accessOf(identity: Identity | null): Access
-  /** Subscribes to changes of authentication tokens. Returns the function to unsubscribe. */
-  followAuth(observer: AuthObserver): () => void
-  /** Subscribes to the execution of commands and ranges. Returns the function to unsubscribe. */
-  followWork(observer: WorkObserver): () => void
-  /** Opens a watch stream. Its watchers survive a restore, and end with the stream. */
-  watchStream(options: WatchStreamOptions): WatchStream
-  /**
-   * The same state machine with cooperative scheduling, for a process that shares its event loop:
-   * no operation blocks for more than a few milliseconds. `loop` is raft-core's environment, or the
-   * part of it that is needed.
-   */
-  cooperative(loop: EventLoop): CooperativeKvStateMachine
-}
-
-/**
- * Compaction responds immediately and frees memory in the background. These options set the pace.
- * They have no other visible effect, so members may use different values.
- */
-export interface KvStateMachineOptions {
-  /** Changes that a compaction sweeps before it responds. Default 10,000. */
-  readonly sweepAtOnce?: number
-  /** Changes swept with each later command, at least 1. Default 16. */
-  readonly sweepPerCommand?: number
-  /**
-   * Changes that watchers read from the history in one turn of the event loop, all together.
-   * Default 1,000.
-   */
-  readonly replayPerTurn?: number
-  /**
-   * Approximate size of a batch of past events, in bytes; a revision is never split. Default 256
-   * KiB.
-   */
-  readonly replayBatchBytes?: number
-  /**
-   * Results that are still being read retain compacted data. Beyond this many bytes, the oldest of
-   * them expire. Default 256 MiB.
-   */
-  readonly maxHeldBytes?: number
-  /** The unit in which the history is allocated and rewritten, in bytes. Default 256 KiB. */
-  readonly segmentBytes?: number
-}
+import { type WorkObserver, WorkObservers } from './work-observers.ts'
 
 /** Creates an in-memory key-value store with etcd's semantics. */
 export function kvStateMachine(options: KvStateMachineOptions = {}): KvStateMachine {
@@ -222,10 +82,6 @@ export function checkInteger(options: Readonly<Record<string, number>>, least: n
 }
 
 const pool = new BytePool()
-const RANGE: KvWork = { type: 'range' }
-
-/** Prevents the removal of files that a frozen view refers to, until the returned function is called. */
-export type HoldFiles = (log: LogView) => () => void
 
 /** The key-value store, in memory or over files. */
 export class KvMachine implements KvStateMachine {
@@ -242,15 +98,7 @@ export class KvMachine implements KvStateMachine {
   /** Notifies the observers when the current command has been applied. */
   #notifyApplied: (succeeded: boolean) => void = () => {}
   readonly #watches: WatchHub
-  readonly #readViews: ReadViews
-  /** Null without cooperative scheduling, which computes these hashes. */
-  #compactionHashes: CompactionHashes | null = null
-  /**
-   * The state before the current command, which readers see while a large command is executed in
-   * batches.
-   */
-  #isolatedView: (StoreView & KeysView) | null = null
-  readonly #holdFiles: HoldFiles
+  readonly #reads: Reads
 
   constructor(options: KvStateMachineOptions, holdFiles: HoldFiles = () => () => {}) {
     const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
@@ -260,16 +108,19 @@ export class KvMachine implements KvStateMachine {
     checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
     this.#segmentBytes = segmentBytes
     this.#pace = { atOnce: sweepAtOnce, perCommand: sweepPerCommand }
-    this.#readViews = new ReadViews(maxHeldBytes, () => this.#store.log)
     this.#store = this.emptyStore()
     const replayPace = { changesPerTurn: replayPerTurn, batchBytes: replayBatchBytes }
     this.#watches = new WatchHub(this.#store, replayPace)
-    this.#holdFiles = holdFiles
+    this.#reads = new Reads(this, { observers: this.#workObservers, holdFiles, maxHeldBytes })
   }
 
   /** The current state, between two commands. */
   get state(): KvState {
     return { store: this.#store, cluster: withTokens(this.#cluster, this.#auth), auth: this.#auth }
+  }
+
+  get cluster(): ClusterState {
+    return this.#cluster
   }
 
   get store(): Store {
@@ -278,25 +129,15 @@ export class KvMachine implements KvStateMachine {
 
   /** A large command is partly applied: nothing else may change the store. */
   get isWithinCommand(): boolean {
-    return this.#isolatedView !== null
+    return this.#reads.isIsolated
   }
 
   emptyStore(): Store {
     return new Store(this.#pace, this.counts, this.#segmentBytes)
   }
 
-  /** Runs a task that reads a view that was frozen just now. */
-  *#held<Result>(task: Task<Result>): Task<Result> {
-    const release = this.#holdFiles(this.#isolatedView?.log ?? this.#store.freezeLog())
-    try {
-      return yield* task
-    } finally {
-      release()
-    }
-  }
-
   get revision(): number {
-    return (this.#isolatedView ?? this.#store).revision
+    return this.#reads.visible.revision
   }
 
   get compactRevision(): number {
@@ -304,11 +145,7 @@ export class KvMachine implements KvStateMachine {
   }
 
   get keyCount(): number {
-    return this.#readable.root.live
-  }
-
-  get #readable(): Readable {
-    return this.#isolatedView ?? this.#store
+    return this.#reads.visible.root.live
   }
 
   get size(): number {
@@ -352,16 +189,14 @@ export class KvMachine implements KvStateMachine {
 
   /** Isolation: readers see the state before the command until it is complete. */
   *#isolate(task: Task<KvResult>): Task<KvResult> {
-    this.#isolatedView = { ...this.#store.freeze(), ...this.#store.freezeKeys() }
-    const release = this.#holdFiles(this.#isolatedView.log)
+    const endIsolation = this.#reads.isolate()
     this.#store.leases.hide()
     const result = yield* task
     this.#store.commit()
     // No other command is applied meanwhile, so a compaction cannot remove events before synced
     // watchers get them.
     yield* this.#watches.publishInBatches()
-    this.#isolatedView = null
-    release()
+    endIsolation()
     this.#store.leases.show()
     return result
   }
@@ -372,126 +207,38 @@ export class KvMachine implements KvStateMachine {
     this.#store.commit()
     this.#watches.publish()
     this.#store.sweepSome()
-    this.#readViews.expireOldest(this.#store.releasedBytes)
+    this.#reads.expireOldest()
     this.#notifyApplied(result.type !== 'failure')
     return result
   }
 
   range(request: RangeRequest): RangeResult | KvFailure {
-    const done = this.#workObservers.begin(RANGE)
-    const result = finish(this.#range(request))
-    done(result.type !== 'failure')
-    return result
-  }
-
-  *#range(request: RangeRequest): Task<RangeResult | KvFailure> {
-    this.counts.ranges += 1
-    this.counts.endTxn()
-    const readable = this.#readable
-    const code = checkRevision(readable, request.revision)
-    return code === null ? yield* readRange(readable, request) : failure(code)
+    return this.#reads.range(request)
   }
 
   readTxn(request: TxnRequest): TxnResult | KvFailure {
-    return finish(this.#readTxn(request))
+    return this.#reads.readTxn(request)
   }
 
-  *#readTxn(request: TxnRequest): Task<TxnOf<RangeResult> | KvFailure> {
-    if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
-    const { counts } = this
-    const readable = this.#readable
-    const result = yield* readTxn(readable, counts, request, (range) => readRange(readable, range))
-    this.counts.endTxn()
-    return result
+  hash(): number {
+    return finish(this.#reads.hash())
+  }
+
+  hashKv(revision: number): KvHash | KvFailure {
+    return finish(this.#reads.hashKv(revision))
   }
 
   cooperative(loop: EventLoop): CooperativeKvStateMachine {
     const scheduler = taskScheduler(loop)
-    this.#compactionHashes ??= new CompactionHashes(scheduler)
     return cooperative(
       {
+        ...this.#reads.tasks(scheduler),
         apply: (command) => this.#apply(command),
         changes: () => this.#store.end,
-        range: (request) => this.#rangeTask(request),
-        readTxn: (request) => this.#readTxnTask(request),
-        hash: () => this.#hash(),
-        hashKv: (revision) => this.#hashKv(revision),
-        compactionHash: (revision) => this.#compactionHash(revision, scheduler),
-        snapshot: () => this.#snapshot(scheduler),
-        contents: () => this.#contents(scheduler),
         restore: (chunks) => this.#restore(chunks, scheduler),
       },
       scheduler,
     )
-  }
-
-  /**
-   * Most ranges fit in one batch. Larger ones read from a frozen view, because the store changes
-   * between the batches, and produce their pairs lazily, because there may be millions.
-   */
-  *#rangeTask(request: RangeRequest): Task<RangeReading | KvFailure> {
-    const done = this.#workObservers.begin(RANGE)
-    const range = this.#range(request)
-    const first = runBatch(range)
-    let result: RangeReading | KvFailure
-    if (first === null) result = yield* this.#held(this.#reading()(request))
-    else if ('result' in first) result = first.result
-    else result = yield* this.#held(after(first, range))
-    done(result.type !== 'failure')
-    return result
-  }
-
-  *#readTxnTask(request: TxnRequest): Task<TxnReading | KvFailure> {
-    const first = runBatch(this.#readTxn(request))
-    if (first !== null && 'result' in first) return first.result
-    const view = this.#freezeKeys()
-    return yield* this.#held(readTxn(view, new Counts(), request, this.#reading(view)))
-  }
-
-  #reading(view: KeysView = this.#freezeKeys()): (request: RangeRequest) => Task<RangeReading> {
-    const readView = this.#readViews.open(view.log, this.#store.releasedBytes)
-    return function* read(request) {
-      const { refs, more, count } = yield* findRange(view, request)
-      const kvs =
-        refs.length < BATCH_SIZE
-          ? yield* pairsAt(view, refs, request.keysOnly)
-          : readView.pairs(refs, request.keysOnly)
-      return { type: 'range', kvs, more, count, revision: view.revision }
-    }
-  }
-
-  #freezeKeys(): KeysView {
-    return this.#isolatedView ?? this.#store.freezeKeys()
-  }
-
-  #freezeHistory(): HistoryView {
-    return this.#isolatedView ?? this.#store.freezeHistory()
-  }
-
-  hash(): number {
-    return finish(this.#hash())
-  }
-
-  #hash(): Task<number> {
-    const view = this.#isolatedView ?? this.#store.freeze()
-    return this.#held(hashStore(view, this.#cluster, this.#auth.freeze()))
-  }
-
-  hashKv(revision: number): KvHash | KvFailure {
-    return finish(this.#hashKv(revision))
-  }
-
-  *#hashKv(revision: number): Task<KvHash | KvFailure> {
-    const code = checkRevision(this.#readable, revision)
-    if (code !== null) return failure(code)
-    return yield* this.#held(hashChanges(this.#freezeHistory(), revision))
-  }
-
-  async #compactionHash(revision: number, scheduler: TaskScheduler): Promise<KvHash | null> {
-    const hash = (await this.#compactionHashes?.get(revision)) ?? null
-    if (hash?.type === 'recent-hash')
-      return await scheduler.run(this.#held(completeHash(hash, this.#freezeHistory())))
-    return hash === null ? null : { ...hash, revision: this.revision }
   }
 
   members(): readonly MemberAttributes[] {
@@ -531,32 +278,11 @@ export class KvMachine implements KvStateMachine {
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    return this.#snapshot(synchronous)
-  }
-
-  #snapshot(scheduler: TaskScheduler): AsyncIterable<Uint8Array> {
-    const state = this.#freeze()
-    const chunks = holding(encodeState(state, scheduler), this.#holdFiles(state.view.log))
-    return countedSnapshot(this.counts, chunks)
+    return this.#reads.snapshot(synchronous)
   }
 
   contents(): KvContents {
-    return this.#contents(synchronous)
-  }
-
-  #contents(scheduler: TaskScheduler): KvContents {
-    const state = this.#freeze()
-    const hold = (): (() => void) => this.#holdFiles(state.view.log)
-    const contents = contentsOf(state, scheduler)
-    const changes = (): AsyncIterable<readonly KvChange[]> =>
-      countedSnapshot(this.counts, holding(contents.changes(), hold()))
-    return heldFor({ ...contents, changes }, hold())
-  }
-
-  #freeze(): FrozenState {
-    const { state } = this
-    const view = this.#isolatedView
-    return view === null ? freezeState(state) : { ...state, view, auth: state.auth.freeze() }
+    return this.#reads.contents(synchronous)
   }
 
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -569,8 +295,7 @@ export class KvMachine implements KvStateMachine {
 
   /** Switches to another state, such as that of a snapshot. */
   replaceState({ store, cluster, auth }: KvState): void {
-    this.#readViews.expireOldest(Infinity)
-    this.#compactionHashes?.clear()
+    this.#reads.expireAll()
     this.#store = store
     this.#cluster = takeTokens(cluster, auth)
     this.#auth = auth
@@ -689,24 +414,12 @@ export class KvMachine implements KvStateMachine {
     const store = this.#store
     if (revision <= store.compactRevision) return failure('COMPACTED')
     if (revision > store.revision) return failure('FUTURE_REVISION')
-    const isLarge = store.sizeInUse > MAX_HASHED_BYTES
-    // The hashes of recent changes cannot be completed after this compaction.
-    if (isLarge) this.#compactionHashes?.clear()
-    const hash = isLarge ? hashRecentChanges : hashChanges
-    // A request for the hash of revision 0 means the latest revision, so none is stored.
-    if (revision > 0)
-      this.#compactionHashes?.add(revision, this.#held(hash(store.freezeHistory(), revision)))
+    this.#reads.hashBeforeCompaction(revision)
     yield* store.compact(revision)
     // etcd counts a range here: it reads a key to get the revision of its response.
     this.counts.ranges += 1
     return { type: 'compact', revision: store.revision }
   }
-}
-
-/** Continues a task that waits. */
-function* after<Result>(wait: Promise<void>, task: Task<Result>): Task<Result> {
-  yield* waitFor(() => wait)
-  return yield* task
 }
 
 function tryDecode(bytes: Uint8Array): KvCommand | null {
@@ -716,8 +429,4 @@ function tryDecode(bytes: Uint8Array): KvCommand | null {
     if (error instanceof CodecError) return null
     throw error
   }
-}
-
-function failure(code: KvFailure['code']): KvFailure {
-  return { type: 'failure', code }
 }

@@ -4,6 +4,7 @@ import type { Store } from '../mvcc/store.ts'
 import { MAX_UNSTORED_FILES } from '../sizes.ts'
 import type { Checkpoints } from './checkpoints.ts'
 import { segmentsToClean } from './cleaning.ts'
+import { Pace, type Throttle } from './pace.ts'
 import { nextTurn, type Run } from './run.ts'
 
 /** Cleaning begins when this share of the bytes in files is dead, */
@@ -26,6 +27,7 @@ interface Machine {
 export class BackgroundWork {
   readonly #machine: Machine
   readonly #checkpoints: Checkpoints
+  readonly #throttle: Throttle
   #storing: Promise<void> | null = null
   #cleaning: Promise<void> | null = null
   /** The cleaning of one segment. */
@@ -33,7 +35,8 @@ export class BackgroundWork {
   /** The compaction after which the files were last cleaned. */
   #cleanedRevision = -1
 
-  constructor(machine: Machine, checkpoints: Checkpoints) {
+  constructor(machine: Machine, checkpoints: Checkpoints, throttle: Throttle) {
+    this.#throttle = throttle
     this.#machine = machine
     this.#checkpoints = checkpoints
   }
@@ -89,6 +92,7 @@ export class BackgroundWork {
     }
     const log = store.freezeLog()
     const release = this.#checkpoints.hold(log)
+    const pace = new Pace(store.counts, this.#throttle)
     try {
       for (const segment of await run.scheduler.run(segmentsToClean(log, maxDeadShare))) {
         if (this.#machine.store !== store) return
@@ -98,6 +102,7 @@ export class BackgroundWork {
         this.start(run)
         // Cleaning must not be the cause of backpressure.
         if (this.#unstoredFiles >= MAX_UNSTORED_FILES / 4) await this.#storing
+        if (this.backpressure === null) await pace.after(segment.usedBytes)
       }
     } finally {
       this.#step = null

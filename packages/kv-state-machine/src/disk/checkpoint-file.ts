@@ -1,6 +1,7 @@
 /** A checkpoint: the part of the state that is not in segments or in the index, and their files. */
 import type { SnapshotMeta } from '@coracle/raft-core'
 import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
+import { forEach, type Task } from '../cooperative-tasks.ts'
 import type { KeysInfo } from '../mvcc/store.ts'
 import type { FileInfo } from './stored-file.ts'
 
@@ -25,7 +26,7 @@ export interface Checkpoint {
   readonly rest: Uint8Array
 }
 
-export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
+export function* encodeCheckpoint(checkpoint: Checkpoint): Task<Uint8Array> {
   const { files, segments } = checkpoint
   const writer = new Writer(256 + segments.length * 96 + checkpoint.rest.byteLength)
   writeSnapshotMeta(writer, checkpoint.meta)
@@ -34,12 +35,12 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   writer.u32(files.length)
   for (const file of files) writeFile(writer, file)
   writer.u32(segments.length)
-  for (const { file, at, count, dead } of segments) {
+  yield* forEach(segments, ({ file, at, count, dead }) => {
     writer.u32(file)
     writer.u32(at)
     writer.u32(count)
     writeDead(writer, dead)
-  }
+  })
   writer.bytes(checkpoint.rest)
   return writer.finish()
 }

@@ -1,17 +1,15 @@
 import { assert, type SnapshotMeta } from '@coracle/raft-core'
 import { CodecError, Writer } from '@coracle/raft-core/codec'
 import { type KvState, readSnapshot } from '../codec/snapshot.ts'
-import { mapped, type Task, type TaskScheduler } from '../cooperative-tasks.ts'
+import { forEach, mapped, type Task, type TaskScheduler } from '../cooperative-tasks.ts'
 import { encodeState, freezeState, type FrozenState } from '../frozen-state.ts'
 import type { LogView } from '../mvcc/change-log.ts'
-import type { Page } from '../mvcc/page.ts'
 import { RecordBytes } from '../mvcc/record-bytes.ts'
 import { Segment } from '../mvcc/segment.ts'
 import { Store } from '../mvcc/store.ts'
-import { Tree } from '../mvcc/tree.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from './blocks.ts'
 import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
-import { indexBlocks, indexFile, readPages } from './index-file.ts'
+import { indexBlocks, indexFile, readIndex } from './index-file.ts'
 import { nextTurn, type Run } from './run.ts'
 import { readSegments, type StoredSegment } from './segment-file.ts'
 import { type DiskSizes, partsOf, placeOf, SegmentStore } from './segment-store.ts'
@@ -34,6 +32,12 @@ interface Hold {
 }
 
 /**
+ * Listing a segment takes as long as writing about this many bytes. It makes checkpoints rare enough in
+ * a store of large values, whose index is small.
+ */
+const COST_PER_SEGMENT = 1024
+
+/**
  * The state on disk: the newest checkpoint and the files that it names. Any other file does not
  * exist: it is removed at the next start, and its changes are made again from the Raft log.
  */
@@ -44,7 +48,7 @@ export class Checkpoints {
   #newest: StoredCheckpoint | null = null
   #releaseNewest: () => void = () => {}
   readonly #holds = new Set<Hold>()
-  /** One call stores segments or removes files at a time. */
+  /** One call stores segments or finds unused files at a time. */
   #writing: Promise<unknown> = Promise.resolve()
 
   constructor(disk: Disk, sizes: DiskSizes) {
@@ -69,20 +73,19 @@ export class Checkpoints {
     const files = checkpoint.files.map((info) => this.#directory.named(info))
     const state = await readSnapshot([rest], store, run.scheduler)
     const segments = await openSegments(checkpoint.segments, files, run)
-    const pages: Page[] = []
-    for await (const some of indexBlocks(index)) {
-      pages.push(...readPages(some, store.leases))
-      await nextTurn(run)
-    }
-    store.loadKeys(checkpoint.keys, Tree.of(pages), segments)
+    store.loadKeys(
+      checkpoint.keys,
+      await readIndex(indexBlocks(index), store.leases, run),
+      segments,
+    )
     this.#replaceNewest({ meta, state: freezeState(state), index, rest }, [file, ...files])
-    await this.removeUnused(() => store.log, run)
+    await this.removeUnused(() => store.freezeLog(), run)
     return state
   }
 
   /**
-   * Makes the current state the newest checkpoint. Resolves when it is durable, with the bytes written
-   * besides segments. The files of the checkpoint before it stay until {@link removeUnused}.
+   * Makes the current state the newest checkpoint. Resolves when it is durable, with its cost in
+   * bytes. The files of the checkpoint before it stay until {@link removeUnused}.
    */
   async write(meta: SnapshotMeta, of: KvState, run: Run): Promise<number> {
     const { scheduler, signal } = run
@@ -96,10 +99,11 @@ export class Checkpoints {
     })
     const index = await this.#directory.create('index', pages, signal)
     const rest = await encodeRest(state, scheduler)
-    const content = block(encodeCheckpoint({ meta, keys, index, files, segments, rest }))
+    const checkpoint = { meta, keys, index, files, segments, rest }
+    const content = block(await scheduler.run(encodeCheckpoint(checkpoint)))
     const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
     this.#replaceNewest({ meta, state, index, rest }, [file, ...files])
-    return index.bytes + file.bytes
+    return Math.max(index.bytes + file.bytes, segments.length * COST_PER_SEGMENT)
   }
 
   /** Stores all complete segments, so that their memory can be released. */
@@ -123,20 +127,17 @@ export class Checkpoints {
   }
 
   /**
-   * Removes the files that neither the newest checkpoint, nor a reader, nor the log in use needs.
-   * No checkpoint may be written or received meanwhile.
+   * Removes the files that neither the newest checkpoint, nor a reader, nor the log in use needs,
+   * which `live` freezes. No checkpoint may be written or received meanwhile.
    */
-  removeUnused(live: () => LogView, { signal }: Run): Promise<void> {
-    return this.#alone(() => {
+  async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
+    const unused = await this.#alone(async () => {
       const holds = [...this.#holds, { log: live(), files: [] }]
-      const used = new Set(holds.flatMap(({ files }) => files))
-      for (const segments of new Set(holds.map(({ log }) => log.segments)))
-        for (const { records } of segments) {
-          const place = records.placeOf(0)
-          if (place !== null) used.add(place.file)
-        }
-      return this.#directory.keepOnly(used, signal)
+      // A reader that begins meanwhile needs no other files than these.
+      return this.#directory.keepOnly(await scheduler.run(filesOf(holds)))
     })
+    // Thousands of files take seconds, in which new segments must be stored, or commands would wait.
+    for (const file of unused) if (!signal.aborted) await file.remove()
   }
 
   /** Keeps the files of a frozen log, and these others, until the returned function is called. */
@@ -168,6 +169,16 @@ export class Checkpoints {
     this.#writing = Promise.allSettled([result])
     return result
   }
+}
+
+function* filesOf(holds: readonly Hold[]): Task<ReadonlySet<StoredFile>> {
+  const used = new Set(holds.flatMap(({ files }) => files))
+  for (const segments of new Set(holds.map(({ log }) => log.segments)))
+    yield* forEach(segments, ({ records }) => {
+      const place = records.placeOf(0)
+      if (place !== null) used.add(place.file)
+    })
+  return used
 }
 
 const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()

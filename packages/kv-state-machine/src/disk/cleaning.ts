@@ -1,5 +1,5 @@
 /** Decides which files are cleaned: their live records are written again, and they are removed. */
-import { mapped, type Task } from '../cooperative-tasks.ts'
+import { forEach, type Task } from '../cooperative-tasks.ts'
 import type { LogView } from '../mvcc/change-log.ts'
 import type { Segment } from '../mvcc/segment.ts'
 import { recordBytesOf } from './state-directory.ts'
@@ -17,7 +17,7 @@ interface Usage {
  */
 export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segment[]> {
   const byFile = new Map<StoredFile, Usage>()
-  yield* mapped(log.segments, (segment) => {
+  yield* forEach(log.segments, (segment) => {
     const file = segment.records.placeOf()?.file
     if (file === undefined) return
     const usage = byFile.get(file) ?? { segments: [], bytes: recordBytesOf(file), liveBytes: 0 }

@@ -12,9 +12,13 @@ const HAS_LINKS = 2
 /** Six varints of up to eight bytes. */
 const MAX_ROW_BYTES = 48
 
+/** Shared by all calls, none of which is interrupted: a transfer encodes all segments twice. */
+let scratch = new Uint8Array(0)
+
 /** Encodes the first `count` rows. */
 export function encodeColumns(columns: Columns, count: number): Uint8Array {
-  const bytes = new Uint8Array(1 + count * MAX_ROW_BYTES)
+  if (scratch.length <= count * MAX_ROW_BYTES) scratch = new Uint8Array(1 + count * MAX_ROW_BYTES)
+  const bytes = scratch
   const hasSequences = count > 0 && columns.sequence(count - 1) !== columns.first + count - 1
   const hasLinks = columns.hasLinks
   bytes[0] = (hasSequences ? HAS_SEQUENCES : 0) | (hasLinks ? HAS_LINKS : 0)

@@ -3,8 +3,9 @@ import { type Reader, Writer } from '@coracle/raft-core/codec'
 import { pause, type TaskScheduler } from '../cooperative-tasks.ts'
 import type { Leases } from '../lease/leases.ts'
 import { Page } from '../mvcc/page.ts'
-import { pagesOf, type Root } from '../mvcc/tree.ts'
+import { pagesOf, type Root, Tree } from '../mvcc/tree.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from './blocks.ts'
+import { nextTurn, type Run } from './run.ts'
 import type { StoredFile } from './stored-file.ts'
 
 const BLOCK_BYTES = 256 * 1024
@@ -36,10 +37,17 @@ export async function* indexBlocks(file: StoredFile): AsyncGenerator<Reader, voi
   }
 }
 
-/** Reads the pages of a block, and attaches the keys that have a lease. */
-export function readPages(content: Reader, leases: Leases): Page[] {
-  const pages: Page[] = []
-  while (content.remaining > 0)
-    pages.push(Page.read(content, (lease, key) => leases.attach(lease, key)))
-  return pages
+/** Builds the index from its blocks, and attaches the keys that have a lease. */
+export async function readIndex(
+  blocks: AsyncIterable<Reader>,
+  leases: Leases,
+  run: Run,
+): Promise<Tree> {
+  const tree = new Tree()
+  const attach = leases.attach.bind(leases)
+  for await (const content of blocks) {
+    while (content.remaining > 0) tree.append((owner) => Page.read(content, owner, attach))
+    await nextTurn(run)
+  }
+  return tree
 }

@@ -1,4 +1,4 @@
-import { mapped, type Task } from '../cooperative-tasks.ts'
+import { filtered, mapped, type Task } from '../cooperative-tasks.ts'
 import type { LogView } from '../mvcc/change-log.ts'
 import type { Place, RecordBytes } from '../mvcc/record-bytes.ts'
 import type { Run } from './run.ts'
@@ -26,7 +26,9 @@ export class SegmentStore {
 
   /** Stores all segments of a frozen log but the last one, which can grow. */
   async storeComplete({ segments }: LogView, run: Run): Promise<void> {
-    const inMemory = segments.slice(0, -1).filter(({ records }) => records.isInMemory)
+    const inMemory = await run.scheduler.run(
+      filtered(segments, ({ records }, at) => records.isInMemory && at < segments.length - 1),
+    )
     const parts = inMemory.map((segment) => ({ segment, count: segment.count }))
     await this.write(
       parts.filter((part) => placeOf(part) === null),
@@ -70,7 +72,7 @@ export class SegmentStore {
 /** The segments of a frozen log, up to its end. */
 export function* partsOf({ segments, end }: LogView): Task<Part[]> {
   const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
-  return parts.filter(({ count }) => count > 0)
+  return yield* filtered(parts, ({ count }) => count > 0)
 }
 
 export function placeOf(part: Part): Place | null {
@@ -102,7 +104,7 @@ function* partsToStore(log: LogView, fileBytes: number): Task<Part[]> {
     toStore.add(file)
     bytes += used
   }
-  return parts.filter((_, at) => toStore.has(files[at]))
+  return yield* filtered(parts, (_, at) => toStore.has(files[at]))
 }
 
 /** A small rest goes into the last file. */

@@ -62,14 +62,11 @@ export class StateDirectory {
     return this.#add({ name, bytes: size.bytes, blocksAt: layout.blocksAt })
   }
 
-  /** Removes all other files, until the signal aborts. */
-  async keepOnly(used: ReadonlySet<StoredFile>, signal: AbortSignal): Promise<void> {
-    for (const [name, file] of this.#existing) {
-      if (signal.aborted) return
-      if (used.has(file)) continue
-      this.#existing.delete(name)
-      await file.remove()
-    }
+  /** Returns all other files, which the caller removes. */
+  keepOnly(used: ReadonlySet<StoredFile>): readonly StoredFile[] {
+    const unused = [...this.#existing.values()].filter((file) => !used.has(file))
+    for (const { name } of unused) this.#existing.delete(name)
+    return unused
   }
 }
 

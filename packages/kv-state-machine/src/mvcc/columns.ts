@@ -152,7 +152,9 @@ export class Columns {
   }
 
   #consecutive(): Uint32Array {
-    return new Uint32Array(this.#revisions.length).map((_, slot) => slot)
+    const sequences = new Uint32Array(this.#revisions.length)
+    for (let slot = 0; slot < this.#count; slot++) sequences[slot] = slot
+    return sequences
   }
 
   #grow(): void {

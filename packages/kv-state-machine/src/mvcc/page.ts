@@ -58,8 +58,8 @@ export class Page {
   }
 
   /** Reads a page from a file, and attaches its keys to their leases. */
-  static read(reader: Reader, attach: (lease: bigint, key: Key) => void): Page {
-    const page = new Page({})
+  static read(reader: Reader, owner: object, attach: (lease: bigint, key: Key) => void): Page {
+    const page = new Page(owner)
     page.#prefix = keyOf(reader.bytes())
     page.#count = reader.u32()
     page.#bytes = reader.bytes().slice()

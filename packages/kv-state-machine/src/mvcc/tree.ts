@@ -55,23 +55,12 @@ export class Tree {
     return this.#root.live
   }
 
-  /** A tree of pages in order, none of them empty. */
-  static of(pages: readonly Page[]): Tree {
-    const tree = new Tree()
-    let nodes: readonly TreeNode[] = pages
-    let firsts = pages.map((page) => page.separator())
-    while (nodes.length > 1) {
-      const parents: TreeNode[] = []
-      for (let at = 0; at < nodes.length; at += CAPACITY) {
-        const children = nodes.slice(at, at + CAPACITY)
-        parents.push(inner(tree.#owner, firsts.slice(at + 1, at + CAPACITY), children))
-      }
-      nodes = parents
-      firsts = firsts.filter((_, at) => at % CAPACITY === 0)
-    }
-    tree.#root = nodes[0] ?? tree.#root
-    for (const page of pages) tree.#entries += page.count
-    return tree
+  /** Loads the next page in order, which must have keys, into a tree that was never frozen. */
+  append(read: (owner: Owner) => Page): void {
+    const page = read(this.#owner)
+    if (this.#entries === 0) this.#root = page
+    else this.#replaceRoot(this.#root, this.#appendBelow(this.#root, page))
+    this.#entries += page.count
   }
 
   /** Returns an immutable view of the current tree. */
@@ -87,8 +76,7 @@ export class Tree {
   /** Sets the newest version of `key` to the one that follows the previous version, if any. */
   set(key: Key, next: Successor): void {
     const root = this.#own(this.#root)
-    const sibling = this.#setBelow(root, key, next)
-    this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
+    this.#replaceRoot(root, this.#setBelow(root, key, next))
   }
 
   /** Removes `key` if it exists. */
@@ -100,6 +88,21 @@ export class Tree {
     this.#root = root.children !== null && root.children.length === 1 ? childOf(root, 0) : root
   }
 
+  #replaceRoot(root: TreeNode, sibling: TreeNode | null): void {
+    this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
+  }
+
+  /** Returns the new right sibling of the node, if it has one. */
+  #appendBelow(node: TreeNode, page: Page): TreeNode | null {
+    if (node.children === null) {
+      this.#separator = page.separator()
+      return page
+    }
+    const at = node.keys.length
+    node.live += page.live
+    return this.#addSibling(node, at, this.#appendBelow(childOf(node, at), page))
+  }
+
   /** Returns the new right sibling if the node was split. */
   #setBelow(node: TreeNode, key: Key, next: Successor): TreeNode | null {
     if (node.children === null) return this.#setInPage(node, key, next)
@@ -109,6 +112,11 @@ export class Tree {
     const liveBefore = child.live
     const sibling = this.#setBelow(child, key, next)
     node.live = before + child.live + (sibling?.live ?? 0) - liveBefore
+    return this.#addSibling(node, at, sibling)
+  }
+
+  /** Adds the new sibling of a child, if there is one. Returns that of the node if it was split. */
+  #addSibling(node: Inner, at: number, sibling: TreeNode | null): Inner | null {
     if (sibling === null) return null
     node.keys.splice(at, 0, this.#separator)
     node.children.splice(at + 1, 0, sibling)

@@ -4,13 +4,11 @@ import { type KvState, readSnapshot } from '../codec/snapshot.ts'
 import { readDead, readKeysInfo } from '../disk/checkpoint-file.ts'
 import type { Checkpoints } from '../disk/checkpoints.ts'
 import { decodeColumns } from '../disk/columns-codec.ts'
-import { readPages } from '../disk/index-file.ts'
+import { readIndex } from '../disk/index-file.ts'
 import { nextTurn, type Run } from '../disk/run.ts'
-import type { Page } from '../mvcc/page.ts'
 import { RecordBytes } from '../mvcc/record-bytes.ts'
 import { Segment } from '../mvcc/segment.ts'
 import type { Store } from '../mvcc/store.ts'
-import { Tree } from '../mvcc/tree.ts'
 import { FRAME, FrameReader } from './frames.ts'
 import { SharedHistory } from './shared-history.ts'
 
@@ -73,12 +71,11 @@ async function receiveCheckpoint(
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())
   const received = await receiveSegments(all(FRAME.segment), checkpoints, run)
-  const pages: Page[] = []
-  for await (const content of all(FRAME.pages)) pages.push(...readPages(content, store.leases))
+  const tree = await readIndex(all(FRAME.pages), store.leases, run)
   expectKind(next, FRAME.end)
   await frames.end()
 
-  store.loadKeys(keys, Tree.of(pages), [...kept, ...received])
+  store.loadKeys(keys, tree, [...kept, ...received])
   return state
 }
 

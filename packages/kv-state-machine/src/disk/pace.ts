@@ -1,0 +1,44 @@
+import type { KvCounts } from '../mvcc/counts.ts'
+
+/** Returns a promise if bulk work should rest, so that clients have processor and disk. */
+export type Throttle = () => Promise<void> | undefined
+
+/** Bulk work stays this many times ahead of the puts, or it might never catch up with them. */
+const MIN_LEAD = 2
+
+/** The pace of one piece of bulk work, a transfer or a cleaning: it rests only if there are clients. */
+export class Pace {
+  readonly #counts: KvCounts
+  readonly #throttle: Throttle
+  readonly #putBytesAtStart: number
+  #bytes = 0
+  #operations: number
+
+  constructor(counts: KvCounts, throttle: Throttle) {
+    this.#counts = counts
+    this.#throttle = throttle
+    this.#putBytesAtStart = counts.putBytes
+    this.#operations = operationsOf(counts)
+  }
+
+  /** Call after each step, with its size. Returns what to wait for before the next one. */
+  after(bytes: number): Promise<void> | undefined {
+    const before = this.#operations
+    this.#operations = operationsOf(this.#counts)
+    this.#bytes += bytes
+    const isAhead = this.#bytes >= MIN_LEAD * (this.#counts.putBytes - this.#putBytesAtStart)
+    return isAhead && this.#operations > before ? this.#throttle() : undefined
+  }
+
+  /** Passes the chunks on, each as a step. */
+  async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of chunks) {
+      yield chunk
+      await this.after(chunk.byteLength)
+    }
+  }
+}
+
+function operationsOf({ puts, deletes, ranges }: KvCounts): number {
+  return puts + deletes + ranges
+}

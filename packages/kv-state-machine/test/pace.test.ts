@@ -1,0 +1,78 @@
+/** Bulk work beside clients. */
+import { memoryStateFiles, type StateFiles } from '@coracle/raft-core'
+import { describe, expect, test, vi } from 'vitest'
+import type { DurableKvStateMachine } from '../src/index.ts'
+import { metaAt, open, rounds, signal } from './on-disk.ts'
+import { applyCompact, applyPut, read } from './requests.ts'
+
+function fill(machine: DurableKvStateMachine, step = 1): void {
+  for (let i = 0; i < 100; i += step) applyPut(machine, `key/${i}`, 'v'.repeat(100))
+}
+
+async function filled(files: StateFiles = memoryStateFiles()) {
+  const throttle = vi.fn<() => Promise<void> | undefined>()
+  const machine = await open(files, { throttle })
+  fill(machine)
+  const cost = await machine.persist(metaAt(1), { signal })
+  return { machine, throttle, cost }
+}
+
+async function send(machine: DurableKvStateMachine, client: () => unknown): Promise<void> {
+  const snapshot = await machine.readSnapshot(machine.snapshotBase().fill(0, 1))
+  for await (const _ of snapshot!.chunks) client()
+}
+
+describe('a transfer', () => {
+  test('waits for the throttle if there are clients', async () => {
+    const { machine, throttle } = await filled()
+    let resume = (): void => {}
+    throttle.mockReturnValueOnce(new Promise((resolve) => (resume = resolve)))
+    const client = vi.fn<() => unknown>(() => read(machine, 'key/1'))
+    const sent = send(machine, client)
+    await rounds(1_000)
+    expect(client).toHaveBeenCalledOnce()
+    resume()
+    await sent
+    expect(throttle).toHaveBeenCalledTimes(client.mock.calls.length)
+  })
+
+  test('does not rest without clients', async () => {
+    const { machine, throttle } = await filled()
+    await send(machine, () => {})
+    expect(throttle).not.toHaveBeenCalled()
+  })
+
+  test('does not rest if it would fall behind the puts', async () => {
+    const { machine, throttle } = await filled()
+    await send(machine, () => applyPut(machine, 'more', 'v'.repeat(200)))
+    expect(throttle).not.toHaveBeenCalled()
+  })
+})
+
+test('cleaning asks the throttle if there are clients', async () => {
+  const { machine, throttle } = await filled()
+  fill(machine, 4)
+  applyCompact(machine, machine.revision)
+  const cleaned = machine.defragment()
+  for (let round = 0; round < 1_000; round++) await Promise.resolve(read(machine, 'key/1'))
+  await cleaned
+  expect(throttle).toHaveBeenCalled()
+})
+
+test('the cost of a checkpoint grows with its segments, even if the index does not', async () => {
+  const { machine, cost } = await filled()
+  for (let round = 0; round < 9; round++) fill(machine)
+  expect((await machine.persist(metaAt(2), { signal })) / cost).toBeGreaterThan(9)
+})
+
+test('new segments are stored while old files are removed', async () => {
+  const files = memoryStateFiles()
+  const { machine } = await filled(files)
+  const remove = vi.spyOn(files, 'remove').mockReturnValue(new Promise(() => {}))
+  machine.persist(metaAt(2), { signal }).catch(() => {})
+  await vi.waitUntil(() => remove.mock.calls.length > 0)
+  const before = await files.names()
+  fill(machine)
+  await rounds(1_000)
+  expect((await files.names()).length).toBeGreaterThan(before.length)
+})
