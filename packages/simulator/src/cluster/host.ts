@@ -22,7 +22,7 @@ import type { Network, Endpoint } from '../network/network.ts'
 import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
 import { DurableMachine, LogStorage } from '../workload/durable-machine.ts'
 import { ObservedMachine } from '../workload/observed-machine.ts'
-import { MachineOnFiles, StateOnFiles } from '../workload/machine-on-files.ts'
+import { copySnapshot, MachineOnFiles, StateOnFiles } from '../workload/machine-on-files.ts'
 import type { AnyWorkload, TestedMachine } from '../workload/workload.ts'
 
 export interface HostParts {
@@ -78,6 +78,8 @@ export class Host {
   readonly #parts: HostParts
   readonly #state: StateOnFiles
   #running: Running | null = null
+  /** Where the state of another node is copied to, while this one is stopped. */
+  #copying: VirtualFiles | null = null
   #lives = 0
   #stalledUntil = 0
   #applyMs: number
@@ -120,6 +122,7 @@ export class Host {
     const { observer } = this.#parts
     // A crash may have left a later snapshot in the files, which the properties do not know.
     this.#state.backups.get(this.disk.snapshotIndex)?.()
+    this.#copying = null
     const life: Life = { id: this.id, number: this.#lives, disk: this.disk }
     await using storage = this.disk.open({
       persisted: (batch) => observer.persisted(life, batch),
@@ -133,6 +136,7 @@ export class Host {
     if (this.#running !== null) return
     const { observer, random, workload, files, isDurable } = this.#parts
     this.#lives += 1
+    this.#copying = null
     this.#leads = false
     const environment = this.#environment((): boolean => life.isAlive)
     const onFiles = isDurable ? workload.openOnFiles?.(files.open(), environment) : undefined
@@ -199,6 +203,33 @@ export class Host {
   repair(): void {
     this.disk.repair()
     this.#parts.files.repair()
+  }
+
+  get hasCorruptState(): boolean {
+    return this.#parts.files.isCorrupt
+  }
+
+  /**
+   * Replaces the files of this stopped node by the newest snapshot of a running one. Nothing changes if
+   * that is behind, if a disk fails, or if this node starts meanwhile.
+   */
+  async copyStateFrom(source: Host): Promise<void> {
+    const { workload, files } = this.#parts
+    const from = source.node === null ? undefined : source.#running?.onFiles
+    if (this.isOn || from === undefined || this.#state.headers.size === 0) return
+    const copy = files.sibling()
+    this.#copying = copy
+    const isStopped = (): boolean => this.#copying === copy
+    const to = workload.openOnFiles?.(copy.open(), this.#environment(isStopped))
+    try {
+      const index = to === undefined ? 0 : await copySnapshot(from, to)
+      const header = source.#state.headers.get(index)
+      if (header === undefined || index < this.disk.snapshotIndex || !isStopped()) return
+      this.#state.headers.set(index, header)
+      files.replaceBy(copy)
+    } catch (error) {
+      if (!isDiskError(error) && !source.#parts.files.explains(error)) this.#parts.failed(error)
+    }
   }
 
   endDiskFaults(): void {

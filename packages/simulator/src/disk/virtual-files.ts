@@ -131,6 +131,20 @@ export class VirtualFiles {
     this.#rotten.clear()
   }
 
+  get isCorrupt(): boolean {
+    return [...this.#files.values()].some((bytes) => this.#rotten.has(bytes))
+  }
+
+  /** An empty directory on the same disk. */
+  sibling(): VirtualFiles {
+    return new VirtualFiles({ ...this.#parts, conditions: this.#conditions })
+  }
+
+  replaceBy(sibling: VirtualFiles): void {
+    this.#parts.injected('state copied from another node')
+    this.#files = new Map(sibling.#files)
+  }
+
   endFaults(): void {
     this.#conditions = HEALTHY
   }

@@ -36,6 +36,7 @@ export const FAULTS = [
   'state file removal undone',
   'state file sync failed',
   'state file corrupted',
+  'state copied from another node',
   'state disk full',
   'clock drift',
   'node of a later version',

@@ -92,12 +92,20 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
       })
     }
   }
+  const operator = random.derive('operator')
+  /** An intact state is replaced too: few nodes have a corrupted one. */
+  const repairState = (id: NodeId): void => {
+    const host = cluster.host(id)
+    if (!operator.chance(host.hasCorruptState ? 0.5 : 0.1)) return
+    host.copyStateFrom(cluster.host(operator.pick(cluster.ids))).catch(failSimulation)
+  }
   const supervise = (): void => {
     for (const id of cluster.ids) {
       watchDisk(id)
       if (cluster.host(id).isOn) continue
       // A corrupt disk is repaired from its mirror, or stays corrupt and keeps its node down.
       if (random.chance(0.1)) cluster.host(id).repair()
+      repairState(id)
       later(duration(), () => cluster.start(id))
     }
     later(Math.max(1, faults.lastsMs / 2), supervise)

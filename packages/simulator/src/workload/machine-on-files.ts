@@ -111,4 +111,16 @@ export class MachineOnFiles implements DurableStateMachine {
   }
 }
 
+/** Stores the newest snapshot in a new state machine. Returns its index, or 0 if there is none. */
+export async function copySnapshot(
+  from: DurableStateMachine,
+  to: DurableStateMachine,
+): Promise<LogIndex> {
+  await to.loadSnapshot(new AbortController())
+  const snapshot = await from.readSnapshot(to.snapshotBase?.())
+  if (snapshot === null) return 0
+  await to.writeSnapshot(snapshot.meta, snapshot.chunks)
+  return snapshot.meta.position.index
+}
+
 async function* nothing(): AsyncGenerator<Uint8Array> {}
