@@ -1,12 +1,14 @@
 /** Clients and members over TLS, with etcd's own client and with plain HTTPS. */
+import { execFile } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { readFile, rename, stat } from 'node:fs/promises'
+import { readFile, rename, rm, stat } from 'node:fs/promises'
 import { request as plainRequest } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { memberClient } from '../src/client.ts'
@@ -15,6 +17,7 @@ import { adminOf } from './admin.ts'
 import { Authority, type Files } from './authority.ts'
 import { etcdctl, etcdctlIsInstalled } from './etcdctl.ts'
 import {
+  builtProgram,
   createCluster,
   expectAllHold,
   putSomewhere,
@@ -353,6 +356,35 @@ test.each(['tcp', 'grpc'])(
     const distrusting = [...peerFlags(good), `--peer-trusted-ca-file=${stranger.caFile}`]
     const hungUp = `connection closed during the handshake: the remote side may not trust the certificate in ${good.certFile}`
     await expectRefused(first, third, distrusting, hungUp)
+  },
+)
+
+test.each(['tcp', 'grpc'])(
+  'a repair needs the certificate of a member: over %s',
+  async (transport) => {
+    const flags = peerFlags(authority.issue({ as: `repaired-${transport}` }))
+    await using cluster = await startCluster({
+      secure: { peers: true },
+      flags: [...flags, `--peer-transport=${transport}`],
+    })
+    const [damaged, other] = cluster.members as [TestMember, TestMember]
+    const { dataDir } = damaged.plan
+    const command = [
+      'repair',
+      `--data-dir=${dataDir}`,
+      `--from=https://127.0.0.1:${other.plan.peerPort}`,
+    ]
+    const repair = (tls: readonly string[]) =>
+      promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
+    await other.client.put('key', '1')
+    await damaged.kill()
+    await rm(join(dataDir, 'state'), { recursive: true })
+    await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
+      'not repaired',
+    )
+    await repair(flags)
+    await damaged.restart()
+    await expectAllHold([damaged], 'key', new Map([['key', '1']]))
   },
 )
 

@@ -21,6 +21,7 @@ import { hasMoved, newAddressOf } from '../peers/moving.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { startFirst } from './first-start.ts'
+import { collectBuffersEarly } from './garbage-collection.ts'
 import { howToRepair, howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
@@ -140,6 +141,7 @@ async function runUntil(
     try {
       logStart(config, log)
       using _ = await reportToServiceManager(server.ready, { log })
+      collectBuffersEarly()
       await untilStopped(stop, server)
     } finally {
       space[Symbol.dispose]()

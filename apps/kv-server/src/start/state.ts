@@ -7,6 +7,7 @@ import {
 import { fileStateFiles, type FileStateFilesOptions } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
 import { stateLocation } from '../data-dir/identity.ts'
+import { createThrottle } from './throttle.ts'
 
 export interface MemberState extends AsyncDisposable {
   readonly stateMachine: DurableKvStateMachine
@@ -18,7 +19,7 @@ export function stateOf(
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},
 ): MemberState {
   const files = fileStateFiles({ location: stateLocation(config), fsync: config.fsync, ...options })
-  const stateMachine = durableKvStateMachine(files, options)
+  const stateMachine = durableKvStateMachine(files, { throttle: createThrottle(), ...options })
   return {
     stateMachine,
     async [Symbol.asyncDispose]() {
