@@ -21,8 +21,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// putsPerFill is the size of the transactions that fill a store.
-const putsPerFill = 100
+// The limits of the transactions that fill a store.
+const (
+	maxPutsPerFill  = 100
+	maxBytesPerFill = 1 << 20
+)
 
 var (
 	keyCount     = flag.Int("keys", 10_000, "number of keys")
@@ -84,12 +87,14 @@ var operations = map[string]operation{
 	"put": func(ctx context.Context, client *clientv3.Client, key string) error {
 		response, err := client.Put(ctx, key, value)
 		if err == nil && *compactEvery > 0 && response.Header.Revision%*compactEvery == 0 {
-			_, err = client.Compact(ctx, response.Header.Revision)
+			// It is not part of the latency of this put. If it fails, the next one makes up for it.
+			go client.Compact(ctx, response.Header.Revision)
 		}
 		return err
 	},
 	"fill": func(ctx context.Context, client *clientv3.Client, _ string) error {
-		end := int(filled.Add(putsPerFill))
+		putsPerFill := min(maxPutsPerFill, max(1, maxBytesPerFill/(len(value)+1)))
+		end := int(filled.Add(int64(putsPerFill)))
 		var puts []clientv3.Op
 		for at := end - putsPerFill; at < min(end, *keyCount); at++ {
 			puts = append(puts, clientv3.OpPut(keyAt(at), value))

@@ -37,7 +37,8 @@ export const benchScale: Bench = async function* benchScale(progress) {
   await using generator = await goClient()
   const products = await findProducts(progress)
   const sizes = (process.env['CORACLE_BENCH_KEYS'] ?? '1e3,1e6,1e7').split(',').map(Number)
-  for (const keys of sizes) yield* measureScale(products, generator, keys)
+  const valueBytes = Number(process.env['CORACLE_BENCH_VALUE_BYTES'] ?? 512)
+  for (const keys of sizes) yield* measureScale(products, generator, { keys, valueBytes })
 }
 
 async function findProducts(progress: (what: string) => void): Promise<Round<Product>> {

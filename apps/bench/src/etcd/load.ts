@@ -21,7 +21,7 @@ export interface DataSet {
   readonly compactEvery: number
 }
 
-/** `fill` writes each key once, in transactions of 100 puts, and then ends. */
+/** `fill` writes each key once, in transactions of up to 100 puts, and then ends. */
 export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
   readonly operation: Operation | 'fill'
 }

@@ -69,6 +69,12 @@ async function versionOfEtcd(): Promise<string | null> {
   })
 }
 
+export interface Learner extends AsyncDisposable {
+  /** The client address. */
+  readonly address: string
+  readonly pid: number
+}
+
 /** Running members with data on the disk and fsync. */
 export interface Cluster extends AsyncDisposable {
   /** The client addresses. */
@@ -82,7 +88,7 @@ export interface Cluster extends AsyncDisposable {
   /** What each member has written to the disk so far. */
   writtenBytes(): Promise<readonly number[]>
   /** Adds a learner and starts it. Disposal removes it. */
-  join(): Promise<AsyncDisposable & { readonly address: string }>
+  join(): Promise<Learner>
   /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
   restart(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
 }
@@ -131,6 +137,7 @@ export async function startCluster(
       const running = product.start(joining)
       return {
         address: addressOf(learner),
+        pid: running.pid,
         async [Symbol.asyncDispose]() {
           await running.end('SIGKILL')
           await remove()
