@@ -12,7 +12,7 @@ const CLEAN_FROM = 1 / 2
 /** and commands wait for it from this share on. */
 const BACKPRESSURE_FROM = 3 / 4
 /** A batch in the background sweeps as much as this many commands. */
-const SWEEPS_PER_BATCH = 64
+const SWEEPS_PER_BATCH = 32
 
 interface Machine {
   readonly store: Store

@@ -1,12 +1,12 @@
 /** Decides which files are cleaned: their live records are written again, and they are removed. */
-import { forEach, type Task } from '../cooperative-tasks.ts'
+import { filtered, forEach, type Task } from '../cooperative-tasks.ts'
 import type { LogView } from '../mvcc/change-log.ts'
 import type { Segment } from '../mvcc/segment.ts'
 import { recordBytesOf } from './state-directory.ts'
 import type { StoredFile } from './stored-file.ts'
 
 interface Usage {
-  readonly segments: Segment[]
+  readonly file: StoredFile
   readonly bytes: number
   liveBytes: number
 }
@@ -20,20 +20,19 @@ export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segme
   yield* forEach(log.segments, (segment) => {
     const file = segment.records.placeOf()?.file
     if (file === undefined) return
-    const usage = byFile.get(file) ?? { segments: [], bytes: recordBytesOf(file), liveBytes: 0 }
+    const usage = byFile.get(file) ?? { file, bytes: recordBytesOf(file), liveBytes: 0 }
     byFile.set(file, usage)
-    usage.segments.push(segment)
     usage.liveBytes += segment.liveBytes
   })
   const files = [...byFile.values()].sort((a, b) => a.liveBytes / a.bytes - b.liveBytes / b.bytes)
   const liveBytes = files.reduce((sum, file) => sum + file.liveBytes, 0)
   let deadBytes = files.reduce((sum, file) => sum + file.bytes, 0) - liveBytes
-  const segments: Segment[] = []
-  for (const file of files) {
+  const chosen = new Set<StoredFile | undefined>()
+  for (const usage of files) {
     if (deadBytes <= maxDeadShare * (liveBytes + deadBytes)) break
-    for (const segment of file.segments) segments.push(segment)
-    deadBytes -= file.bytes - file.liveBytes
+    chosen.add(usage.file)
+    deadBytes -= usage.bytes - usage.liveBytes
   }
-  // Neighbours are merged if they are rewritten one after another.
-  return segments.sort((a, b) => a.first - b.first)
+  // In the order of the log: neighbours are merged if they are rewritten one after another.
+  return yield* filtered(log.segments, ({ records }) => chosen.has(records.placeOf()?.file))
 }

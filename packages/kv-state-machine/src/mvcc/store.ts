@@ -27,6 +27,9 @@ export interface SweepPace {
 /** Estimated memory of a key besides its bytes, in the tree and in the columns of the log. */
 const KEY_OVERHEAD_BYTES = 40
 
+/** With large values, each swept change copies the marks of another segment. */
+const SWEEP_BATCH = Math.ceil(BATCH_SIZE / 4)
+
 const DELETION = {
   tombstone: true,
   createRevision: 0,
@@ -238,8 +241,8 @@ export class Store implements Readable {
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
-    for (let left = this.#pace.atOnce; left > 0; left -= BATCH_SIZE) {
-      this.#sweepUpTo(Math.min(left, BATCH_SIZE))
+    for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
+      this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
       if (!this.isSweeping) return
       yield
     }
@@ -251,7 +254,7 @@ export class Store implements Readable {
   }
 
   *finishSweep(): Task<void> {
-    for (; this.isSweeping; yield) this.#sweepUpTo(BATCH_SIZE)
+    for (; this.isSweeping; yield) this.#sweepUpTo(SWEEP_BATCH)
   }
 
   get isSweeping(): boolean {
@@ -268,7 +271,7 @@ export class Store implements Readable {
   /** Continues a sweep, then defragments the log. */
   tidySome(): boolean {
     if (this.isSweeping) {
-      this.#sweepUpTo(BATCH_SIZE)
+      this.#sweepUpTo(SWEEP_BATCH)
       return true
     }
     this.#tidied = this.#log.tidy(this.#tidied)
