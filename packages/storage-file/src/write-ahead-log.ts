@@ -79,6 +79,8 @@ export class WriteAheadLog {
   #failure: StorageError | null = null
   /** The queue of changes to the list of segments. */
   #upkeep: Promise<unknown> = Promise.resolve()
+  /** The queue of removals, apart from that one: hundreds of files take seconds. */
+  #removals: Promise<unknown> = Promise.resolve()
 
   private constructor(parts: LogParts) {
     this.#parts = parts
@@ -158,8 +160,9 @@ export class WriteAheadLog {
   /** Removes the files that are kept for reuse. */
   async trim(): Promise<void> {
     await this.#inOrder(async () => {
-      for (const file of this.#free.splice(0)) await this.#remove(file)
+      for (const file of this.#free.splice(0)) this.#removeLater(file)
     })
+    await this.#removals
   }
 
   /** Also records the last record in the manifest, so that its corruption can be detected. */
@@ -258,7 +261,7 @@ export class WriteAheadLog {
     for (const { file } of released)
       if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE)
         this.#free.push(file)
-      else await this.#remove(file)
+      else this.#removeLater(file)
   }
 
   /** Replaces the list of segments in the manifest. */
@@ -290,9 +293,13 @@ export class WriteAheadLog {
     }
   }
 
-  async #remove(file: LogFile): Promise<void> {
-    await file.handle.close()
-    await rm(join(this.#parts.location, nameOf(file)), { force: true })
+  /** After a failure or a shutdown, the next start removes the file: it is not in the manifest. */
+  #removeLater(file: LogFile): void {
+    const remove = async (): Promise<void> => {
+      await file.handle.close()
+      if (!this.#isClosed) await rm(join(this.#parts.location, nameOf(file)), { force: true })
+    }
+    this.#removals = this.#removals.then(remove).catch(() => {})
   }
 
   async #openSegment({ file: number, bytes, marker }: SegmentInfo): Promise<void> {
@@ -364,6 +371,7 @@ export class WriteAheadLog {
   }
 
   async #closeFiles(): Promise<void> {
+    await this.#removals
     for (const { file } of this.#segments) await file.handle.close()
     for (const { handle } of this.#free) await handle.close()
   }

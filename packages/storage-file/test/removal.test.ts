@@ -1,0 +1,42 @@
+/** After a long snapshot transfer, a compaction frees hundreds of segments at once. */
+import { rm } from 'node:fs/promises'
+import { expect, test, vi } from 'vitest'
+import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
+
+vi.mock('node:fs/promises', { spy: true })
+
+const directory = testDirectory()
+
+/** A storage whose first removal of a file waits. */
+async function compacted() {
+  const storage = smallStorage(directory.data)
+  await storage.load()
+  for (let index = 1; index <= 60; index++)
+    await storage.append(batchOf(index, index + 1, 1, 3_000))
+  const removing = new Promise<() => void>((begun) => {
+    vi.mocked(rm).mockImplementationOnce(() => new Promise((resume) => begun(resume)))
+  })
+  await storage.compact({ index: 60, term: 1 })
+  return { storage, resume: await removing }
+}
+
+test('appends get new segments while old ones are removed', async () => {
+  const { storage, resume } = await compacted()
+  await using _ = storage
+  for (let index = 61; index <= 65; index++)
+    await storage.append(batchOf(index, index + 1, 1, 3_000))
+  resume()
+  await storage.defragment()
+  expect((await filesIn(directory.data)).length).toBeLessThan(10)
+})
+
+test('a shutdown leaves their removal to the next start', async () => {
+  const { storage, resume } = await compacted()
+  const disposed = storage[Symbol.asyncDispose]()
+  resume()
+  await disposed
+  expect((await filesIn(directory.data)).length).toBeGreaterThan(50)
+  await using reopened = smallStorage(directory.data)
+  expect(await reopened.load()).toMatchObject({ lastIndex: 60 })
+  expect((await filesIn(directory.data)).length).toBeLessThan(5)
+})
