@@ -1,3 +1,4 @@
+import type { AuthStore } from './auth/auth-store.ts'
 import { BATCH_SIZE } from './batch-size.ts'
 import type { ClusterState } from './cluster-state.ts'
 import type { KvChange, KvContents } from './contents.ts'
@@ -40,6 +41,7 @@ interface Machine {
   readonly store: Store
   readonly state: KvState
   readonly counts: Counts
+  readonly auth: AuthStore
   /** As in `state`, but without the tokens. */
   readonly cluster: ClusterState
 }
@@ -136,7 +138,7 @@ export class Reads {
     const { counts } = this.#machine
     const readable = this.visible
     const result = yield* readTxn(readable, counts, request, (range) => readRange(readable, range))
-    this.#machine.counts.endTxn()
+    counts.endTxn()
     return result
   }
 
@@ -185,7 +187,7 @@ export class Reads {
 
   hash(): Task<number> {
     const view = this.#isolatedView ?? this.#machine.store.freeze()
-    return this.#held(hashStore(view, this.#machine.cluster, this.#machine.state.auth.freeze()))
+    return this.#held(hashStore(view, this.#machine.cluster, this.#machine.auth.freeze()))
   }
 
   *hashKv(revision: number): Task<KvHash | KvFailure> {

@@ -3,7 +3,7 @@ import { CodecError } from '@coracle/raft-core/codec'
 import { type Access, accessOf } from './auth/auth-access.ts'
 import { AuthObservers, changeAuth } from './auth/auth-commands.ts'
 import { AuthStore } from './auth/auth-store.ts'
-import type { Auth, AuthObserver, AuthRequest, Identity } from './auth/auth-types.ts'
+import type { AuthObserver, AuthRequest, Identity } from './auth/auth-types.ts'
 import { takeTokens, withTokens } from './auth/token-records.ts'
 import {
   changeAlarm,
@@ -319,7 +319,7 @@ export class KvMachine implements KvStateMachine {
     return this.#watches.counts()
   }
 
-  get auth(): Auth {
+  get auth(): AuthStore {
     return this.#auth
   }
 
