@@ -300,6 +300,9 @@ export class RunLoop<Result> {
   /** Applies one batch of committed entries per turn, so that heartbeats are sent in between. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
+      // Under constant load, an asynchronous state machine is idle only now. It gets the rest of
+      // this turn to begin its snapshot.
+      if (this.#snapshots.takeIfDue()) return this.#turns.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
       else

@@ -79,11 +79,13 @@ describe('a durable state machine', () => {
     const { world, a } = await single({ snapshotEntries: 0 })
     await using _ = world
     await proposeAll(world, 'a', 20)
+    // This entry stores the commit index of the others.
     await proposeAll(world, 'a', 1)
     const stateMachine = new DurableListMachine(a.machine.disk)
     const { events } = await world.restart('a', { ...OPTIONS, maxApplyBytes: 1, stateMachine })
     await world.elect('a')
-    expect(events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(1)
+    const taken = events.find((event) => event.type === 'snapshot-taken')
+    expect(taken?.position.index).toBeGreaterThan(20)
   })
 
   test('gets a signal when the node stops during persist', async () => {

@@ -123,6 +123,14 @@ describe('taking snapshots', () => {
     expect(world.at('a').node.status().snapshotIndex).toBe(0)
   })
 
+  test('a snapshot is taken although an asynchronous state machine always has more to apply', async () => {
+    await using world = await World.of(['a'], { snapshotEntries: 5, maxApplyBytes: 1 })
+    const { machine, events } = world.at('a')
+    machine.isAsync = true
+    await proposeAll(world, 'a', 30)
+    expect(events.find((event) => event.type === 'snapshot-taken')?.position.index).toBe(5)
+  })
+
   test('a snapshot that becomes due during another one is taken after it', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 0 })
     const { storage, node } = world.at('a')

@@ -80,8 +80,9 @@ export class Snapshots {
     if (dropping !== null) this.#lifetime.spawn(dropping)
   }
 
-  takeIfDue(): void {
-    this.#taker.takeIfDue()
+  /** Returns whether a snapshot has begun. */
+  takeIfDue(): boolean {
+    return this.#taker.takeIfDue()
   }
 
   takeSoon(waiting: Waiting): Promise<SnapshotMeta> {

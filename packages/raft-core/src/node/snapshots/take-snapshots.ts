@@ -68,10 +68,10 @@ export class SnapshotTaker {
     this.#lastIndexAtStart = parts.raft.lastIndex
   }
 
-  /** Called in every turn. */
-  takeIfDue(): void {
+  /** Called in every turn. Returns whether a snapshot has begun. */
+  takeIfDue(): boolean {
     this.#sizes.note(this.#applied, this.#options.keepBytes)
-    if (this.#isDue()) this.#begin()
+    return this.#isDue() && this.#begin() !== null
   }
 
   /**
