@@ -87,8 +87,8 @@ var operations = map[string]operation{
 	"put": func(ctx context.Context, client *clientv3.Client, key string) error {
 		response, err := client.Put(ctx, key, value)
 		if err == nil && *compactEvery > 0 && response.Header.Revision%*compactEvery == 0 {
-			// It is not part of the latency of this put. If it fails, the next one makes up for it.
-			go client.Compact(ctx, response.Header.Revision)
+			// It is not part of the latency of this put.
+			go compact(ctx, client, response.Header.Revision)
 		}
 		return err
 	},
@@ -111,6 +111,13 @@ var operations = map[string]operation{
 		_, err := client.Txn(ctx).If(exists).Then(then...).Else(then...).Commit()
 		return err
 	},
+}
+
+// compact ends the program if it fails during the run: without it, the load would be another one.
+func compact(ctx context.Context, client *clientv3.Client, revision int64) {
+	if _, err := client.Compact(ctx, revision); err != nil && ctx.Err() == nil {
+		log.Fatal(err)
+	}
 }
 
 func keyAt(at int) string {

@@ -383,6 +383,7 @@ test.each(['tcp', 'grpc'])(
       'not repaired',
     )
     await repair(flags)
+    expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
     await damaged.restart()
     await expectAllHold([damaged], 'key', new Map([['key', '1']]))
   },

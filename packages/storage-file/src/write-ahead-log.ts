@@ -159,10 +159,8 @@ export class WriteAheadLog {
 
   /** Removes the files that are kept for reuse. */
   async trim(): Promise<void> {
-    await this.#inOrder(async () => {
-      for (const file of this.#free.splice(0)) this.#removeLater(file)
-    })
-    await this.#removals
+    const free = await this.#inOrder(async () => this.#free.splice(0))
+    await Promise.all([this.#removals, ...free.map((file) => this.#remove(file))])
   }
 
   /** Also records the last record in the manifest, so that its corruption can be detected. */
@@ -261,7 +259,7 @@ export class WriteAheadLog {
     for (const { file } of released)
       if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE)
         this.#free.push(file)
-      else this.#removeLater(file)
+      else this.#remove(file).catch(() => {})
   }
 
   /** Replaces the list of segments in the manifest. */
@@ -294,12 +292,14 @@ export class WriteAheadLog {
   }
 
   /** After a failure or a shutdown, the next start removes the file: it is not in the manifest. */
-  #removeLater(file: LogFile): void {
+  #remove(file: LogFile): Promise<void> {
     const remove = async (): Promise<void> => {
       await file.handle.close()
       if (!this.#isClosed) await rm(join(this.#parts.location, nameOf(file)), { force: true })
     }
-    this.#removals = this.#removals.then(remove).catch(() => {})
+    const removed = this.#removals.then(remove)
+    this.#removals = removed.catch(() => {})
+    return removed
   }
 
   async #openSegment({ file: number, bytes, marker }: SegmentInfo): Promise<void> {

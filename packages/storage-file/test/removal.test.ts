@@ -40,3 +40,12 @@ test('a shutdown leaves their removal to the next start', async () => {
   expect(await reopened.load()).toMatchObject({ lastIndex: 60 })
   expect((await filesIn(directory.data)).length).toBeLessThan(5)
 })
+
+test('a defragmentation fails if it cannot remove a file', async () => {
+  await using storage = smallStorage(directory.data)
+  await storage.load()
+  for (let index = 1; index <= 8; index++) await storage.append(batchOf(index, index + 1, 1, 3_000))
+  await storage.compact({ index: 8, term: 1 })
+  vi.mocked(rm).mockRejectedValueOnce(new Error('read-only file system'))
+  await expect(storage.defragment()).rejects.toThrow('read-only file system')
+})

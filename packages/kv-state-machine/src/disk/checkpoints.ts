@@ -32,8 +32,8 @@ interface Hold {
 }
 
 /**
- * Listing a segment takes as long as writing about this many bytes. It makes checkpoints rare enough in
- * a store of large values, whose index is small.
+ * What listing a segment counts as, in bytes written. A store of large values has a small index, and
+ * would otherwise list all its segments after every few commands.
  */
 const COST_PER_SEGMENT = 1024
 

@@ -1,3 +1,4 @@
+import { failure } from '../failure.ts'
 import type { Store } from '../mvcc/store.ts'
 import { mapped, type Task } from '../cooperative-tasks.ts'
 import type {
@@ -32,7 +33,7 @@ export function grantLease(
   { id, ttl }: LeaseGrantRequest,
   observer: LeaseObserver,
 ): LeaseGrantResult | KvFailure {
-  if (store.leases.has(id)) return { type: 'failure', code: 'LEASE_EXISTS' }
+  if (store.leases.has(id)) return failure('LEASE_EXISTS')
   observer.renewed(store.leases.grant(id, ttl))
   return { type: 'lease-grant', revision: store.readRevision }
 }
@@ -44,7 +45,7 @@ export function* revokeLease(
   observer: LeaseObserver,
 ): Task<LeaseRevokeResult | KvFailure> {
   const lease = store.leases.get(id)
-  if (lease === null) return { type: 'failure', code: 'LEASE_NOT_FOUND' }
+  if (lease === null) return failure('LEASE_NOT_FOUND')
   if (renewal !== 0 && renewal !== lease.renewal) {
     return { type: 'lease-revoke', revoked: false, revision: store.readRevision }
   }

@@ -1,3 +1,4 @@
+import { failure } from '../failure.ts'
 import { BATCH_SIZE } from '../batch-size.ts'
 import type { Task } from '../cooperative-tasks.ts'
 import type {
@@ -38,7 +39,7 @@ type Step = Exclude<Operation, { readonly type: 'txn' }>
 export function* executeTxn(store: Store, request: TxnRequest): Task<TxnResult | KvFailure> {
   const path = yield* findPath(store, store.counts, request)
   const code = checkPath(store, path)
-  if (code !== null) return { type: 'failure', code }
+  if (code !== null) return failure(code)
   // etcd's storage counts the checks as a separate transaction.
   store.counts.endTxn()
   const results = yield* runSteps(store, path)
@@ -56,7 +57,7 @@ export function* readTxn<Range>(
   const ranges = steps.flatMap((step) => (step.type === 'range' ? [step.request] : []))
   for (const { revision } of ranges) {
     const code = checkTxnRevision(of, revision)
-    if (code !== null) return { type: 'failure', code }
+    if (code !== null) return failure(code)
   }
   counts.ranges += ranges.length
   const results: Range[] = []
