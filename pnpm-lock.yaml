@@ -166,6 +166,9 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../../packages/etcd-protocol
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
@@ -241,6 +244,9 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../../packages/etcd-protocol
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
@@ -337,6 +343,9 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:^
         version: link:../bolt-file
+      '@coracle/etcd-protocol':
+        specifier: workspace:^
+        version: link:../etcd-protocol
       '@coracle/grpc-server':
         specifier: workspace:^
         version: link:../grpc-server
@@ -361,9 +370,6 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
       ws:
         specifier: 'catalog:'
         version: 8.23.0
@@ -380,6 +386,15 @@ importers:
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
+
+  packages/etcd-protocol:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
 
   packages/grpc-server:
     devDependencies:

@@ -1,5 +1,5 @@
 /**
- * `pnpm schema` writes what etcd-api has of its .proto files as source: the types of the messages, their
+ * `pnpm schema` writes what etcd-protocol has of its .proto files as source: the types of the messages, their
  * codecs, and the tables for what works by reflection. A test says when that was forgotten.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,8 +14,8 @@ import { messagesIn } from './names.js'
 import { tablesOf } from './tables.js'
 import { typesOf } from './types.js'
 
-const API = fileURLToPath(new URL('../../packages/etcd-api/', import.meta.url))
-const STYLE = JSON.parse(readFileSync(join(API, '../../.oxfmtrc.json'), 'utf8'))
+const PACKAGE = fileURLToPath(new URL('../../packages/etcd-protocol/', import.meta.url))
+const STYLE = JSON.parse(readFileSync(join(PACKAGE, '../../.oxfmtrc.json'), 'utf8'))
 const FILES = [
   'kv',
   'auth',
@@ -33,9 +33,9 @@ const HEADER = 'Generated from the .proto files by `pnpm schema`'
 export async function generate() {
   const root = readSchema()
   const files = {
-    'src/protocol/wire.ts': typesOf(root, HEADER),
-    'src/protocol/tables.ts': tablesOf(root, HEADER),
-    'src/protocol/codecs.js': await codecsOf(root),
+    'src/generated/wire.ts': typesOf(root, HEADER),
+    'src/generated/tables.ts': tablesOf(root, HEADER),
+    'src/generated/codecs.js': await codecsOf(root),
   }
   return Promise.all(
     Object.entries(files).map(async ([path, text]) => [path, await formatted(path, text)]),
@@ -51,7 +51,7 @@ async function formatted(path, text) {
 function readSchema() {
   const root = new protobuf.Root()
   for (const file of FILES) {
-    const source = readFileSync(join(API, `proto/${file}.proto`), 'utf8')
+    const source = readFileSync(join(PACKAGE, `proto/${file}.proto`), 'utf8')
     const options = { keepCase: true, alternateCommentMode: true }
     protobuf.parse(source, root, options)
     // Older clients ask for reflection under the name that it had at first.
@@ -83,4 +83,4 @@ async function codecsOf(root) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const [path, text] of await generate()) writeFileSync(join(API, path), text)
+  for (const [path, text] of await generate()) writeFileSync(join(PACKAGE, path), text)

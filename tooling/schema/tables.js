@@ -8,7 +8,7 @@ export function tablesOf(root, header) {
     base64: Buffer.from(bytes).toString('base64'),
   }))
   return `/** ${header}: the schema as data. */
-import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
+import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from '../schema-types.ts'
 
 /** In the order of the files. */
 export const METHODS: readonly MethodSchema[] = ${list(methodsIn(root).map(methodOf))}

@@ -19,7 +19,7 @@ export function typesOf(root, header) {
  *
  * What was not on the wire has its zero value, or is null if it is a message or a member of a oneof.
  */
-import type { Int64 } from './int64.ts'
+import type { Int64 } from '../int64.ts'
 
 ${[...distinct(enumsIn(root)).map(enumeration), ...distinct(messages).map(message)].join('\n')}
 /** Every message, by its full name. */

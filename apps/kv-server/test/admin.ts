@@ -1,15 +1,17 @@
 /** A gRPC client for the operator's requests, which also runs on machines without etcdctl. */
 import {
-  AlarmRequest_AlarmAction as Action,
   codecOf,
   codecsOf,
   fromBigInt,
   type Init,
   type Int64,
+  toUnsigned,
+} from '@coracle/etcd-protocol'
+import {
+  AlarmRequest_AlarmAction as Action,
   type Member as WireMember,
   type Methods,
-  toUnsigned,
-} from '@coracle/etcd-api/protocol'
+} from '@coracle/etcd-protocol/wire'
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js'
 
 export interface Member {

@@ -1,4 +1,5 @@
 /** All methods of the etcd v3 API, for any transport. */
+import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
 import type { NodeId } from '@coracle/raft-core'
 import { authService } from './auth/auth-service.ts'
@@ -34,7 +35,6 @@ import { rpcMetrics, type Traffic } from './metrics/rpc-metrics.ts'
 import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options.ts'
-import { METHODS } from './protocol/tables.ts'
 import { watchService } from './watch/watch-service.ts'
 
 /**

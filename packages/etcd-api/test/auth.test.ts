@@ -1,4 +1,5 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
 import { SignJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -9,7 +10,6 @@ import {
   type EtcdServerOptions,
   type JwtMethod,
 } from '../src/index.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { systemAuthEnvironment } from '../src/auth/environment.ts'
 import { enable, FAST, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'

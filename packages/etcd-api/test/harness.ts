@@ -1,4 +1,5 @@
 /** A live server on a free port over the fake node, with a raw gRPC client. */
+import { type Codec, codecNamed, METHODS } from '@coracle/etcd-protocol'
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import { bootstrapMembership } from '@coracle/raft-core'
 import {
@@ -11,8 +12,6 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js'
 import { type EtcdServer, type EtcdServerOptions, etcdServer } from '../src/index.ts'
-import { type Codec, codecNamed } from '../src/protocol/schema.ts'
-import { METHODS } from '../src/protocol/tables.ts'
 import { type FakeNode, fakeNode } from './fake-node.ts'
 
 export const CLUSTER_ID = 0xcdf8_1819_4e3a_8c32n

@@ -1,13 +1,11 @@
 /** The JSON mapping of proto3, for every message of the schema and with malformed text. */
+import { codecNamed, codecOf, fromBigInt, MESSAGES, METHODS } from '@coracle/etcd-protocol'
 import * as fc from 'fast-check'
 import protobuf, { type Field } from 'protobufjs'
 import { describe, expect, test } from 'vitest'
 import { jsonDecoder } from '../src/gateway/json-decode.ts'
 import { jsonEncoder } from '../src/gateway/json-encode.ts'
 import { JsonError, jsonSplitter, parseFirst, parseJson } from '../src/gateway/json-text.ts'
-import { fromBigInt } from '../src/protocol/int64.ts'
-import { codecNamed, codecOf } from '../src/protocol/schema.ts'
-import { MESSAGES, METHODS } from '../src/protocol/tables.ts'
 import { messageType } from './proto-files.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')

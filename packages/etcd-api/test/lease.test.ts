@@ -1,7 +1,7 @@
+import { codecOf } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
 import { RaftError } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { codecOf } from '../src/protocol/schema.ts'
 import { type Harness, plain, startHarness, text } from './harness.ts'
 
 let harness: Harness

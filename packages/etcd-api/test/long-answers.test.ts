@@ -1,9 +1,9 @@
 import { connect } from 'node:http2'
+import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { jsonEncoder } from '../src/gateway/json-encode.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 import { webSocket } from './web-socket-client.ts'
 

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto'
+import { codecOf } from '@coracle/etcd-protocol'
+import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
 import {
   encodeCommand,
   encodeSnapshot,
@@ -8,8 +10,6 @@ import {
 import { bootstrapMembership, RaftError } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { describeEtcdDatabase, readEtcdDatabase } from '../src/index.ts'
-import { codecOf } from '../src/protocol/schema.ts'
-import type { SnapshotResponse } from '../src/protocol/wire.ts'
 import { fillWithEverything, inMemory } from './databases.ts'
 import { type Harness, MEMBER_ID, startHarness, text, wireId } from './harness.ts'
 

@@ -1,4 +1,5 @@
 /** Counts of watch events. */
+import { codecOf } from '@coracle/etcd-protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import {
   createEtcdServices,
@@ -6,7 +7,6 @@ import {
   etcdMetrics,
   type EtcdServices,
 } from '../src/index.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 import { samplesOf } from './scrape.ts'

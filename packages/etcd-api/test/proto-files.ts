@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
 
-const FOLDER = new URL('../proto/', import.meta.url)
+const FOLDER = new URL('../../etcd-protocol/proto/', import.meta.url)
 
 const root = new protobuf.Root()
 for (const file of readdirSync(FOLDER)) {

@@ -1,10 +1,9 @@
 /** gRPC reflection as grpcurl uses it: list, describe, call. */
+import { codecOf, FILES, MESSAGES, METHODS } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { codecOf } from '../src/protocol/schema.ts'
-import { FILES, MESSAGES, METHODS } from '../src/protocol/tables.ts'
 import { messageType } from './proto-files.ts'
 import { type Harness, startHarness } from './harness.ts'
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
+import { METHODS } from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { METHODS } from '../src/protocol/tables.ts'
 import { type Harness, MEMBER_ID, wireId, startHarness, text } from './harness.ts'
 
 let harness: Harness

@@ -1,7 +1,6 @@
 /** One of two servers that get the same requests, and the part of its responses that must be equal. */
 import { setTimeout } from 'node:timers/promises'
-import { codecNamed } from '../src/protocol/schema.ts'
-import { METHODS } from '../src/protocol/tables.ts'
+import { codecNamed, METHODS } from '@coracle/etcd-protocol'
 import { type RawClient, type RawDuplex, text, wireId } from './harness.ts'
 import { refusalIn } from './guarded.ts'
 import { KEEP_ALIVE, LEASES, type Step, WATCH } from './random-requests.ts'

@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events'
+import { codecOf } from '@coracle/etcd-protocol'
 import type { ServerStreamCall } from '@coracle/grpc-server'
 import { taskScheduler } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { createEtcdServices } from '../src/index.ts'
 import { handlerOf } from '../src/grpc/grpc-adapter.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { startHarness, text } from './harness.ts'
 
 /** A client with room for a single message. */

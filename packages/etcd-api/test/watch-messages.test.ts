@@ -1,9 +1,9 @@
+import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { expect, test } from 'vitest'
 import type { DuplexCall } from '../src/call/call.ts'
 import { type Encoded, joined } from '../src/protocol/encoded.ts'
 import { createEtcdServices } from '../src/index.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { FakeCall } from './fake-call.ts'
 import { plain, startHarness, text } from './harness.ts'
 

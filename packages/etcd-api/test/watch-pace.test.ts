@@ -1,8 +1,8 @@
+import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
 import { type Encoded, lengthOf } from '../src/protocol/encoded.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, type RawDuplex, startHarness, text } from './harness.ts'
 

@@ -1,10 +1,10 @@
 /** The events of a deletion with many keys. */
+import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
 import type * as KeyValues from '../src/protocol/key-value.ts'
-import { codecOf } from '../src/protocol/schema.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, startHarness, text } from './harness.ts'
 

@@ -1,7 +1,13 @@
+import {
+  codecNamed,
+  codecOf,
+  fromBigInt,
+  METHODS,
+  toBigInt,
+  toSafeInteger,
+  toUnsigned,
+} from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { fromBigInt, toBigInt, toSafeInteger, toUnsigned } from '../src/protocol/int64.ts'
-import { codecNamed, codecOf } from '../src/protocol/schema.ts'
-import { METHODS } from '../src/protocol/tables.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')

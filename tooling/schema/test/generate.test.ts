@@ -6,7 +6,7 @@ test('the generated files are what `pnpm schema` writes of the .proto files', as
   const files = await generate()
   expect(files.map(([path]) => path)).toHaveLength(3)
   for (const [path, text] of files) {
-    const committed = new URL(`../../../packages/etcd-api/${path}`, import.meta.url)
+    const committed = new URL(`../../../packages/etcd-protocol/${path}`, import.meta.url)
     // Compared as a whole, for a difference of files as long as these takes minutes to print.
     expect(readFileSync(committed, 'utf8') === text, `${path}: run \`pnpm schema\``).toBe(true)
   }

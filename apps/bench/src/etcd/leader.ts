@@ -1,4 +1,4 @@
-import { codecsOf, type Int64, toUnsigned } from '@coracle/etcd-api/protocol'
+import { codecsOf, type Int64, toUnsigned } from '@coracle/etcd-protocol'
 import { call, connect } from './streams.ts'
 
 const TIMEOUT_MS = 20_000

@@ -1,12 +1,10 @@
 /** Requests of the benchmarks, encoded once and sent many times. */
+import { codecOf, codecsOf, type Init } from '@coracle/etcd-protocol'
 import {
-  codecOf,
-  codecsOf,
   Compare_CompareResult,
   Compare_CompareTarget,
-  type Init,
   type RequestOp,
-} from '@coracle/etcd-api/protocol'
+} from '@coracle/etcd-protocol/wire'
 
 const puts = codecOf('etcdserverpb.PutRequest')
 const ranges = codecOf('etcdserverpb.RangeRequest')

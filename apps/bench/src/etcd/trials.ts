@@ -1,5 +1,5 @@
 /** Measurements other than closed loops: of watchers, leases and much data. */
-import { codecsOf, type Int64 } from '@coracle/etcd-api/protocol'
+import { codecsOf, type Int64 } from '@coracle/etcd-protocol'
 import type { Client } from '@grpc/grpc-js'
 import type { Row } from '../report.ts'
 import { leadFirst } from './leader.ts'

@@ -1,5 +1,5 @@
 /** Many watchers of one member, and a counter of their events. */
-import { codecOf, fieldNumber } from '@coracle/etcd-api/protocol'
+import { codecOf, fieldNumber } from '@coracle/etcd-protocol'
 import { type Http2Client, http2Client, type Http2Sink } from './http2-client.ts'
 import { countOf } from './requests.ts'
 

@@ -1,4 +1,6 @@
 /** etcdserverpb.Auth: authentication, users, roles and permissions. */
+import type { Init } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import { type AuthRequest, encodeCommand, type Permission, ROOT } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
@@ -6,9 +8,7 @@ import { type Method, unary, type UnaryHandler } from '../call/method.ts'
 import { outcome } from '../call/outcome.ts'
 import { bytes } from '../kv/kv-requests.ts'
 import * as errors from '../protocol/errors.ts'
-import type { Init } from '../protocol/init.ts'
 import { permissionFrom, permissionTo } from '../protocol/permission.ts'
-import type * as wire from '../protocol/wire.ts'
 import { type Passwords, passwords } from './passwords.ts'
 
 /** The service and its password hashing thread. */

@@ -2,12 +2,11 @@
  * The permission that each method requires once authentication is enabled. A method without a rule
  * cannot be served.
  */
+import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'
 import type { EtcdLimits } from '../call/settings.ts'
 import { isReadOnly, txnRequest } from '../kv/kv-requests.ts'
-import { toBigInt } from '../protocol/int64.ts'
-import type { MethodSchema } from '../protocol/schema-types.ts'
-import * as wire from '../protocol/wire.ts'
 
 /** What a check may read besides the request. */
 interface CheckContext {

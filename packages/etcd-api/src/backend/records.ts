@@ -1,4 +1,6 @@
 /** Converts between the values in etcd's database and the records of the state machine. */
+import { codecOf, fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type {
   Alarm,
   AuthRole,
@@ -8,20 +10,17 @@ import type {
   Lease,
 } from '@coracle/kv-state-machine'
 import { alarmFrom, alarmTo } from '../protocol/alarm.ts'
-import { codecs } from '../protocol/codecs.js'
-import { fromBigInt, toBigInt, toSafeInteger } from '../protocol/int64.ts'
 import { encodePair, pairBytes } from '../protocol/key-value-encoding.ts'
 import { permissionFrom, permissionTo } from '../protocol/permission.ts'
-import { codecOf } from '../protocol/schema.ts'
-import type * as wire from '../protocol/wire.ts'
 import { decodeChangeKey } from './schema.ts'
 
+const pairs = codecOf('mvccpb.KeyValue')
 const text = new TextDecoder()
 const bytes = new TextEncoder()
 
 export function decodeChange(key: Uint8Array, value: Uint8Array): KvChange {
   const { main, sub, isDeletion } = decodeChangeKey(key)
-  const pair = codecs['mvccpb.KeyValue'].decode(value)
+  const pair = pairs.decode(value)
   const kv = {
     key: pair.key,
     value: pair.value,
@@ -57,7 +56,7 @@ const DELETED = {
 
 /** etcd does not count renewals: `renewal` is any unique number. */
 export function decodeLease(value: Uint8Array, renewal: number): Lease {
-  const { ID, TTL, RemainingTTL } = codecs['leasepb.Lease'].decode(value)
+  const { ID, TTL, RemainingTTL } = codecOf('leasepb.Lease').decode(value)
   const ttl = Math.max(toSafeInteger(TTL), 1)
   const remainingTtl = Math.min(toSafeInteger(RemainingTTL) || ttl, ttl)
   return { id: toBigInt(ID), ttl, remainingTtl, renewal }
@@ -69,7 +68,7 @@ export function encodeLease({ id, ttl, remainingTtl }: Lease): Uint8Array {
 }
 
 export function decodeUser(value: Uint8Array): AuthUser {
-  const { name, password, roles, options } = codecs['authpb.User'].decode(value)
+  const { name, password, roles, options } = codecOf('authpb.User').decode(value)
   const noPassword = options?.no_password === true
   return { name: text.decode(name), passwordHash: text.decode(password), noPassword, roles }
 }
@@ -84,7 +83,7 @@ export function encodeUser({ name, passwordHash, noPassword, roles }: AuthUser):
 }
 
 export function decodeRole(value: Uint8Array): AuthRole {
-  const { name, keyPermission } = codecs['authpb.Role'].decode(value)
+  const { name, keyPermission } = codecOf('authpb.Role').decode(value)
   const permissions = keyPermission.map((each) => {
     const permission = permissionFrom(withKey(each))
     if (permission === null) throw new RangeError(`unknown permission type ${each.permType}`)
@@ -104,7 +103,7 @@ export function encodeAlarm(alarm: Alarm): Uint8Array {
 
 /** Empty if its type is unknown. */
 export function decodeAlarm(key: Uint8Array): readonly Alarm[] {
-  const alarm = alarmFrom(codecs['etcdserverpb.AlarmMember'].decode(key))
+  const alarm = alarmFrom(codecOf('etcdserverpb.AlarmMember').decode(key))
   return alarm === null ? [] : [alarm]
 }
 

@@ -1,10 +1,9 @@
 /** Calls that only the leader can execute; followers forward them. */
+import { type Codec, codecsOf, type RequestOf, type ResponseOf } from '@coracle/etcd-protocol'
+import type { Methods } from '@coracle/etcd-protocol/wire'
 import { RaftError } from '@coracle/raft-core'
 import * as errors from '../protocol/errors.ts'
 import { EtcdError } from '../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../protocol/init.ts'
-import { type Codec, codecsOf } from '../protocol/schema.ts'
-import type { Methods } from '../protocol/wire.ts'
 import type { ServiceContext } from './context.ts'
 import type { ForwardedAnswer } from './forwarding.ts'
 import { type Method, unary } from './method.ts'

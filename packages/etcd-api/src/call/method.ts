@@ -3,11 +3,11 @@
  * and authorization checks. A service is a plain object of handlers, which take a decoded request and
  * return a response or a promise of one. Any transport can call the resulting {@link Rpc}.
  */
+import type { MethodSchema } from '@coracle/etcd-protocol'
 import { type Rule, ruleOf } from '../auth/method-permissions.ts'
 import type { Authorizer, Permit } from '../auth/authorization.ts'
 import * as errors from '../protocol/errors.ts'
 import type { EtcdError } from '../protocol/errors.ts'
-import type { MethodSchema } from '../protocol/schema-types.ts'
 import type { InitialSync } from './initial-sync.ts'
 import type { Call, DuplexCall } from './call.ts'
 import type { Leadership } from './leadership.ts'

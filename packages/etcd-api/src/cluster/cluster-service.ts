@@ -1,4 +1,6 @@
 /** etcdserverpb.Cluster: the member list and membership changes. */
+import { type Int64, toUnsigned } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Membership } from '@coracle/raft-core'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
@@ -7,8 +9,6 @@ import { type Method, unary } from '../call/method.ts'
 import type { Promotions } from '../metrics/promotion-metrics.ts'
 import * as errors from '../protocol/errors.ts'
 import { type EtcdId, nodeIdOf } from '../protocol/ids.ts'
-import { type Int64, toUnsigned } from '../protocol/int64.ts'
-import type * as wire from '../protocol/wire.ts'
 import { memberChanges } from './member-changes.ts'
 import { describeMembers, wireMember } from './members.ts'
 

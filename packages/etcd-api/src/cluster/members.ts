@@ -1,9 +1,9 @@
 /** The members as clients see them: Raft's membership and the attributes that each member publishes. */
+import { fromBigInt } from '@coracle/etcd-protocol'
+import type { Member } from '@coracle/etcd-protocol/wire'
 import type { MemberAttributes } from '@coracle/kv-state-machine'
 import type { Membership, NodeId, Peer } from '@coracle/raft-core'
 import { type EtcdId, memberIdOf } from '../protocol/ids.ts'
-import { fromBigInt } from '../protocol/int64.ts'
-import type { Member } from '../protocol/wire.ts'
 
 export interface MemberInfo {
   readonly id: EtcdId

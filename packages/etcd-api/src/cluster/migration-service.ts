@@ -1,10 +1,10 @@
 /** coracle.Migration: begins and ends the time in which this cluster follows another one. */
+import type { FollowRequest, FollowResponse } from '@coracle/etcd-protocol/wire'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../call/context.ts'
 import { FOLLOWING } from '../call/following.ts'
 import { type Method, unary } from '../call/method.ts'
 import { succeeded } from '../call/outcome.ts'
-import type { FollowRequest, FollowResponse } from '../protocol/wire.ts'
 
 export function migrationService(context: ServiceContext): Record<string, Method> {
   const follow = async ({ following }: FollowRequest): Promise<FollowResponse> => {

@@ -2,11 +2,10 @@
  * Internal calls of the KV and Lease services with the credentials of the original call, so that its
  * permissions apply.
  */
+import { codecsOf, complete, type Init, type RequestOf } from '@coracle/etcd-protocol'
+import type { Methods } from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import type { Rpc } from '../call/method.ts'
-import type { Init, RequestOf } from '../protocol/init.ts'
-import { codecsOf, complete } from '../protocol/schema.ts'
-import type { Methods } from '../protocol/wire.ts'
 
 type KvCall<Path extends keyof Methods> = (
   request: Init<RequestOf<Path>>,

@@ -1,9 +1,9 @@
 /** v3lockpb.Lock: the owner of a lock is at the head of the queue with the lock's name. */
+import type { Init } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import { type Method, unary } from '../call/method.ts'
 import * as errors from '../protocol/errors.ts'
-import type { Init } from '../protocol/init.ts'
-import type * as wire from '../protocol/wire.ts'
 import type { KvCalls } from './kv-calls.ts'
 import type { OwnerQueue } from './owner-queue.ts'
 

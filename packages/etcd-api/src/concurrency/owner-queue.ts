@@ -3,12 +3,11 @@
  * as in etcd's clients. The oldest key belongs to the owner. The queue is shared with clients that
  * create these keys themselves.
  */
+import { type Init, type Int64, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
 import * as errors from '../protocol/errors.ts'
-import type { Init } from '../protocol/init.ts'
-import { type Int64, toBigInt, toSafeInteger } from '../protocol/int64.ts'
-import * as wire from '../protocol/wire.ts'
 import { watchKeys } from './watch-keys.ts'
 import type { KvCalls } from './kv-calls.ts'
 

@@ -1,12 +1,17 @@
 /** Calls methods by name with protobuf messages, without gRPC. */
+import {
+  codecsOf,
+  complete,
+  type Init,
+  type RequestOf,
+  type ResponseOf,
+} from '@coracle/etcd-protocol'
+import type { Methods } from '@coracle/etcd-protocol/wire'
 import type { TaskScheduler } from '@coracle/kv-state-machine'
 import type { Rpc } from '../call/method.ts'
 import { isEncoded, joined } from '../protocol/encoded.ts'
 import { unexpected } from '../protocol/errors.ts'
-import type { Init, RequestOf, ResponseOf } from '../protocol/init.ts'
 import { LongResponse } from '../protocol/long-response.ts'
-import { codecsOf, complete } from '../protocol/schema.ts'
-import type { Methods } from '../protocol/wire.ts'
 import { InProcessCall, type InProcessOptions, InProcessStream } from './in-process-call.ts'
 
 export interface Caller {

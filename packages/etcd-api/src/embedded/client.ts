@@ -1,9 +1,9 @@
 /** A typed client in the server's process, without gRPC. */
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type { Methods } from '@coracle/etcd-protocol/wire'
 import { mapped, type TaskScheduler } from '@coracle/kv-state-machine'
 import type { Environment } from '@coracle/raft-core'
 import type { Rpc } from '../call/method.ts'
-import { toBigInt, toSafeInteger } from '../protocol/int64.ts'
-import type { Methods } from '../protocol/wire.ts'
 import { inProcessCaller } from './caller.ts'
 import type { InProcessOptions } from './in-process-call.ts'
 import { grantLease, type Lease } from './lease.ts'

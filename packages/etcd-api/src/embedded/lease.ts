@@ -1,7 +1,7 @@
 /** Leases of the in-process client. */
+import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Environment } from '@coracle/raft-core'
 import { leaseNotFound } from '../protocol/errors.ts'
-import { fromBigInt, toSafeInteger } from '../protocol/int64.ts'
 import type { Caller } from './caller.ts'
 
 /** A lease that is kept alive until disposal, which revokes it and deletes its keys. */

@@ -1,6 +1,6 @@
 /** Transactions of the in-process client. */
-import type { Init } from '../protocol/init.ts'
-import * as wire from '../protocol/wire.ts'
+import type { Init } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import {
   type Bytes,
   bytesOf,

@@ -1,7 +1,6 @@
 /** Values of the in-process client, as JavaScript types. */
-import type { Init } from '../protocol/init.ts'
-import { fromBigInt, type Int64, toBigInt, toSafeInteger } from '../protocol/int64.ts'
-import type * as wire from '../protocol/wire.ts'
+import { fromBigInt, type Init, type Int64, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 
 /** Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array

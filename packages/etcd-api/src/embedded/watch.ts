@@ -1,9 +1,8 @@
 /** Watches of the in-process client. */
+import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import { Code } from '@coracle/grpc-server'
 import { compacted, EtcdError } from '../protocol/errors.ts'
-import type { Init } from '../protocol/init.ts'
-import { toSafeInteger } from '../protocol/int64.ts'
-import * as wire from '../protocol/wire.ts'
 import type { Caller, ClientStream } from './caller.ts'
 import type { InProcessOptions } from './in-process-call.ts'
 import { intervalOf, type Keys, type Pair, pairOf } from './values.ts'

@@ -1,11 +1,10 @@
 /** The JSON codec of a method. */
+import { codecNamed, type MethodSchema } from '@coracle/etcd-protocol'
 import type { Traffic } from '../metrics/rpc-metrics.ts'
 import { isEncoded, joined } from '../protocol/encoded.ts'
 import type { EtcdError } from '../protocol/errors.ts'
 import { jsonOf } from '../protocol/long-encoding.ts'
 import type { LongResponse } from '../protocol/long-response.ts'
-import type { MethodSchema } from '../protocol/schema-types.ts'
-import { codecNamed } from '../protocol/schema.ts'
 import { messageTooLarge } from './http-errors.ts'
 import { jsonDecoder } from './json-decode.ts'
 import { jsonEncoder } from './json-encode.ts'

@@ -5,9 +5,15 @@
  * strings, bytes are base64, standard or URL-safe, with or without padding, and enums are names or
  * numbers. Null means absent. Unknown fields are ignored. The result equals that of the binary codec.
  */
-import { fromBigInt, type Int64 } from '../protocol/int64.ts'
-import { emptyMessage, enumOf, fieldsOf } from '../protocol/schema.ts'
-import type { EnumSchema, FieldSchema } from '../protocol/schema-types.ts'
+import {
+  emptyMessage,
+  enumOf,
+  type EnumSchema,
+  type FieldSchema,
+  fieldsOf,
+  fromBigInt,
+  type Int64,
+} from '@coracle/etcd-protocol'
 import { digitsOf, JsonError } from './json-text.ts'
 
 /** Throws a {@link JsonError} for JSON that does not match the schema. */

@@ -3,9 +3,15 @@
  * except for the selected member of a oneof, with 64-bit integers as strings, bytes as base64 and
  * enum names, and without white space.
  */
-import { type Int64, toBigInt, toUnsigned } from '../protocol/int64.ts'
-import { enumOf, fieldsOf } from '../protocol/schema.ts'
-import type { EnumSchema, FieldSchema } from '../protocol/schema-types.ts'
+import {
+  enumOf,
+  type EnumSchema,
+  type FieldSchema,
+  fieldsOf,
+  type Int64,
+  toBigInt,
+  toUnsigned,
+} from '@coracle/etcd-protocol'
 
 /** Accepts the messages that the binary codec encodes and decodes. */
 export type JsonEncoder<Message> = (message: Message) => string

@@ -1,4 +1,5 @@
 /** The gRPC transport of calls: encodes and decodes messages. */
+import { codecNamed } from '@coracle/etcd-protocol'
 import type {
   DuplexCall as GrpcCall,
   Handler,
@@ -14,7 +15,6 @@ import { type Encoded, isEncoded, lengthOf } from '../protocol/encoded.ts'
 import { EtcdError, malformed, unexpected } from '../protocol/errors.ts'
 import { protobufOf } from '../protocol/long-encoding.ts'
 import { LongResponse } from '../protocol/long-response.ts'
-import { codecNamed } from '../protocol/schema.ts'
 
 /** The codec of a method. It also counts the bytes of its messages. */
 interface MethodCodec {

@@ -1,14 +1,14 @@
 /** grpc.health.v1.Health: whether this member serves requests, for load balancers and kubelets. */
-import { Code } from '@coracle/grpc-server'
-import type { Call } from '../call/call.ts'
-import { type Method, serverStream, unary } from '../call/method.ts'
-import { EtcdError } from '../protocol/errors.ts'
-import { METHODS } from '../protocol/tables.ts'
+import { METHODS } from '@coracle/etcd-protocol'
 import {
   type HealthCheckRequest,
   type HealthCheckResponse,
   HealthCheckResponse_ServingStatus as Status,
-} from '../protocol/wire.ts'
+} from '@coracle/etcd-protocol/wire'
+import { Code } from '@coracle/grpc-server'
+import type { Call } from '../call/call.ts'
+import { type Method, serverStream, unary } from '../call/method.ts'
+import { EtcdError } from '../protocol/errors.ts'
 
 export function healthService(): Record<string, Method> {
   const onLearner = (): boolean => true

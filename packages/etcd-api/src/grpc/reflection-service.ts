@@ -1,12 +1,10 @@
 /** grpc.reflection: provides the schema to tools such as grpcurl. */
+import { FILES, type FileSchema, type Init, METHODS } from '@coracle/etcd-protocol'
+import type { ServerReflectionRequest, ServerReflectionResponse } from '@coracle/etcd-protocol/wire'
 import { Code } from '@coracle/grpc-server'
 import { respondInOrder } from '../call/respond-in-order.ts'
 import type { DuplexCall } from '../call/call.ts'
 import { duplex, type Method } from '../call/method.ts'
-import type { Init } from '../protocol/init.ts'
-import type { FileSchema } from '../protocol/schema-types.ts'
-import { FILES, METHODS } from '../protocol/tables.ts'
-import type { ServerReflectionRequest, ServerReflectionResponse } from '../protocol/wire.ts'
 
 type Call = DuplexCall<ServerReflectionRequest, Init<ServerReflectionResponse>>
 

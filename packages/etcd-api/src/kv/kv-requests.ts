@@ -4,11 +4,11 @@
  * Requests that only the wire format can express, such as an operation without a type or an unknown
  * sort order, are rejected here with etcd's errors.
  */
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 import { checkDeleteRange, checkPut, checkTxn } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
-import { toBigInt, toSafeInteger } from '../protocol/int64.ts'
-import * as wire from '../protocol/wire.ts'
 
 const NO_BYTES = new Uint8Array(0)
 

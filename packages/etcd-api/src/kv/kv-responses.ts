@@ -1,9 +1,9 @@
 /** Converts results of the state machine to etcd's responses. */
+import type { Init } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 import { keyValue } from '../protocol/key-value.ts'
-import type { Init } from '../protocol/init.ts'
 import { isShort, longPartOf, longResponse } from '../protocol/long-response.ts'
-import type * as wire from '../protocol/wire.ts'
 
 export function rangeResponse(
   header: Init<wire.ResponseHeader>,

@@ -1,4 +1,6 @@
 /** etcdserverpb.KV: range, put, delete, transactions and compaction. */
+import { type Init, type RequestOf, type ResponseOf, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import { encodeCommand, type CooperativeKvStateMachine } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
@@ -7,9 +9,6 @@ import { type Method, serverStream, unary } from '../call/method.ts'
 import { outcome, succeeded } from '../call/outcome.ts'
 import { yieldToEventLoop } from '../call/sleep.ts'
 import { putCost, type Quota, quota, txnCost } from '../maintenance/quota.ts'
-import type { Init, RequestOf, ResponseOf } from '../protocol/init.ts'
-import { toSafeInteger } from '../protocol/int64.ts'
-import type * as wire from '../protocol/wire.ts'
 import {
   deleteRangeRequest,
   isReadOnly,

@@ -1,9 +1,9 @@
 /** Splits the response of RangeStream into messages, which merge into the response of Range. */
+import type { Init } from '@coracle/etcd-protocol'
+import type { KeyValue, RangeStreamResponse, ResponseHeader } from '@coracle/etcd-protocol/wire'
 import type { RangeReading, RangeRequest } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
 import { keyValue } from '../protocol/key-value.ts'
-import type { Init } from '../protocol/init.ts'
-import type { KeyValue, RangeStreamResponse, ResponseHeader } from '../protocol/wire.ts'
 
 /**
  * As in etcd, a stream supports ascending order by key only; without a sort order, the sort target is

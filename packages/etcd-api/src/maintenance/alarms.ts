@@ -1,15 +1,15 @@
 /** etcdserverpb.Maintenance/Alarm, and the alarms that members raise automatically. */
+import { toUnsigned } from '@coracle/etcd-protocol'
+import {
+  type AlarmRequest,
+  AlarmRequest_AlarmAction as Action,
+  type AlarmResponse,
+} from '@coracle/etcd-protocol/wire'
 import { type Alarm, type AlarmType, encodeCommand } from '@coracle/kv-state-machine'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
 import { outcome } from '../call/outcome.ts'
 import { alarmTo, alarmTypeFrom } from '../protocol/alarm.ts'
-import { toUnsigned } from '../protocol/int64.ts'
-import {
-  type AlarmRequest,
-  AlarmRequest_AlarmAction as Action,
-  type AlarmResponse,
-} from '../protocol/wire.ts'
 
 /**
  * Listing alarms is linearizable, because `etcdctl endpoint health` uses it as proof of a quorum.

@@ -1,15 +1,15 @@
 /** etcdserverpb.Maintenance/Downgrade: downgrade by one minor version, as far as clients see it. */
+import {
+  type DowngradeRequest,
+  DowngradeRequest_DowngradeAction as Action,
+  type DowngradeResponse,
+} from '@coracle/etcd-protocol/wire'
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
 import { outcome } from '../call/outcome.ts'
 import * as errors from '../protocol/errors.ts'
 import { ETCD_STORAGE_VERSION } from '../protocol/version.ts'
-import {
-  type DowngradeRequest,
-  DowngradeRequest_DowngradeAction as Action,
-  type DowngradeResponse,
-} from '../protocol/wire.ts'
 
 /** The cluster version: major and minor. */
 const CLUSTER_VERSION = ETCD_STORAGE_VERSION

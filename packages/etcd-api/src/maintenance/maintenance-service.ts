@@ -1,4 +1,15 @@
 /** etcdserverpb.Maintenance: status, alarms, hashes, defragmentation, snapshots and leadership transfer. */
+import { fromBigInt, type Init, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
+import type {
+  AlarmRequest,
+  DowngradeRequest,
+  HashKVRequest,
+  HashKVResponse,
+  HashResponse,
+  MoveLeaderRequest,
+  SnapshotResponse,
+  StatusResponse,
+} from '@coracle/etcd-protocol/wire'
 import type { CooperativeKvStateMachine } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import type { Cancellable } from '../call/call.ts'
@@ -9,19 +20,7 @@ import { yieldToEventLoop } from '../call/sleep.ts'
 import type { MaintenanceTimes } from '../metrics/maintenance-metrics.ts'
 import * as errors from '../protocol/errors.ts'
 import { memberIdOf, nodeIdOf } from '../protocol/ids.ts'
-import type { Init } from '../protocol/init.ts'
-import { fromBigInt, toSafeInteger, toUnsigned } from '../protocol/int64.ts'
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from '../protocol/version.ts'
-import type {
-  AlarmRequest,
-  DowngradeRequest,
-  HashKVRequest,
-  HashKVResponse,
-  HashResponse,
-  MoveLeaderRequest,
-  SnapshotResponse,
-  StatusResponse,
-} from '../protocol/wire.ts'
 import { describeAlarm, handleAlarm } from './alarms.ts'
 import { downgrade } from './downgrade.ts'
 import { reportedQuota } from './quota.ts'

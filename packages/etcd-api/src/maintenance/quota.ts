@@ -2,10 +2,10 @@
  * The backend quota. It counts live data, so compaction frees space immediately, whether or not
  * memory has been defragmented.
  */
+import type { PutRequest, RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
 import type { ServiceContext } from '../call/context.ts'
 import type { EtcdLimits } from '../call/settings.ts'
 import * as errors from '../protocol/errors.ts'
-import type { PutRequest, RequestOp, TxnRequest } from '../protocol/wire.ts'
 import { raiseAlarm } from './alarms.ts'
 
 export interface Quota {

@@ -1,5 +1,5 @@
 /** The labels of a method in the metrics of Go's gRPC servers. */
-import type { MethodSchema } from '../protocol/schema-types.ts'
+import type { MethodSchema } from '@coracle/etcd-protocol'
 
 export const RPC_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const
 

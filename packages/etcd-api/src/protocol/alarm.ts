@@ -1,6 +1,6 @@
+import { fromBigInt, toUnsigned } from '@coracle/etcd-protocol'
+import type { AlarmMember } from '@coracle/etcd-protocol/wire'
 import type { Alarm, AlarmType } from '@coracle/kv-state-machine'
-import { fromBigInt, toUnsigned } from './int64.ts'
-import type { AlarmMember } from './wire.ts'
 
 /** Indexed by the wire value; 0 means none, or any. */
 const TYPES: readonly (AlarmType | null)[] = [null, 'no-space', 'corrupt']

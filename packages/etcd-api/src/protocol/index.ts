@@ -1,16 +1,20 @@
 /**
- * The messages of etcd's API and their codecs, for clients and servers of any kind.
+ * The former home of `@coracle/etcd-protocol`, which new programs import instead.
  *
  * @packageDocumentation
  */
-export { type Codec, codecOf, codecsOf, fieldNumber, type MethodCodecs } from './schema.ts'
-export type { Init } from './init.ts'
 export {
+  type Codec,
+  codecOf,
+  codecsOf,
+  fieldNumber,
   fromBigInt,
   type Halves,
+  type Init,
   type Int64,
+  type MethodCodecs,
   toBigInt,
   toSafeInteger,
   toUnsigned,
-} from './int64.ts'
-export * from './wire.ts'
+} from '@coracle/etcd-protocol'
+export * from '@coracle/etcd-protocol/wire'

@@ -1,6 +1,6 @@
+import { fromBigInt } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
-import { fromBigInt } from './int64.ts'
-import type * as wire from './wire.ts'
 
 /** Converts a pair of the state machine to the wire format. */
 export function keyValue(pair: kv.KeyValue): wire.KeyValue {

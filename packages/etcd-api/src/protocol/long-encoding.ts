@@ -1,13 +1,12 @@
 /** Encodes long responses as protobuf or JSON, piece by piece. */
+import { codecNamed, codecOf, fieldNumber, type Init } from '@coracle/etcd-protocol'
+import type { ResponseOp } from '@coracle/etcd-protocol/wire'
 import type { LongMessage } from '@coracle/grpc-server'
 import type { Pairs, Task } from '@coracle/kv-state-machine'
 import { jsonEncoder } from '../gateway/json-encode.ts'
-import type { Init } from './init.ts'
 import { keyValue } from './key-value.ts'
 import { longPartOf, type LongResponse, PAIRS_PER_TURN } from './long-response.ts'
 import { elementBytes, elementPieces, varints } from './key-value-encoding.ts'
-import { codecNamed, codecOf, fieldNumber } from './schema.ts'
-import type { ResponseOp } from './wire.ts'
 
 const PAIR = 'mvccpb.KeyValue'
 const RESPONSE_OP = 'etcdserverpb.ResponseOp'

@@ -3,11 +3,10 @@
  * million pairs, or hundreds of megabytes. Transports that know this class encode it while sending
  * and read the pairs then; for any other code, it is an ordinary response.
  */
+import { fieldNumber, type Init } from '@coracle/etcd-protocol'
+import type { Messages, ResponseOp } from '@coracle/etcd-protocol/wire'
 import { finish, type KeyValue, type Pairs, type Task } from '@coracle/kv-state-machine'
 import { keyValue } from './key-value.ts'
-import { fieldNumber } from './schema.ts'
-import type { Init } from './init.ts'
-import type { Messages, ResponseOp } from './wire.ts'
 
 /** Responses up to these numbers of pairs and bytes are encoded at once. */
 const MAX_SHORT_PAIRS = 1_000

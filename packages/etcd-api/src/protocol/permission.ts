@@ -1,5 +1,5 @@
+import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Permission, PermissionType } from '@coracle/kv-state-machine'
-import type * as wire from './wire.ts'
 
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 

@@ -1,7 +1,6 @@
 /** Fragments watch responses above the request size limit, for clients that set `fragment`. */
-import type { Init } from '../protocol/init.ts'
-import { codecOf } from '../protocol/schema.ts'
-import type { Event, WatchResponse } from '../protocol/wire.ts'
+import { codecOf, type Init } from '@coracle/etcd-protocol'
+import type { Event, WatchResponse } from '@coracle/etcd-protocol/wire'
 
 const responses = codecOf('etcdserverpb.WatchResponse')
 const events = codecOf('mvccpb.Event')

@@ -1,12 +1,10 @@
 /** Encodes watch responses. */
+import { codecOf, fromBigInt, type Init } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import type { Task, WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../call/context.ts'
 import { type Encoded, lengthOf } from '../protocol/encoded.ts'
-import type { Init } from '../protocol/init.ts'
-import { fromBigInt } from '../protocol/int64.ts'
 import { keyValue } from '../protocol/key-value.ts'
-import { codecOf } from '../protocol/schema.ts'
-import * as wire from '../protocol/wire.ts'
 import { partsOf } from './long-batch.ts'
 import { fragments } from './watch-fragments.ts'
 

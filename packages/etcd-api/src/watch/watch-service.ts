@@ -1,4 +1,5 @@
 /** etcdserverpb.Watch, with backpressure and bounded memory for slow clients. */
+import type * as wire from '@coracle/etcd-protocol/wire'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import type { Permit } from '../auth/authorization.ts'
 import type { DuplexCall } from '../call/call.ts'
@@ -6,7 +7,6 @@ import type { ServiceContext } from '../call/context.ts'
 import { type Method, duplex } from '../call/method.ts'
 import type { EventCounts } from '../metrics/watch-metrics.ts'
 import { type EtcdError, unexpected } from '../protocol/errors.ts'
-import type * as wire from '../protocol/wire.ts'
 import { WatchMessages } from './watch-messages.ts'
 import { WatchQueue } from './watch-queue.ts'
 import { watchSession } from './watch-session.ts'

@@ -2,6 +2,8 @@
  * One client's watch stream over any transport. Responses have etcd's order: the response to a create
  * comes before any event of that watch, and events come before a response that refers to them.
  */
+import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
 import type {
   Task,
   WatchBatch,
@@ -17,9 +19,6 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import type { Encoded } from '../protocol/encoded.ts'
 import * as errors from '../protocol/errors.ts'
 import type { EtcdError } from '../protocol/errors.ts'
-import type { Init } from '../protocol/init.ts'
-import { fromBigInt, toBigInt, toSafeInteger } from '../protocol/int64.ts'
-import * as wire from '../protocol/wire.ts'
 import { isLong, partsOf } from './long-batch.ts'
 import type { WatchMessages } from './watch-messages.ts'
 import type { WatchQueue } from './watch-queue.ts'

@@ -4,11 +4,11 @@
  * Field names are those of the .proto files, which the JSON gateway and etcd's documentation use,
  * too.
  */
-import { codecs, type MessageClass } from './codecs.js'
+import { codecs, type MessageClass } from './generated/codecs.js'
 import type { Init } from './init.ts'
 import type { EnumSchema, FieldSchema } from './schema-types.ts'
-import { ENUMS, MESSAGES, METHODS } from './tables.ts'
-import type { Messages, Methods } from './wire.ts'
+import { ENUMS, MESSAGES, METHODS } from './generated/tables.ts'
+import type { Messages, Methods } from './generated/wire.ts'
 
 /** Encodes and decodes messages of one type. `decode` throws on malformed bytes. */
 export interface Codec<Message> {
@@ -58,10 +58,14 @@ export function complete<Message>(codec: Codec<Message>, message: Init<Message>)
 function codecIn<Message>(type: MessageClass<Message>): Codec<Message> {
   return {
     encode: (message) => type.encode(message).finish(),
-    // A plain Uint8Array, so that keys and values are no Buffers either.
-    decode: (bytes) =>
-      type.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)),
+    decode: (bytes) => type.decode(plain(bytes)),
   }
+}
+
+/** A plain Uint8Array, so that decoded keys and values are no Buffers either. */
+function plain(bytes: Uint8Array): Uint8Array {
+  if (bytes.constructor === Uint8Array) return bytes
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 function classNamed(name: string): MessageClass<object> {

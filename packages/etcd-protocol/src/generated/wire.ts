@@ -3,7 +3,7 @@
  *
  * What was not on the wire has its zero value, or is null if it is a message or a member of a oneof.
  */
-import type { Int64 } from './int64.ts'
+import type { Int64 } from '../int64.ts'
 
 export const Event_EventType = {
   PUT: 0,

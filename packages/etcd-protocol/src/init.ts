@@ -1,5 +1,5 @@
 import type { Int64 } from './int64.ts'
-import type { Methods } from './wire.ts'
+import type { Methods } from './generated/wire.ts'
 
 /** A message to encode. Missing fields have their zero value and are not encoded. */
 export type Init<Message> = {

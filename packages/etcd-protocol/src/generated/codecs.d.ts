@@ -1,4 +1,4 @@
-import type { Init } from './init.ts'
+import type { Init } from '../init.ts'
 import type { Messages } from './wire.ts'
 
 /** The class of a message. Instances have zero values for fields that are not set. */

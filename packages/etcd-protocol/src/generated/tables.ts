@@ -1,5 +1,5 @@
 /** Generated from the .proto files by `pnpm schema`: the schema as data. */
-import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
+import type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from '../schema-types.ts'
 
 /** In the order of the files. */
 export const METHODS: readonly MethodSchema[] = [

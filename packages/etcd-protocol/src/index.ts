@@ -1,0 +1,30 @@
+/**
+ * The schema of etcd's v3 API, for clients and servers of any kind. The types of the messages are in
+ * `@coracle/etcd-protocol/wire`, and etcd's errors in `@coracle/etcd-protocol/errors`.
+ *
+ * @packageDocumentation
+ */
+export { Code } from './code.ts'
+export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
+export type { Init, RequestOf, ResponseOf } from './init.ts'
+export {
+  fromBigInt,
+  type Halves,
+  type Int64,
+  toBigInt,
+  toSafeInteger,
+  toUnsigned,
+} from './int64.ts'
+export type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
+export {
+  type Codec,
+  codecNamed,
+  codecOf,
+  codecsOf,
+  complete,
+  emptyMessage,
+  enumOf,
+  fieldNumber,
+  fieldsOf,
+  type MethodCodecs,
+} from './schema.ts'

@@ -1,0 +1,7 @@
+import { library } from '@coracle/tooling-tsup'
+
+export default library({
+  index: 'src/index.ts',
+  errors: 'src/errors.ts',
+  wire: 'src/generated/wire.ts',
+})
