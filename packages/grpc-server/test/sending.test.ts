@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { FrameType } from '../src/http2/frames.ts'
+import { ErrorCode, FrameType } from '../src/http2/frames.ts'
 import { type DuplexCall, type GrpcServer, grpcServer, type LongMessage } from '../src/index.ts'
 import { SendQueue } from '../src/http2/send-queue.ts'
 import { until } from './until.ts'
@@ -105,6 +105,25 @@ describe('messages of one stream written in one turn of the event loop', () => {
   })
 })
 
+test('a receiver that pauses and resumes within a delivery gets each message once', async () => {
+  using client = await opened(1)
+  const call = calls[0]!
+  const received: number[] = []
+  call.receive({
+    message([number = 0]) {
+      received.push(number)
+      call.pause()
+      call.resume()
+    },
+    end() {},
+  })
+  call.pause()
+  for (const each of [1, 2, 3]) client.send(frame(FrameType.DATA, 0, 1, message(numbered(each, 1))))
+  await client.answered()
+  call.resume()
+  expect(received).toEqual([1, 2, 3])
+})
+
 function long(parts: readonly Uint8Array[]): LongMessage {
   return { byteLength: join(...parts).length, pieces: () => parts[Symbol.iterator]() }
 }
@@ -153,19 +172,27 @@ describe('a message encoded while it is sent', () => {
     expect(Math.max(...madeInTurn.values())).toBeLessThan(PIECES.length / 2)
   })
 
-  test('that fails is reset with REFUSED_STREAM, without affecting other streams', async () => {
-    using client = await opened(2)
-    function* pieces(): Generator<Uint8Array> {
-      yield numbered(1, 20_000)
-      throw new Error('compacted')
-    }
-    calls[0]!.write({ byteLength: 40_000, pieces })
-    calls[1]!.write(bytes('other'))
-    await client.answered()
-    const resets = client.received.filter(({ type }) => type === FrameType.RST_STREAM)
-    expect(resets.map(({ streamId, payload }) => [streamId, ...payload])).toEqual([[1, 0, 0, 0, 7]])
-    expect(join(...payloads(client, 3))).toEqual(message(bytes('other')))
-  })
+  test.each([
+    ['REFUSED_STREAM', {}],
+    ['INTERNAL_ERROR', { isRepeatable: false }],
+  ] as const)(
+    'that fails is reset with %s, without affecting other streams',
+    async (code, kind) => {
+      using client = await opened(2)
+      function* pieces(): Generator<Uint8Array> {
+        yield numbered(1, 20_000)
+        throw new Error('compacted')
+      }
+      calls[0]!.write({ byteLength: 40_000, pieces, ...kind })
+      calls[1]!.write(bytes('other'))
+      await client.answered()
+      const resets = client.received.filter(({ type }) => type === FrameType.RST_STREAM)
+      expect(resets.map(({ streamId, payload }) => [streamId, ...payload])).toEqual([
+        [1, 0, 0, 0, ErrorCode[code]],
+      ])
+      expect(join(...payloads(client, 3))).toEqual(message(bytes('other')))
+    },
+  )
 })
 
 describe('a message in parts', () => {

@@ -120,6 +120,7 @@ class ChunkQueue implements AsyncIterableIterator<Uint8Array> {
     if (this.#state === 'open') this.#state = 'discarded'
     this.#chunks.length = 0
     this.#connection.resume()
+    this.#notifyReaders()
   }
 
   async next(): Promise<IteratorResult<Uint8Array>> {

@@ -50,6 +50,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   #receiver: Receiver | null = null
   #isPaused = false
   #undelivered: Uint8Array[] | null = null
+  #undeliveredBytes = 0
+  #isDeliveringHeld = false
   #isEndDelivered = false
   #isBackpressured = false
   #onRoom: (() => void) | null = null
@@ -199,6 +201,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
         Code.RESOURCE_EXHAUSTED,
         'grpc: receive buffer of the connection exhausted by undelivered messages',
       )
+    this.#undeliveredBytes += message.length
     ;(this.#undelivered ??= []).push(message)
   }
 
@@ -239,7 +242,11 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
+    // The receiver has paused and resumed within a delivery, which goes on by itself.
+    if (this.#isDeliveringHeld) return
+    this.#isDeliveringHeld = true
     this.#run(() => this.#deliverHeld())
+    this.#isDeliveringHeld = false
     if (this.isClosed || this.#isPaused) return
     this.credit()
     if (this.isHalfClosed) this.#deliverEnd()
@@ -252,6 +259,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     while (delivered < undelivered.length && !this.#isPaused && !this.isClosed) {
       const message = undelivered[delivered] as Uint8Array
       delivered += 1
+      this.#undeliveredBytes -= message.length
       this.#connection.reserveBuffer(-message.length)
       this.#receiver?.message(message)
     }
@@ -325,8 +333,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   close(): void {
     if (this.isClosed) return
     this.isClosed = true
-    let held = this.#reader?.heldBytes ?? 0
-    for (const message of this.#undelivered ?? []) held += message.length
+    const held = (this.#reader?.heldBytes ?? 0) + this.#undeliveredBytes
     if (held > 0) this.#connection.reserveBuffer(-held)
     this.#reader = null
     this.#undelivered = null

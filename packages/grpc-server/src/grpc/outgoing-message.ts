@@ -15,9 +15,12 @@ export interface LongMessage {
   /** Total size of all chunks. */
   readonly byteLength: number
   /**
-   * Called once. If a chunk cannot be produced, the iterator throws: the stream is reset with
-   * REFUSED_STREAM, and the client can retry, since it cannot use the incomplete message.
+   * Whether the client may repeat the call if the message fails: the stream is then reset with
+   * REFUSED_STREAM, otherwise with INTERNAL_ERROR. False for a call that has changed something.
+   * Default true.
    */
+  readonly isRepeatable?: boolean
+  /** Called once. If a chunk cannot be produced, the iterator throws, and the stream is reset. */
   pieces(): Iterator<Uint8Array>
 }
 

@@ -160,6 +160,7 @@ export class HttpStream implements Http2Stream {
 }
 
 class Chunk implements PendingData {
+  readonly isRepeatable = false
   readonly #onSent: () => void
   #left: Uint8Array
 

@@ -13,6 +13,8 @@ export interface PayloadSink {
 export interface PendingData {
   /** Size of the queue. */
   readonly bytes: number
+  /** If encoding fails, the client may send its request again. */
+  readonly isRepeatable: boolean
   /** Encodes the next `bytes` if they are not yet encoded. Throws if that fails. */
   prepare(bytes: number): void
   /**
@@ -26,11 +28,13 @@ export class SendQueue implements PendingData {
   readonly #messages: QueuedMessage[] = []
   /** Includes the message prefixes. */
   bytes = 0
+  isRepeatable = true
 
   push(message: OutgoingMessage, onSent: (() => void) | undefined): void {
     const queued = new QueuedMessage(message, onSent)
     this.#messages.push(queued)
     this.bytes += queued.left
+    if (isLong(message) && message.isRepeatable === false) this.isRepeatable = false
   }
 
   prepare(bytes: number): void {

@@ -191,7 +191,8 @@ export class Sender {
     this.#isSending = true
     try {
       for (const stream of this.#waiting) {
-        if (this.#window <= 0 || this.#isFull) return
+        if (this.#window <= 0) return
+        if (this.#isFull) return this.#awaitRoom()
         if (this.#encodingMs >= ENCODING_SLICE_MS) return this.#continueLater()
         this.#waiting.delete(stream)
         this.#sendFrame(stream)
@@ -201,6 +202,14 @@ export class Sender {
     } finally {
       this.#isSending = false
     }
+  }
+
+  /**
+   * The buffer is written at the end of this turn. If the kernel takes all of it at once, the socket
+   * emits no `drain`, so that event is relied on only when the socket has announced it.
+   */
+  #awaitRoom(): void {
+    if (!this.#socket.writableNeedDrain) this.#continueLater()
   }
 
   /**
@@ -226,8 +235,8 @@ export class Sender {
       queue.prepare(size)
       this.#encodingMs += performance.now() - beganMs
     } catch {
-      // gRPC clients map REFUSED_STREAM to UNAVAILABLE.
-      return stream.abort(ErrorCode.REFUSED_STREAM)
+      // Clients repeat a refused call by themselves (RFC 9113, section 8.7).
+      return stream.abort(queue.isRepeatable ? ErrorCode.REFUSED_STREAM : ErrorCode.INTERNAL_ERROR)
     }
     this.#sendHeaders(stream)
     this.buffer.header(FrameType.DATA, 0, stream.id, size)
