@@ -10,11 +10,26 @@ export interface FullPage {
   readonly pages: number
 }
 
-interface OpenPage {
-  count: number
-  bytes: number
-  firstKeyBytes: number
+/** The number of elements in a page, and its size with the header. */
+interface Extent {
+  readonly count: number
+  readonly bytes: number
 }
+
+/** The elements of a level that are in no page yet. */
+interface Level {
+  /** The size of each one's key. */
+  readonly keySizes: number[]
+  /** With the header of a page. */
+  bytes: number
+  /** The first elements, once it is known that no other fits in their page. */
+  full: Extent | null
+}
+
+/** bbolt panics when it rebalances below a branch with one child. */
+const MIN_CHILDREN = 2
+/** A page counts its elements in 16 bits, which the largest pages would exceed. */
+const MAX_ELEMENTS = 1 << 15
 
 /**
  * Decides where pages end and which numbers they get, from the sizes of keys and values alone. So
@@ -25,8 +40,7 @@ interface OpenPage {
 export class Layout {
   readonly pageSize: number
   readonly #onFull: (page: FullPage) => void
-  /** The page of each level that is being filled. */
-  readonly #open: OpenPage[] = []
+  readonly #levels: Level[] = []
   /** The first pages hold the meta pages. */
   #nextPage = 2
 
@@ -49,40 +63,50 @@ export class Layout {
 
   /** Ends a tree, and returns the number of its root page. */
   endTree(): number {
-    if (this.#open.length === 0) this.#openPage(0)
     for (let level = 0; ; level++) {
-      const isRoot = level === this.#open.length - 1
-      const id = this.#finish(level, isRoot)
-      if (!isRoot) continue
-      this.#open.length = 0
-      return id
+      const { keySizes, bytes } = this.#level(level)
+      const id = this.#place(level, { count: keySizes.length, bytes })
+      if (level === this.#levels.length - 1) {
+        this.#levels.length = 0
+        return id
+      }
+      this.#addAt(level + 1, keySizes[0] as number, 0)
     }
   }
 
+  /**
+   * A full page is placed only when enough elements follow for another one. If the tree ends before
+   * that, the rest joins it, and it continues on the next page.
+   */
   #addAt(level: number, keyBytes: number, valueBytes: number): void {
+    const open = this.#level(level)
+    const { keySizes } = open
     const bytes = ELEMENT_BYTES + keyBytes + valueBytes
-    let page = this.#open[level] ?? this.#openPage(level)
-    // A branch has two children at least, or long keys would need ever more levels.
-    if (page.count >= (level === 0 ? 1 : 2) && page.bytes + bytes > this.pageSize) {
-      this.#finish(level, false)
-      page = this.#openPage(level)
-    }
-    if (page.count === 0) page.firstKeyBytes = keyBytes
-    page.count += 1
-    page.bytes += bytes
+    const minCount = level === 0 ? 1 : MIN_CHILDREN
+    const fits = open.bytes + bytes <= this.pageSize && keySizes.length < MAX_ELEMENTS
+    if (!fits && keySizes.length >= minCount)
+      open.full ??= { count: keySizes.length, bytes: open.bytes }
+    keySizes.push(keyBytes)
+    open.bytes += bytes
+    const { full } = open
+    if (full === null || keySizes.length - full.count < minCount) return
+    const [firstKeyBytes] = keySizes.splice(0, full.count)
+    open.bytes -= full.bytes - PAGE_HEADER_BYTES
+    open.full = null
+    this.#place(level, full)
+    this.#addAt(level + 1, firstKeyBytes as number, 0)
   }
 
-  #openPage(level: number): OpenPage {
-    return (this.#open[level] = { count: 0, bytes: PAGE_HEADER_BYTES, firstKeyBytes: 0 })
+  #level(level: number): Level {
+    return (this.#levels[level] ??= { keySizes: [], bytes: PAGE_HEADER_BYTES, full: null })
   }
 
-  #finish(level: number, isRoot: boolean): number {
-    const { count, bytes, firstKeyBytes } = this.#open[level] as OpenPage
+  /** Gives the next page number to the first elements of a level. */
+  #place(level: number, { count, bytes }: Extent): number {
     const id = this.#nextPage
     const pages = Math.ceil(bytes / this.pageSize)
     this.#nextPage += pages
     this.#onFull({ level, count, id, pages })
-    if (!isRoot) this.#addAt(level + 1, firstKeyBytes, 0)
     return id
   }
 }

@@ -4,6 +4,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BoltFileError, boltMeter, boltWriter, checkBolt, openBolt } from '../src/index.ts'
 import { hex, readAll, sourceOf, type TestBucket, writeAll } from './memory-file.ts'
+import { brokenInvariants } from './tree-invariants.ts'
 
 const byHex = <T>(bytesOf: (item: T) => Uint8Array) => ({
   selector: (item: T) => hex(bytesOf(item)),
@@ -17,7 +18,11 @@ const value = fc.oneof(
   { weight: 1, arbitrary: bytes(0, 9_000) },
 )
 const entries = fc
-  .uniqueArray(fc.tuple(bytes(1, 300), value), { ...byHex(([key]) => key), maxLength: 120 })
+  .uniqueArray(fc.tuple(bytes(1, 300), value), {
+    ...byHex(([key]) => key),
+    maxLength: 120,
+    size: 'max',
+  })
   .map((list) => sorted(list, ([key]) => key))
 const buckets: fc.Arbitrary<TestBucket[]> = fc
   .uniqueArray(fc.record({ name: bytes(1, 40), entries }), {
@@ -33,6 +38,7 @@ describe('a written file', () => {
       fc.asyncProperty(buckets, pageSize, async (list, size) => {
         const file = writeAll(list, size)
         await checkBolt(sourceOf(file), { sizeBytes: file.length })
+        expect(brokenInvariants(file)).toEqual([])
         expect(await readAll(file)).toEqual(
           list.map((bucket) => [
             hex(bucket.name),
@@ -41,6 +47,22 @@ describe('a written file', () => {
         )
       }),
     )
+  })
+
+  const numbered = (count: number, keyBytes: number): TestBucket[] => {
+    const keyOf = (i: number) => new TextEncoder().encode(String(i).padStart(keyBytes, '0'))
+    const name = Uint8Array.of(1)
+    return [{ name, entries: Array.from({ length: count }, (_, i) => [keyOf(i), name]) }]
+  }
+
+  test.each([150, 300, 600])('has sound trees for any number of keys of %i bytes', (keyBytes) => {
+    for (let count = 0; count <= 90; count++)
+      expect(brokenInvariants(writeAll(numbered(count, keyBytes), 1_024))).toEqual([])
+  })
+
+  test('holds all keys in pages that have room for more than they can count', async () => {
+    const [[, content] = []] = await readAll(writeAll(numbered(70_000, 5), 2 << 20))
+    expect(content).toHaveLength(70_000)
   })
 
   test('holds keys of more than half a page', async () => {
