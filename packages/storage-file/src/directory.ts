@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { attempt, corruption } from './errors.ts'
-import { syncDirectory } from './files.ts'
+import { syncPath } from './files.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
 
@@ -40,9 +40,11 @@ export async function openDirectory(
       { location },
     )
   if (!createIfMissing && !names.some((name) => OWN_FILE.test(name))) throw lost(location)
-  await attempt(location, () => create(resolve(location), { fsync }))
+  await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const lock = await lockDirectory(location)
   try {
+    // Before anything rests on the manifest: a power loss could still bring back the previous one.
+    if (fsync) await attempt(location, () => syncPath(location))
     const content = await attempt(location, () => readManifest(location))
     if (content === null) await checkNew(location, { createIfMissing })
     await attempt(location, () => removeLeftovers(location, content ?? EMPTY))
@@ -66,13 +68,6 @@ async function namesIn(location: string): Promise<readonly string[]> {
     throw error
   })
   return names.filter((name) => !IGNORED_FILE.test(name))
-}
-
-/** Also syncs the parents of new directories: without a durable entry there, a directory is lost. */
-async function create(path: string, { fsync }: { readonly fsync: boolean }): Promise<void> {
-  const made = await mkdir(path, { recursive: true, mode: 0o700 })
-  if (made === undefined || !fsync) return
-  for (let at = path; at.length >= made.length; at = dirname(at)) await syncDirectory(dirname(at))
 }
 
 /**

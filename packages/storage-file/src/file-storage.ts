@@ -29,6 +29,7 @@ interface Opened {
 export interface FileStorageParts
   extends DirectoryOptions, DiskOptions, Pick<LogParts, 'waitForSpace'> {
   readonly sizes: SegmentSizes
+  readonly onError?: LogParts['onError'] | undefined
 }
 
 /** The storage that `fileStorage` returns, on any disk. */
@@ -151,7 +152,12 @@ export class FileStorage implements Storage {
   async #openFiles(directory: Directory): Promise<Opened> {
     const location = this.#location
     const { manifest } = directory
-    const { fsync, sizes, waitForSpace } = this.#options
+    const {
+      fsync,
+      sizes,
+      waitForSpace,
+      onError = (error) => process.emitWarning(error),
+    } = this.#options
     const state = new LogState()
     const disk = new Disk(this.#options)
     const parts = {
@@ -161,9 +167,10 @@ export class FileStorage implements Storage {
       fsync,
       sizes,
       waitForSpace,
+      onError,
       checkpoint: () => state.checkpoint(),
     }
-    const snapshots = await SnapshotFiles.open({ location, manifest, fsync })
+    const snapshots = await SnapshotFiles.open(parts)
     const log = await openLog(parts, state)
     return { directory, log, state, snapshots }
   }

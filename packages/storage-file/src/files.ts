@@ -1,11 +1,13 @@
 /** Durable and complete operations on files. */
 import { close, fsync, open } from 'node:fs'
-import { open as openHandle, type FileHandle, rename } from 'node:fs/promises'
+import { open as openHandle, type FileHandle, realpath, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
 /** Errors of platforms and file systems that do not support fsync of a directory. Windows: EPERM. */
 const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
+/** Errors for a directory in which this process cannot have created anything. */
+const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
 /**
  * Flushes a file's content and size. Not `FileHandle.sync()`, which Yarn's Plug'n'Play does not
@@ -58,6 +60,21 @@ export async function syncDirectory(path: string): Promise<void> {
     if (!UNSUPPORTED.includes((error as NodeJS.ErrnoException).code)) throw error
   } finally {
     await promisify(close)(descriptor)
+  }
+}
+
+/**
+ * Fsyncs a directory and all above it. A process that was killed may have created or renamed any of
+ * these entries without syncing it, and its successor cannot tell.
+ */
+export async function syncPath(location: string): Promise<void> {
+  let path = await realpath(location)
+  await syncDirectory(path)
+  while (dirname(path) !== path) {
+    path = dirname(path)
+    await syncDirectory(path).catch((error: NodeJS.ErrnoException) => {
+      if (!OF_OTHERS.includes(error.code)) throw error
+    })
   }
 }
 

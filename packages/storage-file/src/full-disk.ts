@@ -35,7 +35,7 @@ export async function whenThereIsSpace<Result>(
   }
 }
 
-function isFull(error: unknown): boolean {
+export function isFull(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const { code, cause } = error as NodeJS.ErrnoException
   return code === 'ENOSPC' || code === 'EDQUOT' || isFull(cause)

@@ -72,7 +72,7 @@ export class Manifest {
   async update(change: Partial<Content>): Promise<void> {
     const write = this.#lastWrite.then(() => this.#replace(change))
     this.#lastWrite = write.catch(() => {})
-    await attempt(this.#location, () => write)
+    await attempt(this.#location, () => write, MANIFEST_FILE)
   }
 
   async #replace(change: Partial<Content>): Promise<void> {

@@ -1,7 +1,7 @@
 import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import type { SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
+import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
 import { attempt, corruption } from './errors.ts'
 import { BackgroundSync, readFully, syncDirectory, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
@@ -16,6 +16,7 @@ export interface SnapshotParts {
   readonly location: string
   readonly manifest: Manifest
   readonly fsync: boolean
+  readonly onError: (error: StorageError) => void
 }
 
 /**
@@ -70,8 +71,9 @@ export class SnapshotFiles {
     if (after === 0) await this.dropUnfinished()
     this.#unfinished ??= await attempt(location, () => Draft.create(this.#parts, this.#nextFile++))
     const draft = this.#unfinished
-    for await (const chunk of chunks) await attempt(location, () => draft.add(chunk))
-    await attempt(location, () => draft.finish())
+    const name = snapshotName(draft.number)
+    for await (const chunk of chunks) await attempt(location, () => draft.add(chunk), name)
+    await attempt(location, () => draft.finish(), name)
     this.#unfinished = null
     const old = this.#newest
     await manifest.update({ snapshot: { file: draft.number, bytes: draft.bytes, meta } })
@@ -100,7 +102,7 @@ export class SnapshotFiles {
     const chunks = { [Symbol.asyncIterator]: () => this.#chunks(snapshot, release) }
     // If this fails, the next start removes the file.
     this.#dropped.register(chunks, () => {
-      release().catch(() => {})
+      release().catch(this.#parts.onError)
     })
     return { meta, bytes, chunks }
   }
@@ -118,7 +120,7 @@ export class SnapshotFiles {
         for (let read = 0, position = 0; read < bytes;) {
           const length = CHECKSUM_BYTES + Math.min(PIECE_BYTES, bytes - read)
           const at = position
-          const stored = await attempt(location, () => readFully(handle, at, length))
+          const stored = await attempt(location, () => readFully(handle, at, length), name)
           const piece = stored.subarray(CHECKSUM_BYTES)
           checksum = crc32(piece, checksum)
           if (stored.byteLength < length || stored.readUInt32LE(0) !== checksum)

@@ -3,9 +3,9 @@ import { type FileHandle, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
-import { corruption, ioFailed } from './errors.ts'
+import { attempt, corruption, ioFailed } from './errors.ts'
 import { readFully, syncDirectory, syncFile } from './files.ts'
-import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
+import { isFull, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { Place } from './places.ts'
 import {
@@ -56,6 +56,8 @@ export interface LogParts {
   readonly fsync: boolean
   readonly sizes: SegmentSizes
   readonly waitForSpace?: WaitForSpace | undefined
+  /** Receives the failures of work that has no caller. */
+  readonly onError: (error: StorageError) => void
   /** The state after all records so far. */
   readonly checkpoint: () => Checkpoint
 }
@@ -136,7 +138,12 @@ export class WriteAheadLog {
     const segment = this.#segments.find(({ number }) => number === first.segment)
     if (segment === undefined) throw corruption(location, 'a segment of its log is missing')
     const { file, marker } = segment
-    const bytes = await readFully(file.handle, first.at, last.at + last.length - first.at)
+    const length = last.at + last.length - first.at
+    const bytes = await attempt(
+      location,
+      () => readFully(file.handle, first.at, length),
+      nameOf(file),
+    )
     return places.map(({ at }) => {
       const found = findRecord(bytes, at - first.at, marker)
       if (found === null) throw corruption(location, `byte ${at} of ${nameOf(file)} cannot be read`)
@@ -153,8 +160,7 @@ export class WriteAheadLog {
     const active = this.#active?.number ?? 0
     const kept = Math.min(firstNeeded ?? active, active)
     if ((this.#segments[0]?.number ?? kept) >= kept) return
-    // If this fails, the next compaction retries it.
-    this.#inOrder(() => this.#releaseBefore(kept)).catch(() => {})
+    this.#inBackground(this.#inOrder(() => this.#releaseBefore(kept)))
   }
 
   /** Removes the files that are kept for reuse. */
@@ -170,7 +176,7 @@ export class WriteAheadLog {
     const lastRecord = this.#lastRecord
     // The records are durable even if this fails.
     if (this.#failure === null && manifest.content.lastRecord < lastRecord)
-      await manifest.update({ lastRecord }).catch(() => {})
+      await manifest.update({ lastRecord }).catch(this.#parts.onError)
     await this.#closeFiles()
   }
 
@@ -188,17 +194,31 @@ export class WriteAheadLog {
       if (segment.end * 2 > segment.file.bytes) this.#prepareNext()
       return { segment: segment.number, at, length: bytes.byteLength }
     }
+    const fail = (error: unknown): never => this.#fail(error, nameOf(segment.file))
     try {
       const written = this.#parts.disk.write(segment.file.handle.fd, bytes, at)
-      return written === undefined ? advance() : written.then(advance, (error) => this.#fail(error))
+      return written === undefined ? advance() : written.then(advance, fail)
     } catch (error) {
-      return this.#fail(error)
+      return fail(error)
     }
   }
 
-  #fail(error: unknown): never {
-    this.#failure ??= ioFailed(this.#parts.location, error)
+  #fail(error: unknown, file?: string): never {
+    this.#failure ??= ioFailed(this.#parts.location, error, file)
     throw this.#failure
+  }
+
+  /**
+   * If the disk is full, the work is repeated when a write or a compaction needs it. Any other
+   * failure may be that of an fsync, after which the content of the disk is unknown.
+   */
+  #inBackground(work: Promise<unknown>): void {
+    work.catch((cause: unknown) => {
+      if (cause instanceof RaftError && cause.code === 'STOPPED') return
+      const error = ioFailed(this.#parts.location, cause)
+      if (!isFull(error)) this.#failure ??= error
+      this.#parts.onError(error)
+    })
   }
 
   async #writeToNext(record: LogRecord): Promise<Place> {
@@ -207,6 +227,7 @@ export class WriteAheadLog {
     const needed = encodeRecord({ ...record, checkpoint }, empty).byteLength
     try {
       const segment = await this.#next(needed)
+      if (this.#failure !== null) throw this.#failure
       this.#active = segment
       this.#isPrepared = false
       return await this.#put(segment, this.#encode(record, segment))
@@ -234,8 +255,7 @@ export class WriteAheadLog {
   #prepareNext(): void {
     if (this.#isPrepared) return
     this.#isPrepared = true
-    // If this fails, the write that needs the segment retries it, and reports the error.
-    this.#next(0).catch(() => {})
+    this.#inBackground(this.#next(0))
   }
 
   /** Adds a segment at the end. */
@@ -259,7 +279,7 @@ export class WriteAheadLog {
     for (const { file } of released)
       if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE)
         this.#free.push(file)
-      else this.#remove(file).catch(() => {})
+      else this.#remove(file).catch(this.#parts.onError)
   }
 
   /** Replaces the list of segments in the manifest. */
@@ -287,7 +307,7 @@ export class WriteAheadLog {
       // The disk may be full.
       await handle.close()
       await rm(path, { force: true })
-      throw error
+      throw ioFailed(location, error, nameOf({ number }))
     }
   }
 
@@ -297,7 +317,7 @@ export class WriteAheadLog {
       await file.handle.close()
       if (!this.#isClosed) await rm(join(this.#parts.location, nameOf(file)), { force: true })
     }
-    const removed = this.#removals.then(remove)
+    const removed = this.#removals.then(() => attempt(this.#parts.location, remove))
     this.#removals = removed.catch(() => {})
     return removed
   }
@@ -325,7 +345,11 @@ export class WriteAheadLog {
     let last: Uint8Array = new Uint8Array()
     for (const segment of this.#segments) {
       const { file, marker } = segment
-      const bytes = await readFully(file.handle, 0, file.bytes)
+      const bytes = await attempt(
+        location,
+        () => readFully(file.handle, 0, file.bytes),
+        nameOf(file),
+      )
       if (bytes.byteLength < file.bytes) throw corruption(location, `${nameOf(file)} is truncated`)
       for (const found of recordsIn(bytes, marker)) {
         const { number, at, end } = found

@@ -1,11 +1,11 @@
 import { mkdir, readdir, stat } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { Database, type Engine } from './database.ts'
 import { REPLACE, StorageError } from './errors.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION } from './keys.ts'
 import { WriteSequence } from './write-sequence.ts'
-import { syncDirectory } from './sync-directory.ts'
+import { syncPath } from './sync-directory.ts'
 
 /** The names of LevelDB's files. */
 const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/
@@ -20,14 +20,14 @@ const LATER_FILE = /^(?:MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
 
 export interface DirectoryOptions {
   readonly fsync: boolean
-  /** False: the storage must exist; if it does not, its data was dataLost. */
+  /** False: the storage must exist; if it does not, its data was lost. */
   readonly createIfMissing: boolean
   readonly createEngine: (location: string) => Engine
 }
 
 /**
  * Opens or creates a data directory. Rejects with a {@link StorageError}, changing nothing, if the
- * directory contains other files or if earlier data was dataLost: a node that dataLost its votes
+ * directory contains other files or if earlier data was lost: a node that lost its votes
  * could vote twice (§5.2).
  */
 export async function openDirectory(
@@ -38,32 +38,19 @@ export async function openDirectory(
   // corruption.
   const before = await attempt(location, () => inspect(location).catch(() => inspect(location)))
   if (!options.createIfMissing && !before.hasEngine) throw dataLost(location)
-  const path = resolve(location)
-  const made = await attempt(location, () => mkdir(path, { recursive: true, mode: 0o700 }))
+  await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const engine = options.createEngine(location)
   await attempt(location, () => engine.open())
   const database = new Database(location, engine, { sync: options.fsync })
   try {
-    if (options.fsync) await attempt(location, () => syncEntries(path, made))
+    // After LevelDB has opened it: otherwise a power loss could restore deleted log files.
+    if (options.fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)
     return database
   } catch (error) {
     await database.close()
     throw error
   }
-}
-
-/**
- * Fsyncs the directory after LevelDB has opened it: otherwise a power loss could restore deleted
- * log files. If the directory or a parent was created (`made`), fsyncs the parents too, because a
- * directory without a durable entry in its parent is dataLost with its content.
- */
-async function syncEntries(location: string, made: string | undefined): Promise<void> {
-  const changed = [location]
-  if (made !== undefined)
-    for (let path = location; path.length >= made.length; path = dirname(path))
-      changed.push(dirname(path))
-  for (const path of changed) await syncDirectory(path)
 }
 
 interface Inspection {

@@ -1,8 +1,12 @@
 import { close, fsync, open } from 'node:fs'
+import { realpath } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
 /** Errors of platforms and file systems that do not support fsync of a directory. Windows: EPERM. */
 const CANNOT: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
+/** Errors for a directory in which this process cannot have created anything. */
+const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
 /**
  * Syncs the entries of a directory to disk. Until then, a power loss may undo the creation or renaming of a
@@ -18,5 +22,20 @@ export async function syncDirectory(path: string): Promise<void> {
     if (!CANNOT.includes((error as NodeJS.ErrnoException).code)) throw error
   } finally {
     await promisify(close)(descriptor)
+  }
+}
+
+/**
+ * Fsyncs a directory and all above it. A process that was killed may have created or renamed any of
+ * these entries without syncing it, and its successor cannot tell.
+ */
+export async function syncPath(location: string): Promise<void> {
+  let path = await realpath(location)
+  await syncDirectory(path)
+  while (dirname(path) !== path) {
+    path = dirname(path)
+    await syncDirectory(path).catch((error: NodeJS.ErrnoException) => {
+      if (!OF_OTHERS.includes(error.code)) throw error
+    })
   }
 }

@@ -1,0 +1,98 @@
+/** On a file system where the fsync of a file says nothing about any name, not even its own. */
+import { fstatSync, fsync, linkSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { StorageError } from '@coracle/raft-core'
+import { expect, test, vi } from 'vitest'
+import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
+
+vi.mock('node:fs', async (original) => ({ ...(await original<object>()), fsync: vi.fn() }))
+
+const directory = testDirectory()
+const DATA_BYTES = 700
+/** Enough for a second segment. */
+const ENTRIES = 6
+
+/** Keeps the names of a data directory as of its last fsync, as hard links. */
+class StrictDisk {
+  readonly location: string
+  /** Decides the fate of each fsync, by its number. */
+  fails: (nth: number) => boolean = () => false
+  syncs = 0
+  readonly #root: string
+  readonly #synced = new Set<number>()
+  #durable: string
+
+  constructor(name: string) {
+    this.#root = join(directory.root, name)
+    this.location = join(this.#root, 'member', 'raft')
+    this.#durable = join(this.#root, 'nothing')
+    vi.mocked(fsync).mockImplementation((descriptor, done) => {
+      if (this.fails(++this.syncs)) return done(Object.assign(new Error('EIO'), { code: 'EIO' }))
+      this.#sync(fstatSync(descriptor).ino)
+      done(null)
+    })
+  }
+
+  /** A directory with what a power loss would leave now. */
+  afterPowerLoss(): string {
+    const parents = [dirname(this.location), this.#root, directory.root]
+    const isReachable = parents.every((path) => this.#synced.has(statSync(path).ino))
+    return isReachable ? this.#durable : join(this.#root, 'nothing')
+  }
+
+  #sync(inode: number): void {
+    this.#synced.add(inode)
+    if (inode !== statSync(this.location).ino) return
+    this.#durable = join(this.#root, `durable-${this.syncs}`)
+    mkdirSync(this.#durable)
+    for (const name of readdirSync(this.location))
+      if (/^(?:manifest|log-\d+)$/.test(name))
+        linkSync(join(this.location, name), join(this.#durable, name))
+  }
+}
+
+/** Appends up to `ENTRIES`, and calls `onDurable` for each entry that is acknowledged. */
+async function fill(
+  { location }: StrictDisk,
+  { onDurable = (_index: number): void => {}, onError = (_error: StorageError): void => {} } = {},
+): Promise<void> {
+  await using storage = smallStorage(location, { fsync: true, onError })
+  const { lastIndex } = await storage.load()
+  for (let index = lastIndex + 1; index <= ENTRIES; index++) {
+    await storage.append(batchOf(index, index + 1, 1, DATA_BYTES))
+    onDurable(index)
+  }
+}
+
+/** The numbers of all fsyncs up to the last acknowledgement. */
+async function everySync(): Promise<readonly number[]> {
+  const disk = new StrictDisk('sound')
+  let length = 0
+  await fill(disk, { onDurable: () => (length = disk.syncs) })
+  return Array.from({ length }, (_, at) => at + 1)
+}
+
+test('a power loss loses nothing, whichever fsync a kill has prevented before', async () => {
+  for (const killedAt of await everySync()) {
+    const disk = new StrictDisk(`killed-${killedAt}`)
+    disk.fails = (nth) => nth >= killedAt
+    await expect(fill(disk)).rejects.toThrow('EIO')
+    disk.fails = () => false
+    let left = ''
+    await fill(disk, { onDurable: () => (left = disk.afterPowerLoss()) })
+    await using storage = smallStorage(left)
+    expect(await storage.load(), `killed at ${killedAt}`).toMatchObject({ lastIndex: ENTRIES })
+    expect(await storage.entries(1, ENTRIES + 1, ALL)).toHaveLength(ENTRIES)
+  }
+})
+
+test('one failed fsync ends all writing; in the background, it is reported with its file', async () => {
+  const reported = new Set<string | undefined>()
+  const onError = ({ message }: Error) => void reported.add(/\((.*)\)$/.exec(message)?.[1])
+  for (const failing of await everySync()) {
+    const disk = new StrictDisk(`failing-${failing}`)
+    disk.fails = (nth) => nth === failing
+    await expect(fill(disk, { onError })).rejects.toMatchObject({ code: 'IO_FAILED' })
+  }
+  expect(reported).toEqual(new Set(['log-2', 'manifest']))
+})
