@@ -4,6 +4,7 @@ export default library({
   index: 'src/index.ts',
   protocol: 'src/protocol/index.ts',
   codec: 'src/codec/index.ts',
+  checks: 'src/checks.ts',
   transport: 'src/transport/index.ts',
   conformance: 'src/conformance/index.ts',
 })

@@ -11,6 +11,7 @@ export type { NodeStatus, PeerProgress, SnapshotProgress } from './node/status.t
 export { recoverCluster, type Recovery, type RecoveryOptions } from './node/recover-cluster.ts'
 export type { Consistency } from './node/consistency.ts'
 export type { PeerStatus } from './protocol/progress.ts'
+export type { Closable } from './contracts/closable.ts'
 export type { Command, StateMachine } from './contracts/state-machine.ts'
 export type { DurableStateMachine } from './contracts/durable-state-machine.ts'
 export { checkStateFileName, type StateFiles } from './contracts/state-files.ts'

@@ -1,4 +1,5 @@
 /** The options of a node with their defaults, units and ranges. */
+import { checkObject } from './checks.ts'
 
 /**
  * Options of the protocol. All nodes of a cluster should have the same, but the protocol is safe if
@@ -212,6 +213,7 @@ export type LiveOptions = Omit<NodeOptions, (typeof FIXED)[number]>
  * Adds the defaults and validates every value. Throws a RangeError that names the invalid option.
  */
 export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
+  checkObject('options', options)
   const resolved = complete(options, DEFAULTS)
   const { initialElectionTickAdvance: advance = 0, electionTicks, preVote } = resolved
   if (advance > 0 && (advance >= electionTicks || !preVote))
@@ -264,7 +266,8 @@ function check(name: Name, value: Value): void {
       throw new RangeError(`maxClockDrift must be from 0 to less than 1, not ${value}`)
   } else {
     const least = MAY_BE_ZERO.includes(name) ? 0 : 1
+    const given = typeof value === 'number' ? value : typeof value
     if (!Number.isSafeInteger(value) || (value as number) < least)
-      throw new RangeError(`${name} must be a whole number of at least ${least}, not ${value}`)
+      throw new RangeError(`${name} must be a whole number of at least ${least}, not ${given}`)
   }
 }

@@ -1,4 +1,5 @@
 /** The basic types of Raft: log, vote and membership (Fig. 2, State). */
+import { wrongType } from './checks.ts'
 
 /**
  * The permanent id of a node: a short, opaque string that is never reused for another node, not
@@ -122,9 +123,18 @@ export interface TermRun {
   readonly term: Term
 }
 
-/** The initial membership of a cluster, with all peers as voters. */
+/**
+ * The initial membership of a cluster, with all peers as voters. Throws a TypeError for a malformed
+ * peer, and a RangeError for a duplicate id.
+ */
 export function bootstrapMembership(peers: readonly Peer[]): Membership {
-  const sorted = [...peers].sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0))
+  if (!(Symbol.iterator in Object(peers))) throw wrongType('peers', 'an array', peers)
+  const copies = Array.from(peers, (peer, at) => {
+    if (typeof peer?.id !== 'string' || typeof peer.address !== 'string')
+      throw wrongType(`peers[${at}]`, '{ id: string, address: string }', peer)
+    return { ...peer }
+  })
+  const sorted = copies.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0))
   const voters = sorted.map((peer) => peer.id)
   if (new Set(voters).size !== voters.length) throw new RangeError('duplicate node id')
   return { voters, outgoing: [], learners: [], peers: sorted, removed: [] }

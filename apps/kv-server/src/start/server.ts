@@ -82,6 +82,9 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       metrics.trace(event)
       logEvent(event)
     },
+    copyCommands: false,
+    // The server does that itself, while it still serves clients.
+    handOver: false,
     ...nodeOptions(config),
   })
   try {

@@ -1,3 +1,4 @@
+import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
 import { check, checkEqual, collect, type TestFunction } from './check.ts'
@@ -31,7 +32,7 @@ export function stateMachineConformance<Result>(suite: StateMachineConformance<R
   const { test } = suite
   const bench = applyBench(suite)
   test('the durable index of a machine that nothing was applied to is 0', async () => {
-    checkEqual((await bench.after(0)).durableIndex, 0, 'the durable index')
+    checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
   })
   applyTests(test, bench)
   snapshotTests(test, bench)
@@ -45,7 +46,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
 
   test('a snapshot contains the state after the last apply, not later changes', async () => {
     const machine = await bench.after(half)
-    const snapshot = machine.snapshot()
+    const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
     await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
   })
@@ -54,7 +55,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     const rest = commands.slice(half)
     const chunks: Uint8Array[] = []
-    for await (const chunk of machine.snapshot()) {
+    for await (const chunk of await snapshotOf(machine)) {
       chunks.push(chunk)
       await machine.apply(rest.splice(0, 1))
     }
@@ -67,7 +68,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     const kept: Uint8Array[] = []
     const copies: Uint8Array[] = []
-    for await (const chunk of machine.snapshot()) {
+    for await (const chunk of await snapshotOf(machine)) {
       kept.push(chunk)
       copies.push(chunk.slice())
     }
@@ -84,7 +85,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
 
   test('reading may stop early', async () => {
     const machine = await bench.after(half)
-    for await (const chunk of machine.snapshot()) {
+    for await (const chunk of await snapshotOf(machine)) {
       check(chunk instanceof Uint8Array, 'a chunk is bytes')
       break
     }
@@ -93,9 +94,9 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
 
   test('several snapshots can be read in any order', async () => {
     const machine = await bench.after(half)
-    const early = machine.snapshot()
+    const early = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
-    const late = machine.snapshot()
+    const late = await snapshotOf(machine)
     const { length } = commands
     await bench.checkAlike(await restored(bench, late), await bench.after(length), length)
     await bench.checkAlike(await restored(bench, early), await bench.after(half), half)
@@ -106,7 +107,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
   test('restore replaces the whole state', async () => {
-    const snapshot = await collect((await bench.after(half)).snapshot())
+    const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const count of [0, 1, half, commands.length]) {
       const machine = await bench.after(count)
       await machine.restore(stream([snapshot]))
@@ -115,14 +116,14 @@ function restoreTests(test: TestFunction, bench: Bench): void {
   })
 
   test('an empty state can be restored', async () => {
-    const snapshot = await collect((await bench.after(0)).snapshot())
+    const snapshot = await collect(await snapshotOf(await bench.after(0)))
     const machine = await bench.after(commands.length)
     await machine.restore(stream([snapshot]))
     await bench.checkAlike(machine, await bench.after(0), 0)
   })
 
   test('chunk boundaries may differ', async () => {
-    const snapshot = await collect((await bench.after(half)).snapshot())
+    const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const size of [1, 2, 3, 7, 64, snapshot.byteLength]) {
       const machine = await restored(bench, stream(cut(snapshot, size)))
       await bench.checkAlike(machine, await bench.after(half), half)
@@ -130,24 +131,30 @@ function restoreTests(test: TestFunction, bench: Bench): void {
   })
 
   test('chunks may be empty', async () => {
-    const snapshot = await collect((await bench.after(half)).snapshot())
+    const snapshot = await collect(await snapshotOf(await bench.after(half)))
     const chunks = cut(snapshot, 5).flatMap((chunk) => [new Uint8Array(0), chunk])
     const machine = await restored(bench, stream([...chunks, new Uint8Array(0)]))
     await bench.checkAlike(machine, await bench.after(half), half)
   })
 
   test('a restored state can be snapshotted', async () => {
-    const first = await restored(bench, (await bench.after(half)).snapshot())
-    const second = await restored(bench, first.snapshot())
+    const first = await restored(bench, await snapshotOf(await bench.after(half)))
+    const second = await restored(bench, await snapshotOf(first))
     await bench.checkAlike(second, await bench.after(half), half)
   })
 
   test('a snapshot taken before a restore is not affected by it', async () => {
     const machine = await bench.after(half)
-    const snapshot = machine.snapshot()
-    await machine.restore((await bench.after(0)).snapshot())
+    const snapshot = await snapshotOf(machine)
+    await machine.restore(await snapshotOf(await bench.after(0)))
     await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
   })
+}
+
+/** Takes a snapshot as the node does: a live one is read before anything else happens. */
+async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
+  const { chunks, isLive } = beginSnapshot(machine)
+  return isLive ? stream([await collect(chunks)]) : chunks
 }
 
 async function restored(bench: Bench, chunks: AsyncIterable<Uint8Array>): Promise<StateMachine> {

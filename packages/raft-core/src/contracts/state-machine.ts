@@ -14,7 +14,7 @@ import type { LogIndex, Term } from '../types.ts'
 export interface StateMachine<Result = unknown> {
   /**
    * The last index whose effects survive a restart, or 0 for a state in memory. Read once, before
-   * the first call; commands after it are applied again.
+   * the first call; commands after it are applied again. In plain JavaScript, a missing one is 0.
    */
   readonly durableIndex: LogIndex
 
@@ -27,6 +27,10 @@ export interface StateMachine<Result = unknown> {
   /**
    * The state after the last `apply`, not affected by later ones. The call must not block: the work
    * is done while the chunks are read.
+   *
+   * An `async *snapshot()` may read the current state instead: the node applies nothing until its
+   * last chunk, so proposals and reads wait meanwhile. An ordinary function must capture the state
+   * before it returns, even if it returns a generator.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

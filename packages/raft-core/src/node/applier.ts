@@ -15,7 +15,7 @@ export class Applier<Result> {
   readonly #raft: Raft
   readonly #storage: Storage
   readonly #stateMachine: Pick<StateMachine<Result>, 'apply'>
-  readonly #snapshots: Pick<StateSnapshots, 'restore'>
+  readonly #snapshots: Pick<StateSnapshots, 'restore' | 'isReadingState'>
   readonly #proposals: Proposals<Result>
   readonly #options: Pick<NodeOptions, 'maxApplyBytes'>
   #busy = false
@@ -28,7 +28,7 @@ export class Applier<Result> {
     readonly raft: Raft
     readonly storage: Storage
     readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
-    readonly snapshots: Pick<StateSnapshots, 'restore'>
+    readonly snapshots: Pick<StateSnapshots, 'restore' | 'isReadingState'>
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
   }) {
@@ -51,7 +51,7 @@ export class Applier<Result> {
   }
 
   get isBehind(): boolean {
-    if (this.#busy) return false
+    if (this.#busy || this.#snapshots.isReadingState) return false
     return this.#restoreUpTo !== null || this.#raft.appliedIndex < this.#raft.applicableIndex
   }
 
@@ -110,9 +110,10 @@ export class Applier<Result> {
     const commands = commandsAmong(entries)
     if (commands.length === 0) return []
     const results = this.#stateMachine.apply(commands)
-    return results instanceof Promise
-      ? results.then((late) => checkResults(commands, late))
-      : checkResults(commands, results)
+    // Not `instanceof Promise`: it may be one of a library, or of another realm.
+    return Array.isArray(results)
+      ? checkResults(commands, results)
+      : Promise.resolve(results).then((late) => checkResults(commands, late))
   }
 
   #settle(entries: readonly Entry[], results: readonly Result[]): void {
@@ -146,7 +147,7 @@ function checkResults<Result>(
   results: readonly Result[],
 ): readonly Result[] {
   assert(
-    results.length === commands.length,
+    results?.length === commands.length,
     'the state machine returns one result for every command',
   )
   return results

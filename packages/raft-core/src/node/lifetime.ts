@@ -67,7 +67,12 @@ export class Lifetime {
 
   fail(cause: unknown): void {
     if (this.#isOver) return
-    this.#onFailure(cause)
+    try {
+      this.#onFailure(cause)
+    } catch (again) {
+      // The trace throws, which may well be why the node fails.
+      this.end({ cause: new AggregateError([cause, again], `the trace threw ${String(again)}`) })
+    }
     this.end({ cause })
   }
 

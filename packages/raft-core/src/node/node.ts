@@ -1,3 +1,12 @@
+import {
+  checkBytes,
+  checkFunction,
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkOptional,
+} from '../checks.ts'
+import type { Closable } from '../contracts/closable.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
@@ -14,20 +23,35 @@ import type {
   Peer,
   SnapshotMeta,
 } from '../types.ts'
+import {
+  changesFrom,
+  checkMembership,
+  checkStateMachine,
+  checkStorage,
+  checkWaiting,
+  idFrom,
+  peerFrom,
+  peersFrom,
+  textFrom,
+} from './arguments.ts'
 import { checkOwner } from './owner.ts'
 import type { Replacement } from './replace-member.ts'
 import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { restoreState } from './restore-state.ts'
 import { RunLoop } from './run-loop.ts'
-import type { NodeStatus } from './status.ts'
+import { exposed, type NodeStatus } from './status.ts'
 
-/** A running member of the cluster (§8). */
+/**
+ * A running member of the cluster (§8). A call with a malformed argument rejects with a TypeError or
+ * RangeError: nothing has happened, and the node runs on.
+ */
 export interface RaftNode<Result = unknown> extends AsyncDisposable {
   readonly id: NodeId
 
   /**
    * Proposes a command; resolves after the cluster has committed it and this node has applied it.
    * Works on every node: a follower forwards it to the leader. Without a leader it waits for one.
+   * The command is copied, so the caller may reuse its buffer at once.
    *
    * Rejects with a {@link RaftError}: `PROPOSAL_DROPPED`, `PROPOSAL_TOO_LARGE` (it did not happen),
    * `OUTCOME_UNKNOWN`, `STOPPED` (perhaps it did), or with the signal's reason (perhaps it did).
@@ -144,6 +168,17 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    * every message. Default false.
    */
   readonly checkInvariants?: boolean
+  /**
+   * If false, `propose` keeps the caller's bytes instead of a copy. They must then never change, not
+   * even after the proposal has resolved. Default true.
+   */
+  readonly copyCommands?: boolean
+  /**
+   * A leader that is closed first hands leadership over, for at most `electionTicks`, so that the
+   * cluster need not wait for an election. Default true; with an `environment` false, since closing
+   * then ends only if its time advances.
+   */
+  readonly handOver?: boolean
 }
 
 /**
@@ -154,7 +189,8 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  * The caller disposes storage and transport, after the node. Rejects if the storage cannot be read
  * or is inconsistent, or if the transport cannot start; with `WRONG_STORAGE` if the storage belongs
  * to another node; with `STATE_MISSING` if the log starts behind the newest snapshot of a durable
- * state machine; with a RangeError for an invalid option.
+ * state machine; with a TypeError for a missing or incomplete part; with a RangeError for an invalid
+ * option.
  *
  * @example
  * await using node = await startNode({
@@ -166,7 +202,11 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  * })
  * const { result } = await node.propose(increment)
  */
-export async function startNode<Result>(parts: StartOptions<Result>): Promise<RaftNode<Result>> {
+export async function startNode<Result>(
+  parts: StartOptions<Result>,
+): Promise<RaftNode<Result> & Closable> {
+  checkParts(parts)
+  const contacts = peersFrom('contacts', parts.contacts ?? [])
   const { id, storage, transport, stateMachine } = parts
   const options = resolveOptions(parts)
   const environment = parts.environment ?? systemEnvironment()
@@ -198,24 +238,96 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<Ra
     options,
     trace,
     newest: { meta: snapshot, interval },
-    contacts: parts.contacts ?? [],
+    contacts,
   })
   await loop.start()
+  return nodeOf(loop, parts)
+}
+
+function checkParts<Result>(parts: StartOptions<Result>): void {
+  checkWaiting(parts)
+  const { id, storage, transport, stateMachine, membership, address, environment } = parts
+  idFrom('id', id)
+  checkStorage(storage)
+  checkMethods('transport', transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
+  checkStateMachine(stateMachine)
+  if (membership) checkMembership(membership)
+  if (environment) checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
+  textFrom('address', address ?? '')
+  checkOptional(parts, {
+    trace: 'function',
+    checkInvariants: 'boolean',
+    copyCommands: 'boolean',
+    handOver: 'boolean',
+  })
+}
+
+/** The public face of a run loop: only checked arguments go in, and no state of its own comes out. */
+function nodeOf<Result>(
+  loop: RunLoop<Result>,
+  parts: StartOptions<Result>,
+): RaftNode<Result> & Closable {
+  const { operations, lifetime } = loop
+  const copyCommands = parts.copyCommands ?? true
+  const handOver = parts.handOver ?? !parts.environment
+  const close = (): Promise<void> => loop.close({ handOver })
+
+  /** Not `async`, which would cost every proposal another promise. */
+  function request<Value>(options: Waiting, send: () => Promise<Value>): Promise<Value> {
+    try {
+      checkWaiting(options)
+      if (!loop.isOpen) throw lifetime.refusal()
+      if (options.signal?.aborted === true) throw options.signal.reason
+      return send()
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
   return {
-    id,
-    propose: (command, waiting = {}) => loop.propose(command, waiting),
-    read: (waiting = {}) => loop.read(waiting),
-    forgetLeader: (waiting = {}) => loop.operations.forgetLeader(waiting),
-    reconfigure: (changes, waiting = {}) => loop.operations.reconfigure(changes, waiting),
-    transferLeadership: (to, waiting = {}) =>
-      loop.operations.transferLeadership(to ?? null, waiting),
-    changeMembership: (changes, waiting = {}) => loop.operations.changeMembership(changes, waiting),
-    replaceMember: (replacement, waiting = {}) =>
-      loop.operations.replaceMember(replacement, waiting),
-    snapshot: (waiting = {}) => loop.snapshot(waiting),
+    id: parts.id,
+    propose: (command, options = {}) =>
+      request(options, () => {
+        checkBytes('command', command)
+        if (options.isWanted !== undefined) checkFunction('isWanted', options.isWanted)
+        return loop.propose(copyCommands ? new Uint8Array(command) : command, options)
+      }),
+    read: (options = {}) => request(options, () => loop.read(options)),
+    forgetLeader: (options = {}) => request(options, () => operations.forgetLeader()),
+    reconfigure: (changes, options = {}) =>
+      request(options, () => {
+        checkObject('changes', changes)
+        return operations.reconfigure({ ...changes })
+      }),
+    transferLeadership: (to, options = {}) =>
+      request(options, () => {
+        checkOptional({ to }, { to: 'string' })
+        return operations.transferLeadership(to ?? null, options)
+      }),
+    changeMembership: (changes, options = {}) =>
+      request(options, async () => {
+        checkInteger('expectedIndex', options.expectedIndex ?? 0)
+        return exposed(await operations.changeMembership(changesFrom(changes), options))
+      }),
+    replaceMember: (members, options = {}) =>
+      request(options, async () => {
+        checkObject('{ old, replacement }', members)
+        const old = idFrom('old', members.old)
+        const replacement = peerFrom('replacement', members.replacement)
+        return exposed(await operations.replaceMember({ old, replacement }, options))
+      }),
+    snapshot: (options = {}) =>
+      request(options, async () => {
+        const { position, membership, membershipIndex } = await loop.snapshot(options)
+        return { position: { ...position }, membership: exposed(membership), membershipIndex }
+      }),
     status: () => loop.status(),
-    watch: (waiting = {}) => loop.watch(waiting),
-    stopped: loop.lifetime.stopped,
-    [Symbol.asyncDispose]: () => loop.stop(),
+    watch(options = {}) {
+      checkWaiting(options)
+      return loop.watch(options)
+    },
+    stopped: lifetime.stopped,
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }

@@ -55,7 +55,6 @@ export class Operations {
 
   transferLeadership(to: NodeId | null, { signal }: Waiting): Promise<void> {
     return this.count(async () => {
-      signal?.throwIfAborted()
       const { deadline } = this.#ticking
       const { transferee, term } = await this.#turns.enter(() => this.#startTransfer(to))
       await this.#turns.eventually(() => {
@@ -158,18 +157,16 @@ export class Operations {
     return `: ${foreignMembers.join(' and ')} belongs to another cluster and must start with an empty storage`
   }
 
-  forgetLeader({ signal }: Waiting): Promise<boolean> {
+  forgetLeader(): Promise<boolean> {
     return this.count(async () => {
-      signal?.throwIfAborted()
       if (this.#options.reads === 'lease')
         throw new TypeError("forgetLeader is not possible with reads: 'lease'")
       return this.#turns.enter(() => this.#raft.forgetLeader())
     })
   }
 
-  reconfigure(changes: Partial<LiveOptions>, { signal }: Waiting): Promise<NodeOptions> {
+  reconfigure(changes: Partial<LiveOptions>): Promise<NodeOptions> {
     return this.count(async () => {
-      signal?.throwIfAborted()
       const outcome = await this.#turns.enter(() => this.#reconfigure(changes))
       if (outcome instanceof RangeError) throw outcome
       return outcome

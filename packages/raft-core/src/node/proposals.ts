@@ -69,7 +69,7 @@ export class Proposals<Result> {
     this.#queuedBytes += command.length
     return new Promise((resolve, reject) => {
       const proposal = { command, deadline, term: 0, settled: false, isWanted, resolve, reject }
-      this.#queue.push(signal === undefined ? proposal : withSignal(proposal, signal))
+      this.#queue.push(signal ? withSignal(proposal, signal) : proposal)
     })
   }
 

@@ -121,7 +121,7 @@ export class Reads {
     if (request === undefined) return
     this.#asked.delete(id)
     if (index < 0) {
-      this.#again.push(...request.reads)
+      this.#askAgain(request)
       return
     }
     const { askedAtMs } = request
@@ -150,15 +150,20 @@ export class Reads {
 
   /** The leader changed: repeats all pending requests. */
   retryAll(): void {
-    for (const request of this.#asked.values()) this.#again.push(...request.reads)
+    for (const request of this.#asked.values()) this.#askAgain(request)
     this.#asked.clear()
     this.#retry()
+  }
+
+  #askAgain({ reads }: Request): void {
+    // There may be more reads than a call can have arguments.
+    for (const read of reads) this.#again.push(read)
   }
 
   /** Requests an index again for reads that lost their leader. */
   #retry(): void {
     if (this.#again.length === 0) return
-    this.#fresh.push(...this.#keep(this.#again))
+    this.#fresh = this.#fresh.concat(this.#keep(this.#again))
     this.#again = []
   }
 
@@ -166,7 +171,7 @@ export class Reads {
     for (const [id, request] of this.#asked) {
       if (request.tick + RETRY_TICKS > tick) break
       this.#asked.delete(id)
-      this.#again.push(...request.reads)
+      this.#askAgain(request)
     }
     this.#retry()
     const unasked = (): RaftError =>

@@ -1,3 +1,4 @@
+import { checkMethods, checkObject, checkOptional } from '../checks.ts'
 import { encodeMembership } from '../codec/records.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
@@ -13,6 +14,7 @@ import {
   type Peer,
   type Position,
 } from '../types.ts'
+import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { checkOwner } from './owner.ts'
 import { newerOf } from './restore-state.ts'
 
@@ -81,6 +83,12 @@ export async function recoverCluster(
   storage: Storage,
   options: RecoveryOptions,
 ): Promise<Recovery> {
+  checkStorage(storage)
+  checkObject('options', options)
+  idFrom('id', options.id)
+  peersFrom('members', options.members)
+  checkOptional(options, { commitUncertain: 'boolean' })
+  if (options.stateMachine) checkMethods('stateMachine', options.stateMachine, ['loadSnapshot'])
   const stored = await storage.load()
   checkOwner(stored, options.id)
   const { signal } = new AbortController()

@@ -30,7 +30,6 @@ export async function replaceMember(
   { raft, turns, options, change }: Access,
   { signal }: Waiting,
 ): Promise<Membership> {
-  signal?.throwIfAborted()
   const { id } = replacement
   const isMember = (who: NodeId): boolean => raft.membership.peers.some((peer) => peer.id === who)
   if (isMember(id) && !isMember(old)) return raft.membership

@@ -53,7 +53,7 @@ export async function restoreState(
 async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState> {
   const { storage, stateMachine, signal } = parts
   const { snapshot } = parts.stored
-  const { durableIndex } = stateMachine
+  const durableIndex = stateMachine.durableIndex ?? 0
   if (durableIndex >= indexOf(snapshot))
     return { snapshot, appliedIndex: durableIndex, interval: 0 }
   const interval = await restoreSnapshot(storage, stateMachine, signal)

@@ -12,6 +12,7 @@ import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
 import { faultOf } from './consistency.ts'
 import { answerForwarded, forwardProposals, handleForwardedReply } from './forwarding.ts'
+import { handOver, successors } from './hand-over.ts'
 import { Inbox } from './inbox.ts'
 import { Lifetime } from './lifetime.ts'
 import { Operations } from './operations.ts'
@@ -69,6 +70,7 @@ export class RunLoop<Result> {
 
   /** The term and leader at the end of the last turn. */
   #known: { readonly term: Term; readonly leader: NodeId | null }
+  #closed: Promise<void> | null = null
 
   constructor(parts: LoopParts<Result>) {
     const { raft, storage, transport, environment, options, trace } = parts
@@ -96,7 +98,7 @@ export class RunLoop<Result> {
     this.operations = new Operations({ raft, turns, ticking, options })
     const writes = new Writes(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
-    const snapshots = stateSnapshotsOf({ ...parts, lifetime })
+    const snapshots = stateSnapshotsOf({ ...parts, lifetime, turns })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
     const shared = { turns, ticking, lifetime, writes, applier, snapshots }
@@ -118,15 +120,11 @@ export class RunLoop<Result> {
   // Calls from the application, between turns.
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Applied<Result>> {
-    const refused = this.#rejection(options.signal)
-    if (refused !== null) return refused
     this.#turns.request()
     return this.#proposals.propose(command, this.#ticking.deadline, options)
   }
 
   read({ consistency = 'linearizable', signal }: ReadOptions): Promise<LogIndex> {
-    const refused = this.#rejection(signal)
-    if (refused !== null) return refused
     const fault = faultOf(consistency)
     if (fault !== null) return Promise.reject(fault)
     const index = this.#reads.indexFor(consistency, this.#environment.now())
@@ -134,12 +132,6 @@ export class RunLoop<Result> {
     if (index !== null && index <= appliedIndex) return Promise.resolve(appliedIndex)
     this.#turns.request()
     return this.#reads.read(index, { deadline: this.#ticking.deadline, signal })
-  }
-
-  /** Rejects if the node has ended or the signal is aborted; otherwise null. */
-  #rejection(signal: AbortSignal | undefined): Promise<never> | null {
-    if (this.lifetime.isOver) return Promise.reject(this.lifetime.refusal())
-    return signal?.aborted === true ? Promise.reject(signal.reason) : null
   }
 
   snapshot(waiting: Waiting): Promise<SnapshotMeta> {
@@ -154,11 +146,29 @@ export class RunLoop<Result> {
     return this.#watchers.watch(() => this.status(), waiting)
   }
 
+  /** Whether the node takes requests. */
+  get isOpen(): boolean {
+    return this.#closed === null && !this.lifetime.isOver
+  }
+
   /**
    * Graceful shutdown: stops the node, and resolves when it no longer uses the storage and the
    * transport.
    */
-  async stop(): Promise<void> {
+  close(options: { readonly handOver: boolean }): Promise<void> {
+    this.#closed ??= this.#close(options.handOver)
+    return this.#closed
+  }
+
+  async #close(mayHandOver: boolean): Promise<void> {
+    const access = {
+      raft: this.#raft,
+      turns: this.#turns,
+      ticking: this.#ticking,
+      options: this.#options,
+    }
+    if (mayHandOver && successors(access).length > 0)
+      await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
     this.lifetime.end(null)
     await this.lifetime.settled()
   }

@@ -1,3 +1,4 @@
+import { decodeMembership, encodeMembership } from '../codec/records.ts'
 import type { PeerStatus } from '../protocol/progress.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Role } from '../trace.ts'
@@ -65,9 +66,23 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,
     snapshotIndex: snapshots.index,
-    membership: raft.membership,
+    membership: exposed(raft.membership),
     membershipIndex: raft.membershipIndex,
     removed: raft.isRemoved,
     peers: raft.peers.map((peer) => ({ ...peer, snapshot: snapshots.sendingTo(peer.id) })),
   }
+}
+
+const copies = new WeakMap<Membership, Membership>()
+
+/**
+ * The copy of a membership that callers get: `voters.pop()` must not change the quorum. It is made
+ * once, since the status is read often.
+ */
+export function exposed(membership: Membership): Membership {
+  const known = copies.get(membership)
+  if (known !== undefined) return known
+  const copy = decodeMembership(encodeMembership(membership))
+  copies.set(membership, copy)
+  return copy
 }

@@ -87,10 +87,11 @@ export class Turns {
         signal?.removeEventListener('abort', abort)
         this.#attempts = this.#attempts.filter((other) => other !== job)
       }
-      const abort = (): void => {
+      const cancel = (reason: unknown): void => {
         end()
-        reject(signal?.reason)
+        reject(reason)
       }
+      const abort = (): void => cancel(signal?.reason)
       const run = (): void => {
         try {
           const value = attempt()
@@ -98,12 +99,11 @@ export class Turns {
           end()
           resolve(value)
         } catch (error) {
-          end()
-          reject(error)
+          cancel(error)
           if (!(error instanceof RaftError)) throw error
         }
       }
-      const job: Job = { run, cancel: reject }
+      const job: Job = { run, cancel }
       if (signal?.aborted === true) return abort()
       signal?.addEventListener('abort', abort)
       this.#attempts.push(job)
@@ -113,9 +113,10 @@ export class Turns {
 
   runJobs(): void {
     if (this.#jobs.length === 0) return
-    const jobs = this.#jobs
-    this.#jobs = []
-    for (const job of jobs) job.run()
+    // They leave the queue afterwards: if one throws, `stop` must find those behind it.
+    const { length } = this.#jobs
+    for (let at = 0; at < length; at++) this.#jobs[at]?.run()
+    this.#jobs = this.#jobs.slice(length)
   }
 
   runAttempts(): void {

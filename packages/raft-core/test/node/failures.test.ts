@@ -1,8 +1,9 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { Disk } from '../support/disk.ts'
 import { InvariantError, RaftError } from '../../src/errors.ts'
 import { CheckedRaft } from '../../src/protocol/index.ts'
 import { only, text, voters } from '../support/messages.ts'
-import { type ListMachine, watchOutcome, World } from '../support/world.ts'
+import { type ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
 const broken = new Error('the disk is broken')
@@ -197,9 +198,8 @@ describe('entries that are read from the disk for a follower', () => {
 describe('a node that cannot start', () => {
   test("rejects with the storage's own error", async () => {
     await using world = new World()
-    const storage = {
-      load: () => Promise.reject(broken),
-    } as never
+    const storage = new TestStorage(new Disk())
+    storage.load = () => Promise.reject(broken)
     await expect(world.start('a', { membership: voters('a'), storage })).rejects.toBe(broken)
   })
 

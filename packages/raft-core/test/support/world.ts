@@ -1,4 +1,5 @@
 import { expect } from 'vitest'
+import type { Closable } from '../../src/contracts/closable.ts'
 import type { Command, StateMachine } from '../../src/contracts/state-machine.ts'
 import type { AppendBatch, Storage, Stored, StoredSnapshot } from '../../src/contracts/storage.ts'
 import type { Transport, TransportHandlers } from '../../src/contracts/transport.ts'
@@ -156,7 +157,7 @@ export class ListMachine implements StateMachine<string> {
 }
 
 export interface Member {
-  readonly node: RaftNode<string>
+  readonly node: RaftNode<string> & Closable
   readonly storage: TestStorage
   readonly machine: ListMachine
   readonly events: RaftEvent[]
@@ -354,7 +355,10 @@ export class World implements AsyncDisposable {
       for (const gate of [storage.appends, storage.reads, storage.snapshotWrites]) gate.open()
       storage.snapshotReads.open()
       machine.applies.open()
-      await node[Symbol.asyncDispose]()
+      const closing = watchOutcome(node.close())
+      await macrotask()
+      // A hand-over takes time.
+      while (closing.state() === 'waiting') await this.tick()
     }
   }
 }

@@ -16,6 +16,7 @@ interface Receiving {
 
 /** The snapshots of a durable state machine, which keeps them itself. */
 export class DurableState implements StateSnapshots {
+  readonly isReadingState = false
   readonly #machine: DurableStateMachine
   readonly #lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   #receiving: Receiving | null = null

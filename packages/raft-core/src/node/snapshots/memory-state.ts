@@ -1,7 +1,9 @@
+import { beginSnapshot } from '../../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import type { SnapshotMeta } from '../../types.ts'
+import type { Turns } from '../turns.ts'
 import { measured, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
@@ -13,15 +15,35 @@ export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
+  readonly #turns: Turns
+  #isReadingState = false
 
-  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal) {
+  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, turns: Turns) {
     this.#storage = storage
     this.#machine = machine
     this.#signal = signal
+    this.#turns = turns
+  }
+
+  get isReadingState(): boolean {
+    return this.#isReadingState
   }
 
   take(meta: SnapshotMeta): Promise<SnapshotInterval> {
-    return this.write(meta, untilAborted(this.#machine.snapshot(), this.#signal), 0)
+    const { chunks, isLive } = beginSnapshot(this.#machine)
+    this.#isReadingState = isLive
+    return this.write(
+      meta,
+      untilAborted(isLive ? this.#thenResume(chunks) : chunks, this.#signal),
+      0,
+    )
+  }
+
+  /** Commands wait for the last chunk, not for the storage's fsync. */
+  async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* chunks
+    this.#isReadingState = false
+    this.#turns.request()
   }
 
   async write(

@@ -3,6 +3,7 @@
  * part from earlier, interrupted transfers. So the checksum is verified end to end, from disk to
  * disk.
  */
+import { checkBytes } from '../../checks.ts'
 import { crc32 } from '../../codec/crc32.ts'
 import { joined } from '../../codec/joined.ts'
 import type { HeldSnapshot } from '../../contracts/transport.ts'
@@ -67,6 +68,7 @@ export async function* measured(
   size: { bytes: number },
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
+    checkBytes('a chunk of a snapshot', chunk)
     size.bytes += chunk.length
     yield chunk
   }

@@ -114,9 +114,10 @@ export function stateSnapshotsOf(parts: {
   readonly storage: Storage
   readonly stateMachine: StateMachine | DurableStateMachine
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
+  readonly turns: Turns
 }): StateSnapshots {
-  const { storage, stateMachine, lifetime } = parts
+  const { storage, stateMachine, lifetime, turns } = parts
   return isDurable(stateMachine)
     ? new DurableState(stateMachine, lifetime)
-    : new MemoryState(storage, stateMachine, lifetime.signal)
+    : new MemoryState(storage, stateMachine, lifetime.signal, turns)
 }

@@ -12,9 +12,11 @@ export type SnapshotInterval = number
  * `take` and `write` runs at a time.
  */
 export interface StateSnapshots {
+  /** `take` is reading the current state, which must not change meanwhile. */
+  readonly isReadingState: boolean
   /**
    * Makes the current state the newest snapshot. Called between two calls of the state machine;
-   * later commands are applied meanwhile.
+   * later commands are applied meanwhile, unless `isReadingState`.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**

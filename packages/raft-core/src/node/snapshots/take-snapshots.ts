@@ -36,6 +36,8 @@ export class SnapshotTaker {
   readonly #trace: Trace | null
   #bytesAppliedAtLast = 0
   #takenAtMs: number
+  /** A caller has asked for a snapshot up to here. */
+  #requestedIndex: LogIndex = 0
   readonly #sizes: AppliedSizes
   readonly #lastIndexAtStart: LogIndex
 
@@ -71,7 +73,7 @@ export class SnapshotTaker {
   /** Called in every turn. Returns whether a snapshot has begun. */
   takeIfDue(): boolean {
     this.#sizes.note(this.#applied, this.#options.keepBytes)
-    return this.#isDue() && this.#begin() !== null
+    return this.#isDue() && this.#begin()
   }
 
   /**
@@ -80,21 +82,11 @@ export class SnapshotTaker {
    */
   async takeSoon({ signal }: Waiting): Promise<SnapshotMeta> {
     const { appliedIndex } = this.#raft
-    const begun = await this.#turns.eventually(() => {
-      if (appliedIndex === 0)
-        throw new RaftError(
-          'UNAVAILABLE',
-          'no entry is applied yet, so there is nothing to snapshot',
-        )
-      const { newest } = this.#store
-      if (newest !== null && newest.position.index >= appliedIndex)
-        return { taking: Promise.resolve(newest) }
-      return this.#begin()
-    }, signal)
-    // An error here also stops the node, and the caller gets that error.
-    return begun.taking.catch((error: unknown) => {
-      throw error instanceof RaftError ? error : this.#lifetime.refusal()
-    })
+    if (appliedIndex === 0)
+      throw new RaftError('UNAVAILABLE', 'no entry is applied yet, so there is nothing to snapshot')
+    this.#requestedIndex = appliedIndex
+    const store = this.#store
+    return this.#turns.eventually(() => (store.index >= appliedIndex ? store.newest : null), signal)
   }
 
   /** The applied index and the total size up to it. */
@@ -107,26 +99,25 @@ export class SnapshotTaker {
     return this.#raft.appliedIndex < Math.min(this.#lastIndexAtStart, this.#raft.commitIndex)
   }
 
-  /** Takes a snapshot in the background, or returns null if it has to wait for a later turn. */
-  #begin(): { readonly taking: Promise<SnapshotMeta> } | null {
-    if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return null
+  /** Takes a snapshot in the background, or returns false if it has to wait for a later turn. */
+  #begin(): boolean {
+    if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return false
     if (this.#store.unfinished !== null) {
       // Only one snapshot is written at a time, so the received part of another one goes first.
-      this.#lifetime.spawn(this.#store.drop())
-      return null
+      this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
+      return false
     }
-    const taking = this.#take()
-    this.#lifetime.spawn(taking)
-    // Wrapped in an object, so that `takeSoon` does not wait for it in its turn.
-    return { taking }
+    this.#lifetime.spawn(this.#take())
+    return true
   }
 
   /**
-   * Whether enough was applied since the last snapshot, in entries, bytes or time. During a
+   * Whether one is requested, or enough was applied since the last, in entries, bytes or time. During a
    * transfer to a follower, and shortly after an interrupted one, the limits are doubled: a new
    * snapshot would make the part that the follower already has useless.
    */
   #isDue(): boolean {
+    if (this.#requestedIndex > this.#store.index) return true
     const entries = this.#raft.appliedIndex - this.#store.index
     if (entries <= 0 || this.#isReplaying) return false
     const { snapshotEntries, snapshotBytes, snapshotAgeMs } = this.#options
@@ -145,7 +136,7 @@ export class SnapshotTaker {
    * the state machine. Resolves when the snapshot is stored and the log is compacted, except for
    * the last entries, which are kept for followers that lag a little.
    */
-  async #take(): Promise<SnapshotMeta> {
+  async #take(): Promise<void> {
     const { keepEntries, keepBytes } = this.#options
     const meta = this.#raft.snapshotMeta
     const cut = this.#sizes.cut(this.#applied, keepBytes)
@@ -158,6 +149,5 @@ export class SnapshotTaker {
       const compacted = this.#raft.compact(Math.max(position.index - keepEntries, cut))
       if (compacted !== null) this.#writes.compact(compacted)
     })
-    return meta
   }
 }

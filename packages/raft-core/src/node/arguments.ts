@@ -1,0 +1,106 @@
+/**
+ * The arguments of a node's callers, checked and copied before a turn sees them: an exception in a
+ * turn stops the node, and by then the caller may have changed its object.
+ */
+import {
+  checkArray,
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkSignal,
+  checkString,
+  wrongType,
+} from '../checks.ts'
+import { encodeMembership } from '../codec/records.ts'
+import { type DurableStateMachine, isDurable } from '../contracts/durable-state-machine.ts'
+import type { StateMachine } from '../contracts/state-machine.ts'
+import type { Storage } from '../contracts/storage.ts'
+import type { Membership, MembershipChange, NodeId, Peer } from '../types.ts'
+import type { Waiting } from './requests.ts'
+
+const MAX_ID_BYTES = 255
+
+export function checkWaiting(options: Waiting): void {
+  checkObject('options', options)
+  if ('aborted' in options) throw wrongType('options', '{ signal }', options)
+  checkSignal('signal', options.signal)
+}
+
+export function checkStorage(storage: Storage): void {
+  checkMethods('storage', storage, ['load', 'append', 'entries', 'compact'])
+  checkMethods('storage', storage, ['writeSnapshot', 'dropUnfinished', 'readSnapshot'])
+}
+
+export function checkStateMachine(machine: StateMachine | DurableStateMachine): void {
+  const name = 'stateMachine'
+  checkMethods(name, machine, ['apply'])
+  if (isDurable(machine)) {
+    checkMethods(name, machine, [
+      'loadSnapshot',
+      'persist',
+      'readSnapshot',
+      'writeSnapshot',
+      'adopt',
+    ])
+  } else {
+    checkMethods(name, machine, ['snapshot', 'restore'])
+    checkInteger(`${name}.durableIndex`, machine.durableIndex ?? 0)
+  }
+}
+
+export function checkMembership(membership: Membership): void {
+  const { voters, outgoing, learners, peers, removed } = membership
+  if (![voters, outgoing, learners, peers, removed].every((list) => Array.isArray(list)))
+    throw wrongType('membership', 'the result of bootstrapMembership(peers)', membership)
+  peersFrom('membership.peers', peers)
+  // The codec knows the rules between the lists.
+  encodeMembership(membership)
+}
+
+export function idFrom(name: string, id: NodeId): NodeId {
+  const { length } = new TextEncoder().encode(textFrom(name, id))
+  if (length > MAX_ID_BYTES)
+    throw new RangeError(`${name} must have at most ${MAX_ID_BYTES} bytes, not ${length}`)
+  return id
+}
+
+/** A string that UTF-8 can encode. */
+export function textFrom(name: string, text: string): string {
+  checkString(name, text)
+  if (/\p{Surrogate}/u.test(text)) throw new RangeError(`${name} contains a lone surrogate`)
+  return text
+}
+
+export function peerFrom(name: string, peer: Peer): Peer {
+  checkObject(name, peer)
+  return { id: idFrom(`${name}.id`, peer.id), address: textFrom(`${name}.address`, peer.address) }
+}
+
+export function peersFrom(name: string, peers: readonly Peer[]): readonly Peer[] {
+  checkArray(name, peers)
+  return Array.from(peers, (peer, at) => peerFrom(`${name}[${at}]`, peer))
+}
+
+export function changesFrom(changes: readonly MembershipChange[]): readonly MembershipChange[] {
+  checkArray('changes', changes)
+  return Array.from(changes, (change, at) => changeFrom(`changes[${at}]`, change))
+}
+
+function changeFrom(name: string, change: MembershipChange): MembershipChange {
+  checkObject(name, change)
+  const { type } = change
+  switch (type) {
+    case 'add-voter':
+    case 'add-learner':
+    case 'move':
+      return { type, peer: peerFrom(`${name}.peer`, change.peer) }
+    case 'promote-learner':
+    case 'demote-voter':
+    case 'remove':
+      return { type, id: idFrom(`${name}.id`, change.id) }
+  }
+  throw new TypeError(
+    `${name}.type must be add-voter, add-learner, move, promote-learner, demote-voter or remove, ` +
+      `not ${String(type)}`,
+  )
+}

@@ -1,0 +1,113 @@
+import { describe, expect, test } from 'vitest'
+import { bootstrapMembership, type RaftNode, recoverCluster, startNode } from '../../src/index.ts'
+import { Disk } from '../support/disk.ts'
+import { text } from '../support/messages.ts'
+import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
+
+const peer = { id: 'd', address: 'at-d' }
+const add = (other: unknown): unknown[] => [[{ type: 'add-learner', peer: other }]]
+
+describe('a malformed call is rejected, and the node runs on', () => {
+  test.each<[keyof RaftNode, string, unknown[]]>([
+    ['propose', 'TypeError: command must be a Uint8Array, not string', ['x']],
+    ['propose', 'not ArrayBuffer', [new ArrayBuffer(2)]],
+    ['propose', 'not Uint16Array', [new Uint16Array(2)]],
+    ['propose', 'not undefined', []],
+    ['propose', 'isWanted must be a function', [text('x'), { isWanted: true }]],
+    ['propose', 'options must be { signal }', [text('x'), new AbortController().signal]],
+    ['read', 'signal must be an AbortSignal', [{ signal: new AbortController() }]],
+    ['snapshot', 'options must be an object, not null', [null]],
+    ['reconfigure', 'changes must be an object', []],
+    ['reconfigure', 'RangeError: tickMs', [{ tickMs: Symbol('fast') }]],
+    ['transferLeadership', 'to must be a string', [peer]],
+    ['changeMembership', 'changes must be an array', [{ type: 'add-learner', peer }]],
+    ['changeMembership', 'changes[0].type must be', [[{ type: 'add', peer }]]],
+    ['changeMembership', 'changes[0].id must be', [[{ type: 'remove', peer }]]],
+    ['changeMembership', 'changes[0].peer must be', add(undefined)],
+    ['changeMembership', 'peer.address must be a string', add({ id: 'd' })],
+    ['changeMembership', 'at most 255 bytes', add({ ...peer, id: 'é'.repeat(128) })],
+    ['changeMembership', 'lone surrogate', add({ ...peer, address: '\uD800' })],
+    ['changeMembership', 'expectedIndex must be', [...add(peer), { expectedIndex: '1' }]],
+    ['replaceMember', 'replacement must be an object', [{ old: 'b', replacement: 'd' }]],
+  ])('%s: %s', async (method, message, values) => {
+    await using world = await World.of(['a', 'b'])
+    const { node } = world.at('a')
+    const call = watchOutcome(Reflect.apply(node[method] as () => Promise<unknown>, node, values))
+    await world.settle()
+    expect(String(call.error())).toContain(message)
+    await Promise.all([node.propose(text('next')), world.settle()])
+    expect(world.at('b').machine.state).toEqual(['next'])
+  })
+})
+
+describe('the start', () => {
+  test.each<[string, object]>([
+    ['id must be a string, not number', { id: 1 }],
+    ['storage must be an object, not Promise', { storage: Promise.resolve() }],
+    ['transport.start must be a function', { transport: {} }],
+    ['stateMachine must be an object, not function', { stateMachine: ListMachine }],
+    ['stateMachine.snapshot must be', { stateMachine: { apply() {} } }],
+    ['stateMachine.loadSnapshot must be', { stateMachine: { apply() {}, persist() {} } }],
+    ['membership must be the result of bootstrapMembership', { membership: [peer] }],
+    ['contacts[0] must be an object', { contacts: ['at-b'] }],
+    ['address must be a string', { address: 2380 }],
+    ['trace must be a function', { trace: true }],
+  ])('%s', async (message, options) => {
+    const starting = new World().start('a', options)
+    await expect(starting).rejects.toThrow(TypeError)
+    await expect(starting).rejects.toThrow(message)
+  })
+
+  test('the other entry points name the wrong argument', async () => {
+    await expect(startNode(undefined as never)).rejects.toThrow('options must be an object')
+    expect(() => bootstrapMembership(['a'] as never)).toThrow('peers[0] must be')
+    const options = { id: 'd', members: [peer], commitUncertain: 'false' as never }
+    await expect(recoverCluster(new TestStorage(new Disk()), options)).rejects.toThrow(
+      'commitUncertain must be a boolean',
+    )
+  })
+
+  test('a missing durableIndex is 0', async () => {
+    const stateMachine = new ListMachine()
+    Reflect.deleteProperty(stateMachine, 'durableIndex')
+    await using world = await World.of(['a'], { stateMachine })
+    await Promise.all([world.at('a').node.propose(text('x')), world.settle()])
+    expect(stateMachine.state).toEqual(['x'])
+  })
+})
+
+describe('the node shares nothing with its caller', () => {
+  test.each([
+    [{}, '123'],
+    [{ copyCommands: false }, '333'],
+  ])('with %j, 1, 2, 3 from one buffer apply as %s', async (options, applied) => {
+    await using world = await World.of(['a', 'b'], options)
+    const buffer = new Uint8Array(1)
+    const proposals = ['1', '2', '3'].map((digit) => {
+      buffer.set(text(digit))
+      return world.at('b').node.propose(buffer)
+    })
+    await Promise.all([...proposals, world.settle()])
+    expect(world.at('a').machine.state.join('')).toBe(applied)
+  })
+
+  test('a membership change is what it was at the call', async () => {
+    await using world = await World.of(['a'])
+    const reused = { ...peer }
+    const changing = world.at('a').node.changeMembership([{ type: 'add-learner', peer: reused }])
+    reused.id = 'e'
+    await world.settle()
+    expect((await changing).learners).toEqual(['d'])
+  })
+
+  test('changing a status does not change the quorum', async () => {
+    await using world = await World.of(['a', 'b'])
+    const { node } = world.at('a')
+    const shown = node.status().membership.voters as string[]
+    shown.pop()
+    world.isolate('b')
+    const proposal = watchOutcome(node.propose(text('x')))
+    await world.settle()
+    expect(proposal.state()).toBe('waiting')
+  })
+})

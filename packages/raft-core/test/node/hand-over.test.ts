@@ -1,0 +1,65 @@
+import { describe, expect, test } from 'vitest'
+import { text } from '../support/messages.ts'
+import { watchOutcome, World } from '../support/world.ts'
+
+const OPTIONS = { handOver: true, electionTicks: 10 }
+
+/** Closes a node, and returns how many ticks that took. */
+async function close(world: World, id: string): Promise<number> {
+  const closing = watchOutcome(world.at(id).node.close())
+  await world.settle()
+  let ticks = 0
+  for (; closing.state() === 'waiting' && ticks < 100; ticks++) await world.tick()
+  expect(closing.state()).toBe('done')
+  return ticks
+}
+
+describe('a leader that is closed', () => {
+  test('has a successor without a tick, and completes the proposals that it took', async () => {
+    await using world = await World.of(['a', 'b', 'c'], OPTIONS)
+    const taken = watchOutcome(world.at('a').node.propose(text('x')))
+    expect(await close(world, 'a')).toBe(0)
+    expect(taken.state()).toBe('done')
+    expect(await world.at('a').node.stopped).toBeNull()
+    await Promise.all([world.at('c').node.propose(text('y')), world.settle()])
+    expect(world.at('c').machine.state).toEqual(['x', 'y'])
+  })
+
+  test('refuses requests meanwhile, and may be closed twice', async () => {
+    await using world = await World.of(['a', 'b', 'c'], OPTIONS)
+    const { node } = world.at('a')
+    const first = node[Symbol.asyncDispose]()
+    await expect(node.propose(text('x'))).rejects.toMatchObject({ code: 'STOPPED' })
+    await Promise.all([first, close(world, 'a')])
+  })
+
+  test('turns to another voter if the first is silent', async () => {
+    await using world = await World.of(['a', 'b', 'c'], OPTIONS)
+    world.isolate('b')
+    expect(await close(world, 'a')).toBe(3)
+    expect(world.at('c').node.status().role).toBe('leader')
+  })
+
+  test('gives up after three heartbeats if it is the last', async () => {
+    await using world = await World.of(['a', 'b'], OPTIONS)
+    expect(await close(world, 'b')).toBe(0)
+    expect(await close(world, 'a')).toBe(3)
+  })
+
+  test.each(['timeout-now', 'request-vote-reply'])(
+    'gives up after an election timeout if every %s is lost',
+    async (lost) => {
+      await using world = await World.of(['a', 'b', 'c'], OPTIONS)
+      world.loses = ({ type }) => type === lost
+      expect(await close(world, 'a')).toBe(OPTIONS.electionTicks)
+    },
+  )
+
+  test('ends if its disk fails meanwhile', async () => {
+    await using world = await World.of(['a', 'b', 'c'], OPTIONS)
+    const { node, storage } = world.at('a')
+    storage.appends.failure = new Error('EIO')
+    expect(await close(world, 'a')).toBe(0)
+    expect(await node.stopped).toBe(storage.appends.failure)
+  })
+})

@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest'
+import { text } from '../support/messages.ts'
+import { Gate, ListMachine, World } from '../support/world.ts'
+
+const gate = new Gate()
+const encoded = ({ state }: ListMachine): Uint8Array => text(JSON.stringify(state))
+
+const LIVE = {
+  async *generator(this: ListMachine) {
+    yield text(' ')
+    await gate.pass()
+    yield encoded(this)
+  },
+  async promise(this: ListMachine) {
+    await gate.pass()
+    return encoded(this)
+  },
+}
+
+/** Applies x, and proposes y while a snapshot waits at the gate. Returns the state at that time. */
+async function proposeDuringSnapshot(world: World): Promise<readonly string[]> {
+  const { node, machine } = world.at('a')
+  await Promise.all([node.propose(text('x')), world.settle()])
+  gate.isShut = true
+  const taking = node.snapshot()
+  await world.settle()
+  const proposing = node.propose(text('y'))
+  await world.settle()
+  const meanwhile = [...machine.state]
+  gate.open()
+  await Promise.all([taking, proposing, world.settle()])
+  return meanwhile
+}
+
+function worldWith(snapshot: (this: ListMachine) => unknown): Promise<World> {
+  return World.of(['a'], { stateMachine: Object.assign(new ListMachine(), { snapshot }) })
+}
+
+test.each(Object.entries(LIVE))(
+  'commands wait for a snapshot that is a %s',
+  async (_, snapshot) => {
+    await using world = await worldWith(snapshot)
+    expect(await proposeDuringSnapshot(world)).toEqual(['x'])
+    const { machine } = await world.restart('a')
+    await world.elect('a')
+    expect(machine.state).toEqual(['x', 'y'])
+  },
+)
+
+test('commands do not wait for a snapshot that has captured the state', async () => {
+  await using world = await worldWith(function () {
+    return LIVE.generator.call(Object.assign(new ListMachine(), { state: [...this.state] }))
+  })
+  expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
+})
+
+test.each([[['text']], [{ count: 1 }]])('%j is not stored as a snapshot', async (result) => {
+  await using world = await worldWith(() => result)
+  const { node, storage } = world.at('a')
+  await Promise.allSettled([node.snapshot(), world.settle()])
+  expect(String(await node.stopped)).toMatch(/^TypeError: .*snapshot.* must be/)
+  expect(storage.disk.snapshot).toBeNull()
+})
