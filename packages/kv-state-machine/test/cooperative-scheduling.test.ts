@@ -11,18 +11,18 @@ import {
   PairsGoneError,
   type RangeReading,
 } from '../src/index.ts'
-import type * as History from '../src/mvcc/history.ts'
+import type * as History from '../src/watch/history.ts'
 import { Model } from './model.ts'
 import { command, range as anyRange } from './random-commands.ts'
 import { apply, applyCompact, applyPut, del, pairs, put, range, read, txn } from './requests.ts'
 import { type WatchRecord, watch, watchRequest } from './watchers.ts'
 
 // A batch of two, so that a few keys take as many batches as thousands do in production.
-vi.mock('../src/batch-size.ts', () => ({ BATCH_SIZE: 2 }))
+vi.mock('../src/tasks/batch-size.ts', () => ({ BATCH_SIZE: 2 }))
 
 /** Number of events created from changes. */
 let eventsMade = 0
-vi.mock('../src/mvcc/history.ts', async (original) => {
+vi.mock('../src/watch/history.ts', async (original) => {
   const history = await original<typeof History>()
   const eventOf: typeof history.eventOf = (...args) => {
     eventsMade += 1

@@ -13,12 +13,12 @@ import { command, range as anyRange } from './random-commands.ts'
 import { applyCompact, applyDelete, applyPut, del, pairs, range, read } from './requests.ts'
 
 // A few commands fill segments, pages and files, as millions do in production.
-vi.mock('../src/sizes.ts', () => ({
+vi.mock('../src/engine/sizes.ts', () => ({
   SEGMENT_BYTES: 400,
   SEGMENT_SLOTS: 16,
   PAGE_BYTES: 60,
   FILE_BYTES: 1_000,
-  MAX_UNSTORED_FILES: 5,
+  MAX_UNFLUSHED_FILES: 5,
   MAX_HASHED_BYTES: 0,
 }))
 

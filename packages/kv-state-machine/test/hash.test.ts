@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
-import { crc32c } from '../src/codec/crc32c.ts'
+import { crc32c } from '../src/bytes/crc32c.ts'
 import { apply, applyCompact, applyDelete, applyPut, applyTxn, bytes, op } from './requests.ts'
 
 test('CRC-32C of "123456789" is the published check value, in one piece or in two', () => {

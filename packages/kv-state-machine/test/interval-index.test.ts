@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RoundRobin } from '../src/watch/round-robin.ts'
 import { IntervalIndex } from '../src/watch/interval-index.ts'
-import type { Bounds } from '../src/mvcc/key.ts'
+import type { Bounds } from '../src/engine/key.ts'
 
 const key = fc.integer({ min: 0, max: 40 }).map((at) => String.fromCharCode(97 + at))
 const bounds: fc.Arbitrary<Bounds> = fc.oneof(

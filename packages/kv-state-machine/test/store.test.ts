@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest'
-import { ChangeLog, forEachChange } from '../src/mvcc/change-log.ts'
-import { boundsOf } from '../src/mvcc/key.ts'
-import { keysIn, select } from '../src/mvcc/reading.ts'
-import { finish } from '../src/cooperative-tasks.ts'
-import { Store } from '../src/mvcc/store.ts'
+import { ChangeLog, forEachChange } from '../src/engine/log/change-log.ts'
+import { boundsOf } from '../src/engine/key.ts'
+import { keysIn, select } from '../src/engine/mvcc/reading.ts'
+import { finish } from '../src/tasks/task.ts'
+import { Store } from '../src/engine/mvcc/store.ts'
 import { bytes } from './requests.ts'
 
 const PACE = { atOnce: 10, perCommand: 1 }

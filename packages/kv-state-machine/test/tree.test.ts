@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Newest } from '../src/mvcc/page.ts'
-import { isLive } from '../src/mvcc/ref.ts'
-import { pagesOf, rank, type Root, scan, Tree } from '../src/mvcc/tree.ts'
+import type { Newest } from '../src/engine/index/page.ts'
+import { isLive } from '../src/engine/ref.ts'
+import { pagesOf, rank, type Root, scan, Tree } from '../src/engine/index/tree.ts'
 
 const ALL = { from: '', to: null }
 

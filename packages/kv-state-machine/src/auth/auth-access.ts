@@ -1,5 +1,5 @@
-import type { Leases } from '../lease/leases.ts'
-import { boundsOf, type Bounds, type Key } from '../mvcc/key.ts'
+import type { Leases } from '../engine/index/leases.ts'
+import { boundsOf, type Bounds, type Key } from '../engine/key.ts'
 import type {
   DeleteRangeRequest,
   KeyInterval,
@@ -7,9 +7,9 @@ import type {
   Operation,
   PutRequest,
   TxnRequest,
-} from '../types.ts'
+} from '../commands/types.ts'
 import type { AuthStore } from './auth-store.ts'
-import { type AuthErrorCode, type Identity, ROOT } from './auth-types.ts'
+import { type AuthErrorCode, type Identity, ROOT } from '../commands/auth-types.ts'
 
 /** The error of a denied request, or null. */
 type Refusal = AuthErrorCode | null

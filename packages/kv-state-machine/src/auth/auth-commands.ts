@@ -1,5 +1,5 @@
 import type { AuthStore } from './auth-store.ts'
-import type { AuthErrorCode, AuthObserver, AuthRequest } from './auth-types.ts'
+import type { AuthErrorCode, AuthObserver, AuthRequest } from '../commands/auth-types.ts'
 
 /** The result of a request: an error, or a token (empty unless requested). */
 export type AuthOutcome =

@@ -1,5 +1,5 @@
-import { type Bounds, boundsOf, type Key } from '../mvcc/key.ts'
-import type { AuthRole, Permission } from './auth-types.ts'
+import { type Bounds, boundsOf, type Key } from '../engine/key.ts'
+import type { AuthRole, Permission } from '../commands/auth-types.ts'
 
 interface Interval {
   readonly from: Key

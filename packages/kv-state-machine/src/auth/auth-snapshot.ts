@@ -1,7 +1,7 @@
 import { CodecError, type Reader, type Writer } from '@coracle/raft-core/codec'
-import { readRole, readUser, writeRole, writeUser } from './auth-codec.ts'
+import { readRole, readUser, writeRole, writeUser } from '../commands/auth-codec.ts'
 import { type AuthStore, byText } from './auth-store.ts'
-import type { AuthState } from './auth-types.ts'
+import type { AuthState } from '../commands/auth-types.ts'
 
 /** Record types in their order: roles precede the users that refer to them. */
 const SWITCH = 1

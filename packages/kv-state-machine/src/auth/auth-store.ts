@@ -1,8 +1,5 @@
 import { CodecError } from '@coracle/raft-core/codec'
-import { keyOf } from '../mvcc/key.ts'
-import { compareBytes } from '../mvcc/range.ts'
-import type { KeyInterval } from '../types.ts'
-import { type UserPermissions, permissionsOf } from './auth-permissions.ts'
+import { compareBytes } from '../bytes/compare.ts'
 import {
   type Auth,
   type AuthErrorCode,
@@ -12,7 +9,10 @@ import {
   type KeptToken,
   type Permission,
   ROOT,
-} from './auth-types.ts'
+} from '../commands/auth-types.ts'
+import type { KeyInterval } from '../commands/types.ts'
+import { keyOf } from '../engine/key.ts'
+import { permissionsOf, type UserPermissions } from './auth-permissions.ts'
 import { TokenStore } from './token-store.ts'
 
 type Change = AuthErrorCode | null

@@ -1,9 +1,9 @@
 /** The encoding of tokens in snapshots. */
 import { CodecError } from '@coracle/raft-core/codec'
-import type { ClusterState } from '../cluster-state.ts'
-import type { MemberAttributes } from '../types.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { MemberAttributes } from '../commands/types.ts'
 import type { AuthStore } from './auth-store.ts'
-import type { KeptToken } from './auth-types.ts'
+import type { KeptToken } from '../commands/auth-types.ts'
 
 /** Not a prefix of any member id: those consist of hexadecimal digits. */
 const PREFIX = 'token '

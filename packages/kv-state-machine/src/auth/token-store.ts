@@ -2,7 +2,7 @@
  * Valid tokens and their expiry times. They are replicated, so that restarted and new members
  * accept them. Only digests are stored, which are useless to a reader of a snapshot or a backup.
  */
-import type { KeptToken } from './auth-types.ts'
+import type { KeptToken } from '../commands/auth-types.ts'
 
 /**
  * The maximum number of tokens. Beyond it, those with the earliest expiry are deleted; tokens in

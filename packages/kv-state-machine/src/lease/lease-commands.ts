@@ -1,6 +1,6 @@
-import { failure } from '../failure.ts'
-import type { Store } from '../mvcc/store.ts'
-import { mapped, type Task } from '../cooperative-tasks.ts'
+import { failure } from '../commands/failure.ts'
+import type { Store } from '../engine/mvcc/store.ts'
+import { mapped, type Task } from '../tasks/task.ts'
 import type {
   KvFailure,
   Lease,
@@ -12,7 +12,7 @@ import type {
   LeaseRenewResult,
   LeaseRevokeRequest,
   LeaseRevokeResult,
-} from '../types.ts'
+} from '../commands/types.ts'
 
 /**
  * Notified of every change to a lease when it is applied, on every member; must not throw. Members

@@ -1,4 +1,4 @@
-import type { Bounds, Key } from '../mvcc/key.ts'
+import type { Bounds, Key } from '../engine/key.ts'
 
 /** A single member is stored without a set: most intervals have one, and a set takes 200 bytes. */
 type Members<Member> = Member | Set<Member>

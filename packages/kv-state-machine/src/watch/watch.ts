@@ -7,7 +7,7 @@
  * paused) reads the missed changes from the history in batches, so that a slow watcher costs no
  * memory.
  */
-import type { KeyInterval, KeyValue } from '../types.ts'
+import type { KeyInterval, KeyValue } from '../commands/types.ts'
 
 export interface WatchRequest extends KeyInterval {
   /** The first revision to receive, in the past or future; 0 or less to start with the next one. */

@@ -1,4 +1,4 @@
-import { type Bounds, boundsOf } from '../mvcc/key.ts'
+import { type Bounds, boundsOf } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
 import type { Watcher, WatchEvent, WatchRequest, WatchSink, WatchStream } from './watch.ts'
 

@@ -1,0 +1,22 @@
+/** Names of earlier releases. */
+import type { CooperativeKvStateMachine } from './machine/cooperative-state-machine.ts'
+import {
+  type Cancellable,
+  type MaybePromise,
+  type Task,
+  type TaskScheduler,
+  taskScheduler,
+} from './tasks/task.ts'
+
+/** @deprecated Renamed to {@link Task}. */
+export type Steps<Result> = Task<Result>
+/** @deprecated Renamed to {@link MaybePromise}. */
+export type Sooner<Result> = MaybePromise<Result>
+/** @deprecated Renamed to {@link Cancellable}. */
+export type Reader = Cancellable
+/** @deprecated Renamed to {@link TaskScheduler}. */
+export type Turnstile = TaskScheduler
+/** @deprecated Renamed to {@link taskScheduler}. */
+export const turnstile: typeof taskScheduler = taskScheduler
+/** @deprecated Renamed to {@link CooperativeKvStateMachine}. */
+export type KvInTurns = CooperativeKvStateMachine

@@ -1,0 +1,97 @@
+/** A checkpoint: the part of the state that is not in segments or in the index, and their files. */
+import type { SnapshotMeta } from '@coracle/raft-core'
+import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
+import { forEach, type Task } from '../../tasks/task.ts'
+import type { KeysInfo } from '../mvcc/store.ts'
+import type { FileInfo } from '../files/stored-file.ts'
+
+/** A segment as of the checkpoint. */
+export interface SegmentInfo {
+  /** The index of its file in the checkpoint, and its own in the file. */
+  readonly file: number
+  readonly at: number
+  /** The file may contain later records, which are made again from the Raft log. */
+  readonly count: number
+  /** One bit for each compacted record; null if there is none. */
+  readonly dead: Uint8Array | null
+}
+
+export interface Checkpoint {
+  readonly meta: SnapshotMeta
+  readonly keys: KeysInfo
+  readonly index: FileInfo
+  readonly files: readonly FileInfo[]
+  readonly segments: readonly SegmentInfo[]
+  /** Revisions, members, alarms, leases and users: a snapshot without changes. */
+  readonly rest: Uint8Array
+}
+
+export function* encodeCheckpoint(checkpoint: Checkpoint): Task<Uint8Array> {
+  const { files, segments } = checkpoint
+  const writer = new Writer(256 + segments.length * 96 + checkpoint.rest.byteLength)
+  writeSnapshotMeta(writer, checkpoint.meta)
+  writeKeysInfo(writer, checkpoint.keys)
+  writeFile(writer, checkpoint.index)
+  writer.u32(files.length)
+  for (const file of files) writeFile(writer, file)
+  writer.u32(segments.length)
+  yield* forEach(segments, ({ file, at, count, dead }) => {
+    writer.u32(file)
+    writer.u32(at)
+    writer.u32(count)
+    writeDead(writer, dead)
+  })
+  writer.bytes(checkpoint.rest)
+  return writer.finish()
+}
+
+export function decodeCheckpoint(reader: Reader): Checkpoint {
+  const meta = readSnapshotMeta(reader)
+  const keys = readKeysInfo(reader)
+  const index = readFile(reader)
+  const files = Array.from({ length: reader.count(17) }, () => readFile(reader))
+  const segments = Array.from({ length: reader.count(16) }, (): SegmentInfo => {
+    const [file, at, count] = [reader.u32(), reader.u32(), reader.u32()]
+    return { file, at, count, dead: readDead(reader) }
+  })
+  const rest = reader.bytes()
+  reader.end()
+  return { meta, keys, index, files, segments, rest }
+}
+
+export function writeKeysInfo(writer: Writer, { origin, end, sweep, keyBytes }: KeysInfo): void {
+  writer.u64(origin)
+  writer.u64(end)
+  writer.u64(sweep.next)
+  writer.u64(sweep.end)
+  // The compacted revision starts at -1.
+  writer.u64(sweep.revision + 1)
+  writer.u64(keyBytes)
+}
+
+export function readKeysInfo(reader: Reader): KeysInfo {
+  const [origin, end] = [reader.u64(), reader.u64()]
+  const sweep = { next: reader.u64(), end: reader.u64(), revision: reader.u64() - 1 }
+  return { origin, end, sweep, keyBytes: reader.u64() }
+}
+
+export function writeDead(writer: Writer, dead: SegmentInfo['dead']): void {
+  writer.bytes(dead ?? NONE)
+}
+
+export function readDead(reader: Reader): SegmentInfo['dead'] {
+  const dead = reader.bytes()
+  return dead.byteLength === 0 ? null : dead.slice()
+}
+
+const NONE = new Uint8Array(0)
+
+function writeFile(writer: Writer, { name, bytes, blocksAt }: FileInfo): void {
+  writer.shortString(name)
+  writer.u64(bytes)
+  writer.u64(blocksAt)
+}
+
+function readFile(reader: Reader): FileInfo {
+  return { name: reader.shortString(), bytes: reader.u64(), blocksAt: reader.u64() }
+}

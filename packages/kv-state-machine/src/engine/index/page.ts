@@ -1,0 +1,361 @@
+import type { Reader, Writer } from '@coracle/raft-core/codec'
+import {
+  skipVarint,
+  varintBytes,
+  VarintReader,
+  writeVarint,
+  writeVarint64,
+} from '../../bytes/varint.ts'
+import { BytePool } from '../../bytes/byte-pool.ts'
+import { bytesOf, type Key, keyOf } from '../key.ts'
+import { isLive, type Ref } from '../ref.ts'
+
+/** The newest version of a key: all that the next version needs to know of it. */
+export interface Newest {
+  readonly ref: Ref
+  /** 0 for a tombstone, like the version. */
+  readonly createRevision: number
+  readonly version: number
+  readonly lease: bigint
+}
+
+/** Pages grow in small steps, so that little memory is unused. */
+const STEP_BYTES = 512
+const STEP_SLOTS = 16
+
+const REF_BYTES = 6
+const HAS_LEASE = 1
+
+/** Shared by empty pages, and replaced before the first entry is written. */
+const NO_OFFSETS = new Uint32Array(1)
+const NO_BYTES = new Uint8Array(0)
+
+const pool = new BytePool()
+
+/** Shared by all reads, none of which is interrupted. */
+const cursor = new VarintReader()
+/** The version being written: a ref, two numbers and a lease. */
+const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 10)
+
+/**
+ * A leaf of the index: the newest versions in order of their keys, packed in one buffer outside the
+ * engine's heap. An entry is the length of its key without the prefix of the page, this rest of the
+ * key, the ref, the create revision, the version with a flag for a lease, and the lease.
+ */
+export class Page {
+  readonly owner: object
+  readonly children: null = null
+  /** What all keys begin with. */
+  #prefix: Key = ''
+  #count = 0
+  #live = 0
+  /** The offset of each entry, and the end of the last one. */
+  #offsets: Uint32Array = NO_OFFSETS
+  #bytes: Uint8Array = NO_BYTES
+
+  constructor(owner: object) {
+    this.owner = owner
+  }
+
+  /** Reads a page from a file, and attaches its keys to their leases. */
+  static read(reader: Reader, owner: object, attach: (lease: bigint, key: Key) => void): Page {
+    const page = new Page(owner)
+    page.#prefix = keyOf(reader.bytes())
+    page.#count = reader.u32()
+    page.#bytes = reader.bytes().slice()
+    page.#offsets = new Uint32Array(page.#count + 1)
+    const bytes = page.#bytes
+    // A start reads millions of entries, so numbers are skipped: the flags are their lowest bits.
+    for (let slot = 0; slot < page.#count; slot++) {
+      const refAt = page.#enter(slot) + cursor.at
+      const versionAt = skipVarint(bytes, refAt + REF_BYTES)
+      let end = skipVarint(bytes, versionAt)
+      if (((bytes[refAt] as number) & 1) === 0) page.#live += 1
+      if ((bytes[versionAt] as number) & HAS_LEASE) {
+        end = skipVarint(bytes, end)
+        attach(page.newest(slot).lease, page.key(slot))
+      }
+      page.#offsets[slot + 1] = end
+    }
+    return page
+  }
+
+  write(writer: Writer): void {
+    writer.bytes(bytesOf(this.#prefix, pool))
+    writer.u32(this.#count)
+    writer.bytes(this.#bytes.subarray(0, this.usedBytes))
+  }
+
+  copyFor(owner: object): Page {
+    const copy = new Page(owner)
+    copy.#become(this)
+    copy.#offsets = this.#offsets.slice()
+    copy.#bytes = this.#bytes.slice()
+    return copy
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** The number of live refs. */
+  get live(): number {
+    return this.#live
+  }
+
+  /** The number of live refs before `slot`. */
+  liveBefore(slot: number): number {
+    if (this.#live === this.#count) return slot
+    let live = 0
+    for (let at = 0; at < slot; at++) live += Number(isLive(this.ref(at)))
+    return live
+  }
+
+  get usedBytes(): number {
+    return this.#offset(this.#count)
+  }
+
+  /** The slot of a key; if it is missing, the complement (`~`) of the slot where it belongs. */
+  find(key: Key): number {
+    const from = this.#prefix.length
+    if (!key.startsWith(this.#prefix)) return key < this.#prefix ? ~0 : ~this.#count
+    const bytes = this.#bytes
+    const offsets = this.#offsets
+    const length = key.length - from
+    let low = 0
+    let high = this.#count
+    // What the key shares with the entries before `low` and at `high`, it shares with all between.
+    let lowShared = 0
+    let highShared = 0
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      let at = offsets[middle] as number
+      let rest = bytes[at++] as number
+      if (rest > 0x7f) {
+        rest = this.#enter(middle)
+        at = cursor.at
+      }
+      const end = at + (rest < length ? rest : length)
+      const shared = lowShared < highShared ? lowShared : highShared
+      at += shared
+      let i = from + shared
+      while (at < end && bytes[at] === key.charCodeAt(i)) {
+        at += 1
+        i += 1
+      }
+      const difference = at < end ? (bytes[at] as number) - key.charCodeAt(i) : rest - length
+      if (difference === 0) return middle
+      if (difference < 0) {
+        low = middle + 1
+        lowShared = i - from
+      } else {
+        high = middle
+        highShared = i - from
+      }
+    }
+    return ~low
+  }
+
+  key(slot: number): Key {
+    const length = this.#enter(slot)
+    return this.#prefix + keyOf(this.#bytes.subarray(cursor.at, cursor.at + length))
+  }
+
+  /** The first key as a flat string, which inner nodes compare with fewer cache misses. */
+  separator(): Key {
+    return keyOf(bytesOf(this.key(0), pool))
+  }
+
+  ref(slot: number): Ref {
+    const length = this.#enter(slot)
+    cursor.at += length
+    return readRef(this.#bytes, cursor.at)
+  }
+
+  newest(slot: number): Newest {
+    const ref = this.ref(slot)
+    cursor.at += REF_BYTES
+    const createRevision = cursor.next()
+    const version = cursor.next()
+    const lease = version % 2 === HAS_LEASE ? cursor.next64() : 0n
+    return { ref, createRevision, version: Math.floor(version / 2), lease }
+  }
+
+  update(slot: number, newest: Newest): void {
+    const before = this.ref(slot)
+    const { at } = cursor
+    const length = encode(newest)
+    this.#resize(slot, at + length)
+    this.#write(at, length)
+    this.#live += Number(isLive(newest.ref)) - Number(isLive(before))
+  }
+
+  insert(slot: number, key: Key, newest: Newest): void {
+    // A key without the prefix belongs before or after all others.
+    const isOuter = slot === 0 || slot === this.#count
+    if (this.#count === 0) this.#prefix = key
+    else if (isOuter && !key.startsWith(this.#prefix))
+      this.#become(Page.#of(this.owner, [this.#all], commonPrefix(key, this.#prefix)))
+    this.#insertSlot(slot)
+    const from = this.#prefix.length
+    const rest = key.length - from
+    const length = encode(newest)
+    const start = this.#offset(slot)
+    this.#resize(slot, start + varintBytes(rest) + rest + length)
+    let at = writeVarint(this.#bytes, start, rest)
+    for (let i = from; i < key.length; i++) this.#bytes[at++] = key.charCodeAt(i)
+    this.#write(at, length)
+    this.#live += Number(isLive(newest.ref))
+  }
+
+  remove(slot: number): void {
+    this.#live -= Number(isLive(this.ref(slot)))
+    this.#resize(slot, this.#offset(slot))
+    this.#offsets.copyWithin(slot, slot + 1, this.#count + 1)
+    this.#count -= 1
+  }
+
+  /** Moves the entries from `slot` on to a new page. */
+  splitAt(slot: number): Page {
+    const right = Page.#of(this.owner, [{ page: this, from: slot, to: this.#count }])
+    this.#become(Page.#of(this.owner, [{ page: this, from: 0, to: slot }]))
+    return right
+  }
+
+  /** Adds the entries of the next page. */
+  absorb(next: Page): void {
+    this.#become(Page.#of(this.owner, [this.#all, next.#all]))
+  }
+
+  get #all(): Part {
+    return { page: this, from: 0, to: this.#count }
+  }
+
+  /** A page of neighbouring entries, whose keys begin with `prefix`. */
+  static #of(owner: object, parts: readonly Part[], prefix: Key = prefixOf(parts)): Page {
+    const page = new Page(owner)
+    page.#prefix = prefix
+    for (const part of parts) page.#append(part)
+    return page
+  }
+
+  #append({ page, from, to }: Part): void {
+    const longer = page.#prefix.length - this.#prefix.length
+    const added = page.#prefix.slice(this.#prefix.length)
+    const dropped = Math.max(-longer, 0)
+    const most =
+      page.#offset(to) - page.#offset(from) + (to - from) * (longer + (longer > 0 ? 3 : 0))
+    this.#reserve(this.#count + to - from, this.usedBytes + most)
+    const source = page.#bytes
+    const target = this.#bytes
+    let at = this.usedBytes
+    for (let slot = from; slot < to; slot++) {
+      const rest = page.#enter(slot)
+      const start = cursor.at + dropped
+      const end = page.#offset(slot + 1)
+      at = writeVarint(target, at, rest + longer)
+      for (let i = 0; i < longer; i++) target[at++] = added.charCodeAt(i)
+      for (let i = start; i < end; i++) target[at++] = source[i] as number
+      this.#count += 1
+      this.#offsets[this.#count] = at
+    }
+    this.#live += page.liveBefore(to) - page.liveBefore(from)
+  }
+
+  #become(other: Page): void {
+    this.#prefix = other.#prefix
+    this.#count = other.#count
+    this.#live = other.#live
+    this.#offsets = other.#offsets
+    this.#bytes = other.#bytes
+  }
+
+  #offset(slot: number): number {
+    return this.#offsets[slot] as number
+  }
+
+  /** Moves the cursor to the key of an entry, and returns the length of this rest of the key. */
+  #enter(slot: number): number {
+    cursor.bytes = this.#bytes
+    cursor.at = this.#offset(slot)
+    return cursor.next()
+  }
+
+  #insertSlot(slot: number): void {
+    this.#reserve(this.#count + 1, this.usedBytes)
+    this.#offsets.copyWithin(slot + 1, slot, this.#count + 1)
+    this.#count += 1
+  }
+
+  /** Lets an entry end at `end`, and moves all later ones. */
+  #resize(slot: number, end: number): void {
+    const before = this.#offset(slot + 1)
+    const change = end - before
+    if (change === 0) return
+    const used = this.usedBytes
+    this.#reserve(this.#count, used + change)
+    this.#bytes.copyWithin(end, before, used)
+    for (let at = slot + 1; at <= this.#count; at++) this.#offsets[at] = this.#offset(at) + change
+  }
+
+  #reserve(count: number, bytes: number): void {
+    if (count >= this.#offsets.length) {
+      const offsets = new Uint32Array(roundUp(count + 1, STEP_SLOTS))
+      offsets.set(this.#offsets)
+      this.#offsets = offsets
+    }
+    if (bytes > this.#bytes.length) {
+      const grown = new Uint8Array(roundUp(bytes, STEP_BYTES))
+      grown.set(this.#bytes)
+      this.#bytes = grown
+    }
+  }
+
+  /** Copies the encoded version. */
+  #write(start: number, length: number): void {
+    for (let at = 0; at < length; at++) this.#bytes[start + at] = encoded[at] as number
+  }
+}
+
+/** The entries of a page in [from, to). */
+interface Part {
+  readonly page: Page
+  readonly from: number
+  readonly to: number
+}
+
+function prefixOf(parts: readonly Part[]): Key {
+  const filled = parts.filter(({ from, to }) => from < to)
+  const first = filled[0]
+  const last = filled[filled.length - 1]
+  if (first === undefined || last === undefined) return ''
+  return commonPrefix(first.page.key(first.from), last.page.key(last.to - 1))
+}
+
+function commonPrefix(a: Key, b: Key): Key {
+  let length = 0
+  while (length < a.length && a.charCodeAt(length) === b.charCodeAt(length)) length += 1
+  return a.slice(0, length)
+}
+
+/** Encodes a version into {@link encoded}, and returns its length. */
+function encode({ ref, createRevision, version, lease }: Newest): number {
+  for (let at = 0, rest = ref; at < REF_BYTES; at++, rest = Math.floor(rest / 256))
+    encoded[at] = rest
+  const at = writeVarint(encoded, REF_BYTES, createRevision)
+  if (lease === 0n) return writeVarint(encoded, at, version * 2)
+  return writeVarint64(encoded, writeVarint(encoded, at, version * 2 + HAS_LEASE), lease)
+}
+
+function readRef(bytes: Uint8Array, at: number): Ref {
+  const low =
+    (bytes[at] as number) |
+    ((bytes[at + 1] as number) << 8) |
+    ((bytes[at + 2] as number) << 16) |
+    ((bytes[at + 3] as number) << 24)
+  return (low >>> 0) + ((bytes[at + 4] as number) | ((bytes[at + 5] as number) << 8)) * 2 ** 32
+}
+
+function roundUp(value: number, step: number): number {
+  return Math.ceil(value / step) * step
+}

@@ -1,0 +1,294 @@
+import { PAGE_BYTES } from '../sizes.ts'
+import type { Key } from '../key.ts'
+import { type Newest, Page } from './page.ts'
+
+/** The maximum number of children of an inner node. */
+const CAPACITY = 64
+
+/**
+ * Copy on write: a tree may modify only nodes that carry its current token, and copies all others.
+ */
+type Owner = object
+
+interface Inner {
+  readonly owner: Owner
+  readonly children: TreeNode[]
+  /**
+   * `keys[i]` separates children: greater than all keys in `children[i]`, and not greater than any
+   * in `children[i + 1]`.
+   */
+  readonly keys: Key[]
+  /** The number of live keys in the subtree. */
+  live: number
+}
+
+type TreeNode = Page | Inner
+
+type Successor = (previous: Newest | null) => Newest
+
+/** An immutable version of the tree. */
+export type Root = TreeNode
+
+/**
+ * A B+tree from keys to their newest versions, with copy on write. Writes modify nodes in place
+ * until {@link freeze}; afterwards, the first write to a node shared with the frozen tree copies
+ * it. Every node counts the live keys below it, so that counting an interval takes logarithmic
+ * time.
+ */
+export class Tree {
+  #owner: Owner = {}
+  #root: TreeNode = new Page(this.#owner)
+  /** The separator between the last split node and its new sibling. */
+  #separator: Key = ''
+  #entries = 0
+
+  get root(): Root {
+    return this.#root
+  }
+
+  /** The number of keys, including deleted ones. */
+  get entries(): number {
+    return this.#entries
+  }
+
+  get live(): number {
+    return this.#root.live
+  }
+
+  /** Loads the next page in order, which must have keys, into a tree that was never frozen. */
+  append(read: (owner: Owner) => Page): void {
+    const page = read(this.#owner)
+    if (this.#entries === 0) this.#root = page
+    else this.#replaceRoot(this.#root, this.#appendBelow(this.#root, page))
+    this.#entries += page.count
+  }
+
+  /** Returns an immutable view of the current tree. */
+  freeze(): Root {
+    this.#owner = {}
+    return this.#root
+  }
+
+  get(key: Key): Newest | null {
+    return newestOf(this.#root, key)
+  }
+
+  /** Sets the newest version of `key` to the one that follows the previous version, if any. */
+  set(key: Key, next: Successor): void {
+    const root = this.#own(this.#root)
+    this.#replaceRoot(root, this.#setBelow(root, key, next))
+  }
+
+  /** Removes `key` if it exists. */
+  remove(key: Key): void {
+    if (this.get(key) === null) return
+    const root = this.#own(this.#root)
+    this.#removeBelow(root, key)
+    this.#entries -= 1
+    this.#root = root.children !== null && root.children.length === 1 ? childOf(root, 0) : root
+  }
+
+  #replaceRoot(root: TreeNode, sibling: TreeNode | null): void {
+    this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
+  }
+
+  /** Returns the new right sibling of the node, if it has one. */
+  #appendBelow(node: TreeNode, page: Page): TreeNode | null {
+    if (node.children === null) {
+      this.#separator = page.separator()
+      return page
+    }
+    const at = node.keys.length
+    node.live += page.live
+    return this.#addSibling(node, at, this.#appendBelow(childOf(node, at), page))
+  }
+
+  /** Returns the new right sibling if the node was split. */
+  #setBelow(node: TreeNode, key: Key, next: Successor): TreeNode | null {
+    if (node.children === null) return this.#setInPage(node, key, next)
+    const before = node.live
+    const at = upperBound(node.keys, key)
+    const child = this.#ownChild(node, at)
+    const liveBefore = child.live
+    const sibling = this.#setBelow(child, key, next)
+    node.live = before + child.live + (sibling?.live ?? 0) - liveBefore
+    return this.#addSibling(node, at, sibling)
+  }
+
+  /** Adds the new sibling of a child, if there is one. Returns that of the node if it was split. */
+  #addSibling(node: Inner, at: number, sibling: TreeNode | null): Inner | null {
+    if (sibling === null) return null
+    node.keys.splice(at, 0, this.#separator)
+    node.children.splice(at + 1, 0, sibling)
+    return node.children.length > CAPACITY ? this.#splitInner(node, at + 1) : null
+  }
+
+  /** Ascending keys leave full nodes behind, instead of half-full ones. */
+  #setInPage(page: Page, key: Key, next: Successor): Page | null {
+    const slot = page.find(key)
+    if (slot >= 0) {
+      page.update(slot, next(page.newest(slot)))
+      return null
+    }
+    this.#entries += 1
+    page.insert(~slot, key, next(null))
+    if (page.usedBytes <= PAGE_BYTES || page.count === 1) return null
+    const isLast = ~slot === page.count - 1
+    const sibling = page.splitAt(isLast ? page.count - 1 : page.count >> 1)
+    this.#separator = sibling.separator()
+    return sibling
+  }
+
+  #splitInner(node: Inner, grewAt: number): Inner {
+    const isLast = grewAt === node.children.length - 1
+    const at = isLast ? node.children.length - 2 : node.children.length >> 1
+    const [separator, ...keys] = node.keys.splice(at)
+    this.#separator = separator as Key
+    const sibling = inner(this.#owner, keys, node.children.splice(at + 1))
+    node.live -= sibling.live
+    return sibling
+  }
+
+  #removeBelow(node: TreeNode, key: Key): void {
+    if (node.children === null) return node.remove(node.find(key))
+    const at = upperBound(node.keys, key)
+    const child = this.#ownChild(node, at)
+    const before = child.live
+    this.#removeBelow(child, key)
+    node.live += child.live - before
+    if (fill(child) < 1 / 4 && node.children.length > 1) this.#merge(node, at)
+  }
+
+  /** Merges a sparse child with a sibling if the result leaves room for more. */
+  #merge(node: Inner, at: number): void {
+    const left = at === 0 ? 0 : at - 1
+    const a = this.#ownChild(node, left)
+    const b = childOf(node, left + 1)
+    if (fill(a) + fill(b) > 3 / 4) return
+    if (a.children === null) {
+      if (b.children !== null) return
+      a.absorb(b)
+    } else {
+      if (b.children === null) return
+      a.keys.push(node.keys[left] ?? '', ...b.keys)
+      a.children.push(...b.children)
+      a.live += b.live
+    }
+    node.keys.splice(left, 1)
+    node.children.splice(left + 1, 1)
+  }
+
+  #ownChild(node: Inner, at: number): TreeNode {
+    const child = childOf(node, at)
+    const owned = this.#own(child)
+    if (owned !== child) node.children[at] = owned
+    return owned
+  }
+
+  #own(node: TreeNode): TreeNode {
+    if (node.owner === this.#owner) return node
+    if (node.children === null) return node.copyFor(this.#owner)
+    const { keys, children, live } = node
+    return { owner: this.#owner, children: children.slice(), keys: keys.slice(), live }
+  }
+}
+
+/** The newest version of a key, which may be a tombstone; null if there is none. */
+export function newestOf(root: Root, key: Key): Newest | null {
+  const page = pageOf(root, key)
+  const slot = page.find(key)
+  return slot < 0 ? null : page.newest(slot)
+}
+
+/**
+ * Visits the entries with keys in [from, to), in order, until `visit` returns false. Returns
+ * whether it reached the end.
+ */
+export function scan(
+  node: Root,
+  bounds: { readonly from: Key; readonly to: Key | null },
+  visit: (page: Page, slot: number) => boolean,
+): boolean {
+  const { from, to } = bounds
+  if (node.children === null) {
+    const end = to === null ? node.count : slotFrom(node, to)
+    for (let slot = slotFrom(node, from); slot < end; slot++) {
+      if (!visit(node, slot)) return false
+    }
+    return true
+  }
+  const last = to === null ? node.keys.length : lowerBound(node.keys, to)
+  for (let at = upperBound(node.keys, from); at <= last; at++) {
+    if (!scan(childOf(node, at), bounds, visit)) return false
+  }
+  return true
+}
+
+/** The pages with keys, in order. */
+export function* pagesOf(node: Root): Generator<Page, void, undefined> {
+  if (node.children !== null) for (const child of node.children) yield* pagesOf(child)
+  else if (node.count > 0) yield node
+}
+
+/** The number of live keys less than `key`. */
+export function rank(root: Root, key: Key): number {
+  let node = root
+  let before = 0
+  while (node.children !== null) {
+    const at = upperBound(node.keys, key)
+    for (let i = 0; i < at; i++) before += childOf(node, i).live
+    node = childOf(node, at)
+  }
+  return before + node.liveBefore(slotFrom(node, key))
+}
+
+function pageOf(root: Root, key: Key): Page {
+  let node = root
+  while (node.children !== null) node = childOf(node, upperBound(node.keys, key))
+  return node
+}
+
+/** The first slot whose key is not less than `key`. */
+function slotFrom(page: Page, key: Key): number {
+  const slot = page.find(key)
+  return slot < 0 ? ~slot : slot
+}
+
+function inner(owner: Owner, keys: Key[], children: TreeNode[]): Inner {
+  let live = 0
+  for (const child of children) live += child.live
+  return { owner, children, keys, live }
+}
+
+/** How full a node is, from 0 to 1. */
+function fill(node: TreeNode): number {
+  return node.children === null ? node.usedBytes / PAGE_BYTES : node.children.length / CAPACITY
+}
+
+function childOf(node: Inner, at: number): TreeNode {
+  return node.children[at] as TreeNode
+}
+
+/** The first index whose key is not less than `key`. */
+function lowerBound(keys: readonly Key[], key: Key): number {
+  let low = 0
+  let high = keys.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((keys[middle] as Key) < key) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** The first index whose key is greater than `key`. */
+function upperBound(keys: readonly Key[], key: Key): number {
+  let low = 0
+  let high = keys.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((keys[middle] as Key) <= key) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,381 @@
+import { SEGMENT_SLOTS } from '../sizes.ts'
+import type { Ancestry } from './columns.ts'
+import type { Change } from './record.ts'
+import { NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
+import { Segment } from './segment.ts'
+
+/** Segments rewritten per call, to keep pauses short. */
+const SEGMENTS_AT_ONCE = 4
+
+/** An immutable view of the log; changes from `end` on are not part of it. */
+export interface LogView {
+  readonly segments: readonly Segment[]
+  /** The first sequence number of each segment, in one array for fast binary search. */
+  readonly firsts: readonly Sequence[]
+  readonly end: Sequence
+}
+
+/** The position of a record. */
+export interface Located {
+  readonly segment: Segment
+  readonly slot: number
+}
+
+/**
+ * All changes that are not compacted, in order of revision. It stores all data of each version; the
+ * tree only refers to it. Copied on write by segments.
+ */
+export class ChangeLog implements LogView {
+  #owner: object = {}
+  #segments: Segment[] = []
+  #firsts: Sequence[] = []
+  /** A frozen view shares the two arrays. */
+  #shared = false
+  #end: Sequence = 1
+  #allocatedBytes = 0
+  #freeBytes = 0
+  #releasedBytes = 0
+  #writtenBytes = 0
+  /** Mostly dead segments for {@link reclaim}, by their first sequence numbers. */
+  readonly #wasteful = new Set<Sequence>()
+  readonly #segmentBytes: number
+
+  constructor(segmentBytes: number) {
+    this.#segmentBytes = segmentBytes
+  }
+
+  /** A log of segments in any order, up to `end`. */
+  static of(segments: readonly Segment[], end: Sequence, segmentBytes: number): ChangeLog {
+    const log = new ChangeLog(segmentBytes)
+    log.#segments = segments.toSorted((a, b) => a.first - b.first)
+    log.#firsts = log.#segments.map(({ first }) => first)
+    log.#end = end
+    for (const segment of segments) {
+      log.#allocatedBytes += segment.allocatedBytes
+      log.#freeBytes += segment.allocatedBytes - segment.liveBytes
+      log.#noteWaste(segment)
+    }
+    return log
+  }
+
+  /** The sequence number of the next change. */
+  get end(): Sequence {
+    return this.#end
+  }
+
+  get segments(): readonly Segment[] {
+    return this.#segments
+  }
+
+  get firsts(): readonly Sequence[] {
+    return this.#firsts
+  }
+
+  /** Size of all buffers. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes
+  }
+
+  /** The part of {@link allocatedBytes} without readable data. */
+  get freeBytes(): number {
+    return this.#freeBytes
+  }
+
+  /** Total size of all buffers ever released. A reader of a frozen view may still retain them. */
+  get releasedBytes(): number {
+    return this.#releasedBytes
+  }
+
+  /** Total size of all records ever written to memory: new ones, and those of rewritten segments. */
+  get writtenBytes(): number {
+    return this.#writtenBytes
+  }
+
+  /** Returns an immutable view of the current log. */
+  freeze(): LogView {
+    this.#owner = {}
+    this.#shared = true
+    return { segments: this.#segments, firsts: this.#firsts, end: this.#end }
+  }
+
+  /** Appends a change. `previous` is the newest version of its key, or NO_REF. */
+  append(change: Change, previous: Ref): void {
+    const tail = this.#tailFor(change)
+    const allocated = tail.allocatedBytes
+    const used = tail.usedBytes
+    tail.append(this.#end, change, this.#ancestry(previous), this.#segmentBytes)
+    this.#allocatedBytes += tail.allocatedBytes - allocated
+    this.#freeBytes += tail.allocatedBytes - allocated - (tail.usedBytes - used)
+    this.#writtenBytes += tail.usedBytes - used
+    this.#end += 1
+  }
+
+  /** The record of a version; null if it was compacted. */
+  locate(ref: Ref): Located | null {
+    return locate(this, ref)
+  }
+
+  /** The oldest version of a key at or after `from`, searched from its latest version. */
+  oldestFrom(newest: Ref, from: Sequence): Located | null {
+    let found: Located | null = null
+    for (let ref = newest; ref !== NO_REF && sequenceOf(ref) >= from;) {
+      const next = this.locate(ref)
+      if (next === null) break
+      found = next
+      const jump = next.segment.jump(next.slot)
+      const reaches = jump !== NO_REF && sequenceOf(jump) >= from && this.locate(jump) !== null
+      ref = reaches ? jump : next.segment.previous(next.slot)
+    }
+    return found
+  }
+
+  /** Marks a change as unreadable. Returns false if it already was. */
+  markDead(sequence: Sequence): boolean {
+    const at = segmentIndex(this.#firsts, sequence)
+    const slot = this.#segments[at]?.slotOf(sequence) ?? -1
+    if (slot < 0 || this.#segments[at]?.isDead(slot) === true) return false
+    const segment = this.#ownSegment(at)
+    this.#freeBytes += segment.markDead(slot)
+    this.#noteWaste(segment)
+    return true
+  }
+
+  /** Releases the links of the segments that end in (from, to]: all that they lead to is compacted. */
+  dropLinks(from: Sequence, to: Sequence): void {
+    const end = segmentIndex(this.#firsts, to)
+    for (let at = Math.max(segmentIndex(this.#firsts, from), 0); at < end; at++) {
+      const segment = this.#segments[at] as Segment
+      if (!segment.columns.hasLinks) continue
+      this.#ownArrays()
+      this.#segments[at] = segment.withoutLinks(this.#owner)
+    }
+  }
+
+  #noteWaste(segment: Segment): void {
+    if (segment.deadBytes * 2 >= segment.usedBytes && needsNoFile(segment))
+      this.#wasteful.add(segment.first)
+  }
+
+  /** Whether {@link reclaim} has work to do. */
+  get hasWaste(): boolean {
+    // The last segment is still growing, and is reclaimed later.
+    return this.#wasteful.size > Number(this.#wasteful.has(this.#firsts.at(-1) ?? 0))
+  }
+
+  /**
+   * Rewrites some mostly dead segments, merged with small neighbours, so that memory and the number
+   * of segments are proportional to the live data. At least half of the rewritten data is freed or
+   * merged.
+   */
+  reclaim(): void {
+    let left = SEGMENTS_AT_ONCE
+    for (const first of this.#wasteful) {
+      const at = segmentIndex(this.#firsts, first)
+      const segment = this.#segments[at]
+      if (segment?.first !== first || !needsNoFile(segment)) {
+        this.#wasteful.delete(first)
+      } else if (at < this.#segments.length - 1) {
+        this.#rewrite(...this.#rangeAround(at))
+        left -= 1
+      }
+      if (left === 0) return
+    }
+  }
+
+  /**
+   * Rewrites a segment without its dead records, unless that has happened, or it is the last one.
+   * `loaded` is a copy with the records in memory.
+   */
+  rewrite({ first, records }: Segment, loaded: Segment): void {
+    const at = segmentIndex(this.#firsts, first)
+    if (this.#segments[at]?.records !== records || at === this.#segments.length - 1) return
+    records.loadFrom(loaded.records)
+    this.#rewrite(...this.#rangeAround(at))
+  }
+
+  /**
+   * Defragmentation: rewrites the first segment from `from` on that has unused memory, merged with
+   * small neighbours. Returns where to continue, or 0 at the end.
+   */
+  tidy(from: Sequence): Sequence {
+    const last = this.#segments.length - 1
+    for (let at = Math.max(segmentIndex(this.#firsts, from), 0); at < last; at++) {
+      const segment = this.#segments[at] as Segment
+      if (segment.first < from || isTidy(segment)) continue
+      const next = this.#firsts[at + 1] ?? 0
+      this.#rewrite(...this.#rangeAround(at))
+      return next
+    }
+    return 0
+  }
+
+  /** A segment together with small neighbours that fit into the same one. */
+  #rangeAround(at: number): [from: number, to: number] {
+    const last = this.#segments.length - 1
+    let from = at
+    let to = at + 1
+    let bytes = 0
+    let count = 0
+    const joins = (index: number): boolean => {
+      const segment = this.#segments[index]
+      if (segment === undefined || index === last) return false
+      if (index !== at && !needsNoFile(segment)) return false
+      if (bytes + segment.liveBytes > this.#segmentBytes / 2) return false
+      if (count + segment.liveCount > SEGMENT_SLOTS / 2) return false
+      bytes += segment.liveBytes
+      count += segment.liveCount
+      return true
+    }
+    if (joins(at)) {
+      while (joins(from - 1)) from -= 1
+      while (joins(to)) to += 1
+    }
+    return [from, to]
+  }
+
+  #rewrite(from: number, to: number): void {
+    const old = this.#segments.slice(from, to)
+    const merged = Segment.merged(old, this.#owner)
+    for (const segment of old) {
+      this.#wasteful.delete(segment.first)
+      // Frozen views can read it from its file.
+      segment.records.evict()
+      this.#allocatedBytes -= segment.allocatedBytes
+      this.#releasedBytes += segment.allocatedBytes
+      this.#freeBytes -= segment.allocatedBytes - segment.liveBytes
+    }
+    this.#allocatedBytes += merged?.allocatedBytes ?? 0
+    this.#writtenBytes += merged?.usedBytes ?? 0
+    this.#ownArrays()
+    this.#segments.splice(from, to - from, ...(merged === null ? [] : [merged]))
+    this.#firsts.splice(from, to - from, ...(merged === null ? [] : [merged.first]))
+  }
+
+  #tailFor(change: Change): Segment {
+    const tail = this.#segments[this.#segments.length - 1]
+    if (tail?.hasRoomFor(this.#end, change, this.#segmentBytes) === true) return tail
+    tail?.columns.trim()
+    const segment = Segment.startingAt(this.#end, change.main, this.#owner, this.#segmentBytes)
+    this.#allocatedBytes += segment.allocatedBytes
+    this.#freeBytes += segment.allocatedBytes
+    this.#ownArrays()
+    this.#segments.push(segment)
+    this.#firsts.push(segment.first)
+    return segment
+  }
+
+  /**
+   * Each version refers to the previous one and to one further back. Together they form a
+   * skew-binary list (Myers 1983), in which every earlier version is reachable in a logarithmic
+   * number of steps.
+   */
+  #ancestry(previous: Ref): Ancestry {
+    const found = previous === NO_REF ? null : this.locate(previous)
+    if (found === null) return NO_ANCESTRY
+    const { segment, slot } = found
+    const span = segment.span(slot)
+    const near = span === 0 ? null : this.locate(segment.jump(slot))
+    if (near === null || near.segment.span(near.slot) !== span) {
+      return { previous, jump: previous, span: 1 }
+    }
+    return { previous, jump: near.segment.jump(near.slot), span: 2 * span + 1 }
+  }
+
+  #ownSegment(at: number): Segment {
+    const segment = this.#segments[at] as Segment
+    if (segment.owner === this.#owner) return segment
+    const copy = segment.copyFor(this.#owner)
+    this.#ownArrays()
+    this.#segments[at] = copy
+    return copy
+  }
+
+  #ownArrays(): void {
+    if (!this.#shared) return
+    this.#segments = this.#segments.slice()
+    this.#firsts = this.#firsts.slice()
+    this.#shared = false
+  }
+}
+
+/** Segments in files are left to the cleaner: only the removal of a whole file frees disk space. */
+function needsNoFile({ records, liveCount }: Segment): boolean {
+  return records.placeOf() === null || liveCount === 0
+}
+
+/** Whether rewriting a segment would free no memory. */
+function isTidy(segment: Segment): boolean {
+  return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
+}
+
+const NO_ANCESTRY: Ancestry = { previous: NO_REF, jump: NO_REF, span: 0 }
+
+/** The record of a version; null if it was compacted. */
+export function locate(view: LogView, ref: Ref): Located | null {
+  const sequence = sequenceOf(ref)
+  const segment = view.segments[segmentIndex(view.firsts, sequence)]
+  if (segment === undefined) return null
+  const slot = segment.slotOf(sequence)
+  return slot < 0 ? null : { segment, slot }
+}
+
+/** The latest version of a key before `end`, searched from any later version. */
+export function newestBefore(view: LogView, newest: Ref, end: Sequence): Ref {
+  let ref = newest
+  while (ref !== NO_REF && sequenceOf(ref) >= end) {
+    const found = locate(view, ref)
+    if (found === null) return NO_REF
+    const jump = found.segment.jump(found.slot)
+    const isBeyond = jump === NO_REF || sequenceOf(jump) < end
+    ref = isBeyond ? found.segment.previous(found.slot) : jump
+  }
+  return ref
+}
+
+/** Visits the changes in [from, to), in order, until `visit` returns false. */
+export function forEachChange(
+  view: LogView,
+  range: { readonly from: Sequence; readonly to: Sequence },
+  visit: (segment: Segment, slot: number) => boolean | void,
+): void {
+  const { segments } = view
+  const to = Math.min(range.to, view.end)
+  for (let at = Math.max(segmentIndex(view.firsts, range.from), 0); at < segments.length; at++) {
+    const segment = segments[at] as Segment
+    if (segment.first >= to) return
+    const end = segment.slotFrom(to)
+    for (let slot = segment.slotFrom(range.from); slot < end; slot++) {
+      if (visit(segment, slot) === false) return
+    }
+  }
+}
+
+/** The sequence number of the first change after revision `main`. */
+export function endOfRevision(view: LogView, main: number): Sequence {
+  const { segments } = view
+  let low = 0
+  let high = segments.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((segments[middle] as Segment).main(0) <= main) low = middle + 1
+    else high = middle
+  }
+  const segment = segments[low - 1]
+  if (segment !== undefined) {
+    const slot = segment.slotAfterRevision(main)
+    if (slot < segment.count) return Math.min(segment.sequenceAt(slot), view.end)
+  }
+  return Math.min(segments[low]?.first ?? view.end, view.end)
+}
+
+/** The last segment that starts at or before `sequence`; -1 if there is none. */
+export function segmentIndex(firsts: readonly Sequence[], sequence: Sequence): number {
+  let low = 0
+  let high = firsts.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((firsts[middle] as Sequence) <= sequence) low = middle + 1
+    else high = middle
+  }
+  return low - 1
+}

@@ -1,0 +1,76 @@
+/**
+ * The columns of a segment in a file. Distances are small numbers, so a record takes 2 to 15 bytes
+ * instead of 8 to 36 in memory.
+ */
+import { VarintReader, writeVarint } from '../../bytes/varint.ts'
+import { Columns } from './columns.ts'
+import { NO_REF } from '../ref.ts'
+
+const HAS_SEQUENCES = 1
+const HAS_LINKS = 2
+
+/** Six varints of up to eight bytes. */
+const MAX_ROW_BYTES = 48
+
+/** Shared by all calls, none of which is interrupted: a transfer encodes all segments twice. */
+let scratch = new Uint8Array(0)
+
+/** Encodes the first `count` rows. */
+export function encodeColumns(columns: Columns, count: number): Uint8Array {
+  if (scratch.length <= count * MAX_ROW_BYTES) scratch = new Uint8Array(1 + count * MAX_ROW_BYTES)
+  const bytes = scratch
+  const hasSequences = count > 0 && columns.sequence(count - 1) !== columns.first + count - 1
+  const hasLinks = columns.hasLinks
+  bytes[0] = (hasSequences ? HAS_SEQUENCES : 0) | (hasLinks ? HAS_LINKS : 0)
+  let at = 1
+  let main = columns.firstRevision
+  let next = columns.first
+  for (let slot = 0; slot < count; slot++) {
+    const sequence = columns.sequence(slot)
+    at = writeVarint(bytes, at, columns.offset(slot + 1) - columns.offset(slot))
+    at = writeVarint(bytes, at, 2 * (columns.main(slot) - main) + Number(columns.isTombstone(slot)))
+    main = columns.main(slot)
+    if (hasSequences) at = writeVarint(bytes, at, sequence - next)
+    next = sequence + 1
+    if (!hasLinks) continue
+    const previous = columns.previous(slot)
+    // Both are refs of earlier changes, so the distance is at least 1.
+    at = writeVarint(bytes, at, previous === NO_REF ? 0 : 2 * sequence - previous)
+    if (previous === NO_REF) continue
+    at = writeVarint(bytes, at, 2 * sequence - columns.jump(slot))
+    at = writeVarint(bytes, at, columns.span(slot))
+  }
+  return bytes.slice(0, at)
+}
+
+/** Decodes `count` rows, whose bytes a checksum protects. */
+export function decodeColumns(
+  bytes: Uint8Array,
+  { first, firstRevision, count }: Pick<Columns, 'first' | 'firstRevision' | 'count'>,
+): Columns {
+  const columns = new Columns(first, firstRevision, count)
+  const reader = new VarintReader()
+  reader.bytes = bytes
+  const flags = reader.next()
+  let end = 0
+  let main = firstRevision
+  let next = first
+  for (let slot = 0; slot < count; slot++) {
+    end += reader.next()
+    const revision = reader.next()
+    main += Math.floor(revision / 2)
+    const sequence = flags & HAS_SEQUENCES ? next + reader.next() : next
+    next = sequence + 1
+    const distance = flags & HAS_LINKS ? reader.next() : 0
+    const ancestry =
+      distance === 0
+        ? { previous: NO_REF, jump: NO_REF, span: 0 }
+        : {
+            previous: 2 * sequence - distance,
+            jump: 2 * sequence - reader.next(),
+            span: reader.next(),
+          }
+    columns.append({ sequence, main, tombstone: revision % 2 === 1, ancestry, end })
+  }
+  return columns
+}

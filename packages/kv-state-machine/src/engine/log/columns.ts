@@ -1,0 +1,175 @@
+import { NO_REF, type Ref, type Sequence } from '../ref.ts'
+
+/** References to older versions of the same key. */
+export interface Ancestry {
+  readonly previous: Ref
+  /** A version further back, so that a search through n versions takes O(log n) steps. */
+  readonly jump: Ref
+  /** The number of versions that the jump skips. */
+  readonly span: number
+}
+
+/** What the columns hold of one record. */
+export interface Row {
+  readonly sequence: Sequence
+  readonly main: number
+  readonly tombstone: boolean
+  readonly ancestry: Ancestry
+  /** The offset of the next record. */
+  readonly end: number
+}
+
+const FIRST_SLOTS = 64
+
+/** Sequence numbers and revisions take 32 bits each, as distances from those of the first record. */
+const MAX_DISTANCE = 2 ** 31
+
+/**
+ * What has to be known of the records of a segment without reading them. Rows are only appended, so
+ * frozen views of the log can share them.
+ */
+export class Columns {
+  readonly first: Sequence
+  readonly firstRevision: number
+  #count = 0
+  /** The offset of each record, and the end of the last one. */
+  #offsets: Uint32Array
+  /** Twice the distance from the first revision, plus one for a tombstone. */
+  #revisions: Uint32Array
+  /** The distance from the first sequence number; null while they are consecutive. */
+  #sequences: Uint32Array | null = null
+  /** Previous version, jump and span of each record; null while no key has an earlier version. */
+  #links: Float64Array | null = null
+
+  /** `slots` is the initial capacity. */
+  constructor(first: Sequence, firstRevision: number, slots: number = FIRST_SLOTS) {
+    this.first = first
+    this.firstRevision = firstRevision
+    this.#offsets = new Uint32Array(slots + 1)
+    this.#revisions = new Uint32Array(slots)
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** Whether a record has an earlier version of its key. */
+  get hasLinks(): boolean {
+    return this.#links !== null
+  }
+
+  /** Whether a row can be added. */
+  reaches(sequence: Sequence, main: number): boolean {
+    return sequence - this.first < MAX_DISTANCE && main - this.firstRevision < MAX_DISTANCE
+  }
+
+  append({ sequence, main, tombstone, ancestry, end }: Row): void {
+    const slot = this.#count
+    if (slot === this.#revisions.length) this.#grow()
+    if (sequence !== this.first + slot) this.#sequences ??= this.#consecutive()
+    if (this.#sequences !== null) this.#sequences[slot] = sequence - this.first
+    if (ancestry.previous !== NO_REF) {
+      this.#links ??= new Float64Array(3 * this.#revisions.length)
+      this.#links[3 * slot] = ancestry.previous
+      this.#links[3 * slot + 1] = ancestry.jump
+      this.#links[3 * slot + 2] = ancestry.span
+    }
+    this.#revisions[slot] = 2 * (main - this.firstRevision) + (tombstone ? 1 : 0)
+    this.#offsets[slot + 1] = end
+    this.#count += 1
+  }
+
+  /** Releases unused memory: no row follows. */
+  trim(): void {
+    this.#resize(this.#count)
+  }
+
+  /** The same rows without links, which take most of the memory. No row may follow. */
+  withoutLinks(): Columns {
+    const columns = new Columns(this.first, this.firstRevision, 0)
+    columns.#count = this.#count
+    columns.#offsets = this.#offsets
+    columns.#revisions = this.#revisions
+    columns.#sequences = this.#sequences
+    return columns
+  }
+
+  /** The offset of a record, or the end of the last one. */
+  offset(slot: number): number {
+    return this.#offsets[slot] as number
+  }
+
+  sequence(slot: number): Sequence {
+    return this.first + (this.#sequences === null ? slot : (this.#sequences[slot] as number))
+  }
+
+  /** The slot of a change, or -1 if there is none. */
+  slotOf(sequence: Sequence): number {
+    const slot = this.slotFrom(sequence)
+    return slot < this.#count && this.sequence(slot) === sequence ? slot : -1
+  }
+
+  /** The first slot at or after `sequence`; `count` if there is none. */
+  slotFrom(sequence: Sequence): number {
+    if (this.#sequences === null) return Math.min(Math.max(sequence - this.first, 0), this.#count)
+    return this.#search((slot) => this.sequence(slot) < sequence)
+  }
+
+  /** The first slot of a revision above `main`; `count` if there is none. */
+  slotAfterRevision(main: number): number {
+    return this.#search((slot) => this.main(slot) <= main)
+  }
+
+  main(slot: number): number {
+    return this.firstRevision + ((this.#revisions[slot] as number) >>> 1)
+  }
+
+  isTombstone(slot: number): boolean {
+    return ((this.#revisions[slot] as number) & 1) === 1
+  }
+
+  previous(slot: number): Ref {
+    return this.#links === null ? NO_REF : (this.#links[3 * slot] as number)
+  }
+
+  jump(slot: number): Ref {
+    return this.#links === null ? NO_REF : (this.#links[3 * slot + 1] as number)
+  }
+
+  span(slot: number): number {
+    return this.#links === null ? 0 : (this.#links[3 * slot + 2] as number)
+  }
+
+  #search(isBefore: (slot: number) => boolean): number {
+    let low = 0
+    let high = this.#count
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (isBefore(middle)) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  #consecutive(): Uint32Array {
+    const sequences = new Uint32Array(this.#revisions.length)
+    for (let slot = 0; slot < this.#count; slot++) sequences[slot] = slot
+    return sequences
+  }
+
+  #grow(): void {
+    this.#resize(2 * this.#count)
+  }
+
+  #resize(slots: number): void {
+    this.#offsets = resized(this.#offsets, new Uint32Array(slots + 1))
+    this.#revisions = resized(this.#revisions, new Uint32Array(slots))
+    if (this.#sequences !== null) this.#sequences = resized(this.#sequences, new Uint32Array(slots))
+    if (this.#links !== null) this.#links = resized(this.#links, new Float64Array(3 * slots))
+  }
+}
+
+function resized<Column extends Uint32Array | Float64Array>(from: Column, to: Column): Column {
+  to.set(from.length > to.length ? from.subarray(0, to.length) : from)
+  return to
+}

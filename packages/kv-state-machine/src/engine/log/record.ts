@@ -1,0 +1,140 @@
+/**
+ * A record of the history: room for a checksum, the index of the change within its revision, and
+ * the pair as etcd's `mvccpb.KeyValue`. So the bytes that etcd stores and hashes are in the record,
+ * for a deletion those of the key alone.
+ */
+import { crc32 } from '@coracle/raft-core/codec'
+import { VarintReader, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
+import type { KeyValue } from '../key-value.ts'
+import type { Key } from '../key.ts'
+
+/** The data of one change. */
+export interface Change {
+  readonly key: Key
+  /** The revision, and the index of the change within it (from 0). */
+  readonly main: number
+  readonly sub: number
+  readonly tombstone: boolean
+  readonly createRevision: number
+  readonly version: number
+  readonly lease: bigint
+  readonly value: Uint8Array
+}
+
+/** For the CRC-32 of the rest of the record, which only files have. */
+const CHECKSUM_BYTES = 4
+/** The most that a record has besides its key and value. */
+const OVERHEAD_BYTES = 64
+
+const KEY = 0x0a
+const CREATE_REVISION = 0x10
+const MOD_REVISION = 0x18
+const VERSION = 0x20
+const VALUE = 0x2a
+const LEASE = 0x30
+
+const EMPTY = new Uint8Array(0)
+
+/** An upper bound for the size of a record. */
+export function maxRecordBytes({ key, value }: Change): number {
+  return OVERHEAD_BYTES + key.length + value.length
+}
+
+/** Writes a record at `start`, and returns its end. */
+export function writeRecord(target: Uint8Array, start: number, change: Change): number {
+  const { key, value, lease } = change
+  let at = writeVarint(target, start + CHECKSUM_BYTES, change.sub)
+  if (key.length > 0) {
+    target[at++] = KEY
+    at = writeVarint(target, at, key.length)
+    for (let i = 0; i < key.length; i++) target[at++] = key.charCodeAt(i)
+  }
+  if (change.tombstone) return at
+  target[at++] = CREATE_REVISION
+  at = writeVarint(target, at, change.createRevision)
+  target[at++] = MOD_REVISION
+  at = writeVarint(target, at, change.main)
+  target[at++] = VERSION
+  at = writeVarint(target, at, change.version)
+  if (value.length > 0) {
+    target[at++] = VALUE
+    at = writeVarint(target, at, value.length)
+    target.set(value, at)
+    at += value.length
+  }
+  if (lease === 0n) return at
+  target[at++] = LEASE
+  return writeVarint64(target, at, lease)
+}
+
+/** Writes the checksum of a record. */
+export function sealRecord(record: Uint8Array): void {
+  const checksum = crc32(view(record, CHECKSUM_BYTES))
+  for (let at = 0; at < CHECKSUM_BYTES; at++) record[at] = checksum >>> (8 * at)
+}
+
+/** Whether a sealed record has its checksum. */
+export function isIntact(record: Uint8Array): boolean {
+  if (record.length <= CHECKSUM_BYTES) return false
+  const checksum = crc32(view(record, CHECKSUM_BYTES))
+  for (let at = 0; at < CHECKSUM_BYTES; at++)
+    if (record[at] !== ((checksum >>> (8 * at)) & 0xff)) return false
+  return true
+}
+
+/** Shared by all reads, none of which is interrupted. */
+const reader = new VarintReader()
+
+/** Reads the pair of a put, without the value if `keyOnly`. */
+export function readPair(record: Uint8Array, keyOnly: boolean): KeyValue {
+  const key = readKey(record)
+  reader.at += 1
+  const createRevision = reader.next()
+  reader.at += 1
+  const modRevision = reader.next()
+  reader.at += 1
+  const version = reader.next()
+  let value: Uint8Array = EMPTY
+  if (record[reader.at] === VALUE) {
+    reader.at += 1
+    const length = reader.next()
+    if (!keyOnly) value = view(record, reader.at, length)
+    reader.at += length
+  }
+  const isLast = reader.at === record.length
+  reader.at += 1
+  return { key, value, createRevision, modRevision, version, lease: isLast ? 0n : reader.next64() }
+}
+
+/** The key, as a view. */
+export function readKey(record: Uint8Array): Uint8Array {
+  readSub(record)
+  if (record[reader.at] !== KEY) return EMPTY
+  reader.at += 1
+  const length = reader.next()
+  const key = view(record, reader.at, length)
+  reader.at += length
+  return key
+}
+
+/** The index of the change within its revision. */
+export function readSub(record: Uint8Array): number {
+  reader.bytes = record
+  reader.at = CHECKSUM_BYTES
+  return reader.next()
+}
+
+/** The pair as etcd's `mvccpb.KeyValue`; for a deletion only the key. */
+export function encodedPair(record: Uint8Array): Uint8Array {
+  readSub(record)
+  return view(record, reader.at)
+}
+
+/** Unlike `subarray`, the constructor does not look up the species: a third of the time. */
+export function view(
+  bytes: Uint8Array,
+  at: number,
+  length: number = bytes.length - at,
+): Uint8Array {
+  return new Uint8Array(bytes.buffer, bytes.byteOffset + at, length)
+}

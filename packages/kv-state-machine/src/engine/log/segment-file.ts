@@ -1,0 +1,78 @@
+/**
+ * A file of segments: their records one after another, then a block with the columns of all, so
+ * that a start reads only these.
+ */
+import { Writer } from '@coracle/raft-core/codec'
+import { pause, type TaskScheduler } from '../../tasks/task.ts'
+import type { Columns } from './columns.ts'
+import type { Segment } from './segment.ts'
+import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
+import { decodeColumns, encodeColumns } from './columns-codec.ts'
+import type { StoredFile } from '../files/stored-file.ts'
+
+/** The first records of a segment: those of a frozen view. */
+export interface Part {
+  readonly segment: Segment
+  readonly count: number
+}
+
+/** Where the parts of a file are. */
+export interface Layout {
+  /** The offset of the records of each part, in order. */
+  readonly offsets: number[]
+  /** The offset of the columns. */
+  blocksAt: number
+}
+
+/** Writes a file, one segment at a time, and fills in its layout. */
+export async function* segmentFile(
+  parts: readonly Part[],
+  layout: Layout,
+  scheduler: TaskScheduler,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield FILE_HEADER
+  let at = FILE_HEADER.byteLength
+  const columns = new Writer()
+  for (const { segment, count } of parts) {
+    const records = await segment.sealed(count)
+    layout.offsets.push(at)
+    writeColumns(columns, segment, count, at)
+    at += records.byteLength
+    yield records
+    await scheduler.run(pause())
+  }
+  layout.blocksAt = at
+  yield block(columns.finish())
+}
+
+/** A segment in a file. */
+export interface StoredSegment {
+  /** The offset of its records. */
+  readonly offset: number
+  /** The columns of its first `count` records. */
+  columns(count: number): Columns
+}
+
+/** Reads what a start needs of all segments in a file. */
+export async function readSegments(file: StoredFile): Promise<StoredSegment[]> {
+  await checkHeader(file)
+  const { content } = await readBlock(file, file.blocksAt)
+  const segments: StoredSegment[] = []
+  while (content.remaining > 0) {
+    const first = content.u64()
+    const firstRevision = content.u64()
+    const offset = content.u64()
+    const bytes = content.bytes()
+    const columns = (count: number): Columns =>
+      decodeColumns(bytes, { first, firstRevision, count })
+    segments.push({ offset, columns })
+  }
+  return segments
+}
+
+function writeColumns(writer: Writer, { columns }: Segment, count: number, offset: number): void {
+  writer.u64(columns.first)
+  writer.u64(columns.firstRevision)
+  writer.u64(offset)
+  writer.bytes(encodeColumns(columns, count))
+}

@@ -1,0 +1,323 @@
+import type { MaybePromise } from '../../tasks/task.ts'
+import type { KeyValue } from '../key-value.ts'
+import { type Key, keyOf } from '../key.ts'
+import type { Ref, Sequence } from '../ref.ts'
+import { SEGMENT_SLOTS } from '../sizes.ts'
+import { type Ancestry, Columns } from './columns.ts'
+import { RecordBytes } from './record-bytes.ts'
+import {
+  type Change,
+  encodedPair,
+  isIntact,
+  maxRecordBytes,
+  readKey,
+  readPair,
+  readSub,
+  sealRecord,
+  view,
+  writeRecord,
+} from './record.ts'
+
+/** Initial size of the first segment, so that a small store stays small. */
+const FIRST_BYTES = 4096
+
+const DELETED = { value: new Uint8Array(0), createRevision: 0, version: 0, lease: 0n } as const
+
+/**
+ * Consecutive changes, packed in one buffer: as a separate object, a small value would take twice
+ * its size. Records are only appended, so views of keys and values stay valid, and so do frozen
+ * views of the log.
+ */
+export class Segment {
+  readonly owner: object
+  readonly columns: Columns
+  readonly records: RecordBytes
+  /** One bit for each compacted record; null if there is none. */
+  #dead: Uint8Array | null = null
+  #deadCount = 0
+  #deadBytes = 0
+
+  private constructor(owner: object, columns: Columns, records: RecordBytes) {
+    this.owner = owner
+    this.columns = columns
+    this.records = records
+  }
+
+  static startingAt(first: Sequence, revision: number, owner: object, maxBytes: number): Segment {
+    const bytes = first === 1 ? Math.min(FIRST_BYTES, maxBytes) : maxBytes
+    return new Segment(owner, new Columns(first, revision), RecordBytes.ofSize(bytes))
+  }
+
+  /** A segment whose records are in a file. */
+  static stored(columns: Columns, records: RecordBytes, dead: Uint8Array | null): Segment {
+    const segment = new Segment({}, columns, records)
+    if (dead === null) return segment
+    segment.#dead = dead
+    for (let slot = 0; slot < columns.count; slot++) {
+      if (!segment.isDead(slot)) continue
+      segment.#deadCount += 1
+      segment.#deadBytes += segment.recordBytes(slot)
+    }
+    return segment
+  }
+
+  /** Merges the live records of neighbouring segments; null if there are none. */
+  static merged(segments: readonly Segment[], owner: object): Segment | null {
+    const live = segments.filter(({ liveCount }) => liveCount > 0)
+    const first = live[0]
+    if (first === undefined) return null
+    const bytes = live.reduce((sum, { liveBytes }) => sum + liveBytes, 0)
+    const columns = new Columns(first.sequenceAt(0), first.main(0))
+    const merged = new Segment(owner, columns, RecordBytes.ofSize(bytes))
+    for (const source of live) {
+      const loaded = source.loaded()
+      for (let slot = 0; slot < source.count; slot++)
+        if (!source.isDead(slot)) merged.#copy(loaded, slot)
+    }
+    columns.trim()
+    return merged
+  }
+
+  /** A copy that shares the records but not the marks. The original must not grow any more. */
+  copyFor(owner: object): Segment {
+    return this.#copyWith(owner, this.records)
+  }
+
+  /** A copy for records whose earlier versions are all compacted. */
+  withoutLinks(owner: object): Segment {
+    return this.#copyWith(owner, this.records, this.columns.withoutLinks())
+  }
+
+  /** This segment with its records in memory, to read many of them. */
+  loaded(): Segment {
+    const { records } = this
+    return records.isInMemory ? this : this.#loadedFrom(records.read(0, records.length))
+  }
+
+  /** As `loaded`, but does not wait for a slow disk. */
+  async load(): Promise<Segment> {
+    const { records } = this
+    return records.isInMemory
+      ? this.#copyWith(this.owner, records.pinned())
+      : this.#loadedFrom(await records.readSoon(0, records.length))
+  }
+
+  get first(): Sequence {
+    return this.columns.first
+  }
+
+  get count(): number {
+    return this.columns.count
+  }
+
+  get liveCount(): number {
+    return this.count - this.#deadCount
+  }
+
+  get usedBytes(): number {
+    return this.records.length
+  }
+
+  get allocatedBytes(): number {
+    return this.records.allocatedBytes
+  }
+
+  get deadBytes(): number {
+    return this.#deadBytes
+  }
+
+  get liveBytes(): number {
+    return this.usedBytes - this.#deadBytes
+  }
+
+  /** One bit for each compacted record; null if there is none. */
+  get dead(): Uint8Array | null {
+    return this.#dead
+  }
+
+  /** Whether a change fits. One that is larger than a segment gets a segment of its own. */
+  hasRoomFor(sequence: Sequence, change: Change, maxBytes: number): boolean {
+    if (!this.records.isInMemory) return false
+    if (this.count === 0) return true
+    if (!this.columns.reaches(sequence, change.main)) return false
+    return this.count < SEGMENT_SLOTS && this.usedBytes + maxRecordBytes(change) <= maxBytes
+  }
+
+  append(sequence: Sequence, change: Change, ancestry: Ancestry, maxBytes: number): void {
+    const start = this.usedBytes
+    const memory = this.records.reserve(start + maxRecordBytes(change), maxBytes)
+    const end = writeRecord(memory, start, change)
+    this.records.length = end
+    const { main, tombstone } = change
+    this.columns.append({ sequence, main, tombstone, ancestry, end })
+  }
+
+  /** The slot of a change, or -1 if the segment does not contain it. */
+  slotOf(sequence: Sequence): number {
+    return this.columns.slotOf(sequence)
+  }
+
+  /** The first slot at or after `sequence`; `count` if there is none. */
+  slotFrom(sequence: Sequence): number {
+    return this.columns.slotFrom(sequence)
+  }
+
+  /** The first slot of a revision above `main`; `count` if there is none. */
+  slotAfterRevision(main: number): number {
+    return this.columns.slotAfterRevision(main)
+  }
+
+  sequenceAt(slot: number): Sequence {
+    return this.columns.sequence(slot)
+  }
+
+  refAt(slot: number): Ref {
+    return this.sequenceAt(slot) * 2 + (this.isTombstone(slot) ? 1 : 0)
+  }
+
+  isTombstone(slot: number): boolean {
+    return this.columns.isTombstone(slot)
+  }
+
+  main(slot: number): number {
+    return this.columns.main(slot)
+  }
+
+  previous(slot: number): Ref {
+    return this.columns.previous(slot)
+  }
+
+  jump(slot: number): Ref {
+    return this.columns.jump(slot)
+  }
+
+  span(slot: number): number {
+    return this.columns.span(slot)
+  }
+
+  key(slot: number): Key {
+    return keyOf(readKey(this.#record(slot)))
+  }
+
+  sub(slot: number): number {
+    return readSub(this.#record(slot))
+  }
+
+  /**
+   * The pair of a change, in views that stay valid; without the value if `keyOnly`. That of a
+   * deletion has only the key and its revision.
+   */
+  pair(slot: number, keyOnly: boolean): KeyValue {
+    return this.#pairOf(this.#record(slot), slot, keyOnly)
+  }
+
+  /** As `pair`, but does not wait for a slow disk. */
+  pairSoon(slot: number, keyOnly: boolean): MaybePromise<KeyValue> {
+    const { columns, records } = this
+    if (records.isInMemory) return this.pair(slot, keyOnly)
+    const record = records.readSoon(columns.offset(slot), columns.offset(slot + 1))
+    return record instanceof Promise
+      ? record.then((late) => this.#storedPair(late, slot, keyOnly))
+      : this.#storedPair(record, slot, keyOnly)
+  }
+
+  /** The pair as etcd's `mvccpb.KeyValue`. */
+  encodedPair(slot: number): Uint8Array {
+    return encodedPair(this.#record(slot))
+  }
+
+  recordBytes(slot: number): number {
+    return this.columns.offset(slot + 1) - this.columns.offset(slot)
+  }
+
+  isDead(slot: number): boolean {
+    return this.#dead !== null && ((this.#dead[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
+  }
+
+  /** Marks a record as compacted. Returns the number of bytes freed, 0 if it was already marked. */
+  markDead(slot: number): number {
+    if (this.isDead(slot)) return 0
+    const dead = this.#marksFor(slot)
+    dead[slot >> 3] = (dead[slot >> 3] as number) | (1 << (slot & 7))
+    this.#deadCount += 1
+    const bytes = this.recordBytes(slot)
+    this.#deadBytes += bytes
+    return bytes
+  }
+
+  /** The first `count` records with their checksums, for a file or another member. */
+  async sealed(count: number): Promise<Uint8Array> {
+    const { columns, records } = this.records.isInMemory ? this : await this.load()
+    const bytes = records.read(0, columns.offset(count))
+    for (let slot = count - 1; slot >= 0 && columns.offset(slot) >= records.sealedBytes; slot--)
+      sealRecord(view(bytes, columns.offset(slot), this.recordBytes(slot)))
+    records.sealedBytes = Math.max(records.sealedBytes, bytes.length)
+    return bytes
+  }
+
+  #marksFor(slot: number): Uint8Array {
+    const dead = this.#dead ?? new Uint8Array((this.count >> 3) + 1)
+    if (slot >> 3 < dead.length) return (this.#dead = dead)
+    const grown = new Uint8Array(SEGMENT_SLOTS / 8)
+    grown.set(dead)
+    return (this.#dead = grown)
+  }
+
+  #record(slot: number): Uint8Array {
+    const { columns, records } = this
+    const record = records.read(columns.offset(slot), columns.offset(slot + 1))
+    if (!records.isInMemory) this.#check(record, slot)
+    return record
+  }
+
+  #storedPair(record: Uint8Array, slot: number, keyOnly: boolean): KeyValue {
+    this.#check(record, slot)
+    return this.#pairOf(record, slot, keyOnly)
+  }
+
+  #pairOf(record: Uint8Array, slot: number, keyOnly: boolean): KeyValue {
+    if (!this.isTombstone(slot)) return readPair(record, keyOnly)
+    return { ...DELETED, key: readKey(record), modRevision: this.main(slot) }
+  }
+
+  #check(record: Uint8Array, slot: number): void {
+    if (record.length === this.recordBytes(slot) && isIntact(record)) return
+    throw this.records.corruptedAt(this.columns.offset(slot))
+  }
+
+  /** Copies a live record of a loaded segment. */
+  #copy(source: Segment, slot: number): void {
+    const start = this.usedBytes
+    const from = source.columns.offset(slot)
+    const to = source.columns.offset(slot + 1)
+    const end = start + to - from
+    this.records.reserve(end, end).set(source.records.read(from, to), start)
+    this.records.length = end
+    this.columns.append({
+      sequence: source.sequenceAt(slot),
+      main: source.main(slot),
+      tombstone: source.isTombstone(slot),
+      ancestry: {
+        previous: source.previous(slot),
+        jump: source.jump(slot),
+        span: source.span(slot),
+      },
+      end,
+    })
+  }
+
+  #loadedFrom(bytes: Uint8Array): Segment {
+    if (bytes.length < this.usedBytes) throw this.records.corruptedAt(bytes.length)
+    const loaded = this.#copyWith(this.owner, RecordBytes.of(bytes))
+    for (let slot = 0; slot < this.count; slot++) this.#check(loaded.#record(slot), slot)
+    return loaded
+  }
+
+  #copyWith(owner: object, records: RecordBytes, columns: Columns = this.columns): Segment {
+    const copy = new Segment(owner, columns, records)
+    copy.#dead = this.#dead === null ? null : this.#dead.slice()
+    copy.#deadCount = this.#deadCount
+    copy.#deadBytes = this.#deadBytes
+    return copy
+  }
+}

@@ -1,0 +1,389 @@
+import { BATCH_SIZE } from '../../tasks/batch-size.ts'
+import { Leases, type LeasesView } from '../index/leases.ts'
+import { finish, type Task } from '../../tasks/task.ts'
+import {
+  ChangeLog,
+  endOfRevision,
+  forEachChange,
+  type Located,
+  type LogView,
+} from '../log/change-log.ts'
+import { SEGMENT_BYTES } from '../sizes.ts'
+import { Counts } from './counts.ts'
+import type { Key } from '../key.ts'
+import type { Newest } from '../index/page.ts'
+import type { Readable } from './reading.ts'
+import type { Change } from '../log/record.ts'
+import { isLive, NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
+import type { Segment } from '../log/segment.ts'
+import { type Root, Tree } from '../index/tree.ts'
+
+/** The pace of compaction, in changes: before it responds, and with each later command. */
+export interface SweepPace {
+  readonly atOnce: number
+  readonly perCommand: number
+}
+
+/** Estimated memory of a key besides its bytes, in the tree and in the columns of the log. */
+const KEY_OVERHEAD_BYTES = 40
+
+/** With large values, each swept change copies the marks of another segment. */
+const SWEEP_BATCH = Math.ceil(BATCH_SIZE / 4)
+
+const DELETION = {
+  tombstone: true,
+  createRevision: 0,
+  version: 0,
+  lease: 0n,
+  value: new Uint8Array(0),
+} as const
+
+/** The data of a put. */
+export interface Put {
+  readonly key: Key
+  readonly value: Uint8Array
+  readonly lease: bigint
+}
+
+/**
+ * Compaction responds immediately and sweeps in the background, a few changes with each command,
+ * because the pause would grow with the number of changes. The remaining changes are [next, end).
+ */
+export interface Sweep {
+  readonly next: Sequence
+  readonly end: Sequence
+  readonly revision: number
+}
+
+/** What a store knows of its keys besides the index and the log. */
+export interface KeysInfo {
+  /**
+   * Stores of one cluster with the same origin give a change the same sequence number. It is 0, or
+   * identifies the snapshot whose changes were numbered anew when they were loaded.
+   */
+  readonly origin: number
+  /** The sequence number of the next change. */
+  readonly end: Sequence
+  readonly sweep: Sweep
+  /** Estimated memory of the keys. */
+  readonly keyBytes: number
+}
+
+/** A frozen view of the changes alone, for which no page of the index has to be copied. */
+export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
+  readonly revision: number
+  readonly keyCount: number
+}
+
+/** A frozen view of all versions of all keys, copied on write. */
+export interface KeysView extends HistoryView, Readable {}
+
+/** A frozen history with leases: all that a snapshot contains of the store. */
+export interface StoreView extends HistoryView {
+  readonly leases: LeasesView
+}
+
+/**
+ * The multi-version store: a tree from keys to their latest versions, and a log of all changes, in
+ * which each version refers to the previous one. As in etcd, revision 1 is the empty store, every
+ * request that changes something creates the next revision, and its changes are numbered from 0.
+ */
+export class Store implements Readable {
+  readonly leases: Leases = new Leases()
+  /** How much of {@link writtenBytes} is in files. */
+  flushedBytes = 0
+  /** See {@link KeysInfo.origin}. */
+  origin = 0
+  /** Passed on to the next store when a snapshot is restored. */
+  readonly counts: Counts
+  #tree = new Tree()
+  #log: ChangeLog
+  #revision = 1
+  #compactRevision = -1
+  #sweep: Sweep = { next: 1, end: 1, revision: -1 }
+  /** Number of changes of the current request. */
+  #changes = 0
+  #keyBytes = 0
+  /** Progress of {@link tidySome} through the log; 0 to start again. */
+  #tidied: Sequence = 0
+
+  readonly #pace: SweepPace
+  readonly #segmentBytes: number
+
+  constructor(
+    pace: SweepPace,
+    counts: Counts = new Counts(),
+    segmentBytes: number = SEGMENT_BYTES,
+  ) {
+    this.#segmentBytes = segmentBytes
+    this.#log = new ChangeLog(segmentBytes)
+    this.#pace = pace
+    this.counts = counts
+  }
+
+  /** Initializes a store whose changes follow with {@link load}. */
+  loadAt(state: { readonly revision: number; readonly compactRevision: number }): void {
+    this.#revision = state.revision
+    this.#compactRevision = state.compactRevision
+  }
+
+  /** Initializes the keys from files. Their leases are attached already. */
+  loadKeys(keys: KeysInfo, tree: Tree, segments: readonly Segment[]): void {
+    this.#tree = tree
+    this.#log = ChangeLog.of(segments, keys.end, this.#segmentBytes)
+    this.origin = keys.origin
+    this.#sweep = keys.sweep
+    this.#keyBytes = keys.keyBytes
+    this.#dropLinks(0, keys.sweep.next)
+  }
+
+  /** The revision before the current request. */
+  get revision(): number {
+    return this.#revision
+  }
+
+  /** The revision that the current request reads: one higher after its first change. */
+  get readRevision(): number {
+    return this.#revision + (this.#changes > 0 ? 1 : 0)
+  }
+
+  get compactRevision(): number {
+    return this.#compactRevision
+  }
+
+  get root(): Root {
+    return this.#tree.root
+  }
+
+  /** Read-only. */
+  get log(): LogView {
+    return this.#log
+  }
+
+  /** Total size of all records that were written to memory, also again. */
+  get writtenBytes(): number {
+    return this.#log.writtenBytes
+  }
+
+  freezeLog(): LogView {
+    return this.#log.freeze()
+  }
+
+  /** See {@link ChangeLog.rewrite}. */
+  rewrite(segment: Segment, loaded: Segment): void {
+    this.#log.rewrite(segment, loaded)
+  }
+
+  /** The end of the log after the last complete request. */
+  get end(): Sequence {
+    return this.#log.end - this.#changes
+  }
+
+  /** The number of keys with any version, including deleted ones. */
+  get entries(): number {
+    return this.#tree.entries
+  }
+
+  get keyCount(): number {
+    return this.#tree.live
+  }
+
+  get size(): number {
+    return this.#log.allocatedBytes + this.#keyBytes + this.leases.size
+  }
+
+  get sizeInUse(): number {
+    return this.size - this.#log.freeBytes
+  }
+
+  get releasedBytes(): number {
+    return this.#log.releasedBytes
+  }
+
+  /** The newest version of a key, or null if it does not exist. */
+  newest(key: Key): Newest | null {
+    const newest = this.#tree.get(key)
+    return newest !== null && isLive(newest.ref) ? newest : null
+  }
+
+  put({ key, value, lease }: Put): void {
+    const main = this.#revision + 1
+    const sub = this.#changes
+    this.#tree.set(key, (before) => {
+      const lives = before !== null && isLive(before.ref)
+      const createRevision = lives ? before.createRevision : main
+      const version = lives ? before.version + 1 : 1
+      const change = { key, main, sub, tombstone: false, createRevision, version, lease, value }
+      return this.#append(change, before)
+    })
+    this.#changes += 1
+  }
+
+  /** Deletes a key that exists. */
+  delete(key: Key): void {
+    this.#set({ ...DELETION, key, main: this.#revision + 1, sub: this.#changes })
+    this.#changes += 1
+  }
+
+  /** Ends the current request: its changes become one revision. */
+  commit(): void {
+    if (this.#changes > 0) this.#revision += 1
+    this.#changes = 0
+  }
+
+  /**
+   * Makes revisions below `revision` unreadable. Of each key the latest version up to `revision`
+   * remains, unless it is a tombstone of an earlier revision.
+   */
+  *compact(revision: number): Task<void> {
+    yield* this.finishSweep()
+    // A tombstone exactly at the last compacted revision was kept; it is removed now.
+    const next = this.endOfRevision(this.#compactRevision - 1)
+    this.#compactRevision = revision
+    this.#sweep = { next, end: this.endOfRevision(revision), revision }
+    for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
+      this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
+      if (!this.isSweeping) return
+      yield
+    }
+  }
+
+  /** Sweeps a few more changes of the last compaction. Called after each command. */
+  sweepSome(commands: number = 1): void {
+    if (this.isSweeping) this.#sweepUpTo(commands * this.#pace.perCommand)
+  }
+
+  *finishSweep(): Task<void> {
+    for (; this.isSweeping; yield) this.#sweepUpTo(SWEEP_BATCH)
+  }
+
+  get isSweeping(): boolean {
+    return this.#sweep.next < this.#sweep.end || this.#log.hasWaste
+  }
+
+  /** Increases the revision, and compacts everything before it. */
+  skipAhead(by: number): void {
+    this.#revision += by
+    finish(this.compact(this.#revision))
+    finish(this.finishSweep())
+  }
+
+  /** Continues a sweep, then defragments the log. */
+  tidySome(): boolean {
+    if (this.isSweeping) {
+      this.#sweepUpTo(SWEEP_BATCH)
+      return true
+    }
+    this.#tidied = this.#log.tidy(this.#tidied)
+    return this.#tidied > 0
+  }
+
+  freeze(): StoreView {
+    return { ...this.freezeHistory(), leases: this.leases.freeze() }
+  }
+
+  /** Takes constant time. */
+  freezeKeys(): KeysView {
+    return { ...this.freezeHistory(), root: this.#tree.freeze() }
+  }
+
+  freezeHistory(): HistoryView {
+    return {
+      keyCount: this.keyCount,
+      log: this.#log.freeze(),
+      revision: this.#revision,
+      readRevision: this.#revision,
+      compactRevision: this.#compactRevision,
+      origin: this.origin,
+      end: this.#log.end,
+      sweep: this.#sweep,
+      keyBytes: this.#keyBytes,
+    }
+  }
+
+  /** The position in the log after the changes of `revision`. */
+  endOfRevision(revision: number): Sequence {
+    return endOfRevision(this.#log, revision)
+  }
+
+  /** The record of a version; null if it was compacted. */
+  locate(ref: Ref): Located | null {
+    return this.#log.locate(ref)
+  }
+
+  /** The first change of a key at or after a position, found without scanning the log. */
+  oldestChange(key: Key, from: Sequence): Located | null {
+    return this.#log.oldestFrom(this.#tree.get(key)?.ref ?? NO_REF, from)
+  }
+
+  /**
+   * Loads a change from a snapshot, in the order of the log. Snapshots of other programs may contain
+   * changes that the compaction has superseded.
+   */
+  load(change: Change): void {
+    const { key, main, tombstone } = change
+    const ref = this.#log.end * 2 + (tombstone ? 1 : 0)
+    const previous = this.#set(change)
+    if (main > this.#compactRevision) return
+    if (previous !== NO_REF) this.#drop(previous)
+    if (tombstone && main < this.#compactRevision) this.#dropTombstone(key, ref)
+  }
+
+  /** Appends a change, and returns the version before it. */
+  #set(change: Change): Ref {
+    let previous = NO_REF
+    this.#tree.set(change.key, (before) => {
+      previous = before?.ref ?? NO_REF
+      return this.#append(change, before)
+    })
+    return previous
+  }
+
+  /** Appends a change after `before`. Returns it as the newest version of its key. */
+  #append(change: Change, before: Newest | null): Newest {
+    const { key, tombstone, createRevision, version, lease } = change
+    const ref = this.#log.end * 2 + (tombstone ? 1 : 0)
+    this.#log.append(change, before === null ? NO_REF : before.ref)
+    if (before === null) this.#keyBytes += key.length + KEY_OVERHEAD_BYTES
+    this.#reattach(key, before === null ? 0n : before.lease, lease)
+    return { ref, createRevision, version, lease }
+  }
+
+  /** Attaches a key to the lease of its newest version, and to no other. */
+  #reattach(key: Key, before: bigint, lease: bigint): void {
+    if (before === lease) return
+    if (before !== 0n) this.leases.detach(before, key)
+    if (lease !== 0n) this.leases.attach(lease, key)
+  }
+
+  #sweepUpTo(limit: number): void {
+    const { next, end, revision } = this.#sweep
+    const to = Math.min(end, next + limit)
+    forEachChange(this.#log, { from: next, to }, (segment, slot) => {
+      const previous = segment.previous(slot)
+      if (previous !== NO_REF) this.#drop(previous)
+      if (segment.isTombstone(slot) && segment.main(slot) < revision)
+        this.#dropTombstone(segment.key(slot), segment.refAt(slot))
+    })
+    this.#dropLinks(next, to)
+    this.#log.reclaim()
+    this.#sweep = { next: to, end, revision }
+  }
+
+  /** Watchers can start at the compacted revision, and follow the links of its changes. */
+  #dropLinks(from: Sequence, to: Sequence): void {
+    this.#log.dropLinks(from, Math.min(to, this.endOfRevision(this.#compactRevision - 1)))
+  }
+
+  #drop(ref: Ref): void {
+    if (this.#log.markDead(sequenceOf(ref))) this.counts.compactedChanges += 1
+  }
+
+  /** Also removes the key, unless it has a later version. */
+  #dropTombstone(key: Key, tombstone: Ref): void {
+    this.#drop(tombstone)
+    if (this.#tree.get(key)?.ref !== tombstone) return
+    this.#tree.remove(key)
+    this.#keyBytes -= key.length + KEY_OVERHEAD_BYTES
+  }
+}

@@ -1,0 +1,40 @@
+/** Finds superseded versions by the links of later changes, in time proportional to these. */
+import { BATCH_SIZE } from '../../tasks/batch-size.ts'
+import type { Task } from '../../tasks/task.ts'
+import { forEachChange, locate, type LogView } from '../log/change-log.ts'
+import { NO_REF } from '../ref.ts'
+import type { Segment } from '../log/segment.ts'
+import type { Sweep } from './store.ts'
+
+/** A set of records of one frozen log, which may have millions. */
+export class RecordSet {
+  readonly #bits = new Map<Segment, Uint8Array>()
+
+  add(segment: Segment, slot: number): void {
+    let bits = this.#bits.get(segment)
+    if (bits === undefined)
+      this.#bits.set(segment, (bits = new Uint8Array((segment.count >> 3) + 1)))
+    bits[slot >> 3] = (bits[slot >> 3] as number) | (1 << (slot & 7))
+  }
+
+  has(segment: Segment, slot: number): boolean {
+    return ((this.#bits.get(segment)?.[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
+  }
+}
+
+/** The records that a sweep has yet to remove. */
+export function* removedBy(sweep: Sweep, log: LogView): Task<RecordSet> {
+  const removed = new RecordSet()
+  for (let from = sweep.next; from < sweep.end; from += BATCH_SIZE) {
+    const to = Math.min(from + BATCH_SIZE, sweep.end)
+    forEachChange(log, { from, to }, (segment, slot) => {
+      const previous = segment.previous(slot)
+      const found = previous === NO_REF ? null : locate(log, previous)
+      if (found !== null) removed.add(found.segment, found.slot)
+      if (segment.isTombstone(slot) && segment.main(slot) < sweep.revision)
+        removed.add(segment, slot)
+    })
+    yield
+  }
+  return removed
+}

@@ -1,0 +1,119 @@
+/** Reads the snapshot of another member into an empty store, and stores its segments meanwhile. */
+import { CodecError, type Reader } from '@coracle/raft-core/codec'
+import { nextTurn, type Run } from '../../tasks/run.ts'
+import { readDead, readKeysInfo } from '../checkpoint/checkpoint-file.ts'
+import type { Checkpoints } from '../checkpoint/checkpoints.ts'
+import type { HasStore } from '../checkpoint/state-codec.ts'
+import { readIndex } from '../index/index-file.ts'
+import { decodeColumns } from '../log/columns-codec.ts'
+import { RecordBytes } from '../log/record-bytes.ts'
+import { Segment } from '../log/segment.ts'
+import type { Store } from '../mvcc/store.ts'
+import { FRAME, FrameReader } from './frames.ts'
+import { SharedHistory } from './shared-history.ts'
+
+interface Receiver<State extends HasStore = HasStore> {
+  readonly store: Store
+  readonly checkpoints: Checkpoints<State>
+  readonly run: Run
+}
+
+/** Takes a checkpoint, or the snapshot of a store in memory. */
+export async function receiveSnapshot<State extends HasStore>(
+  chunks: AsyncIterable<Uint8Array>,
+  to: Receiver<State>,
+): Promise<State> {
+  const frames = new FrameReader(chunks)
+  try {
+    const other = await frames.open()
+    if (other === null) return await receiveCheckpoint(frames, to)
+    return await to.checkpoints.codec.decode(flushingBetween(other, to), to.store, to.run.scheduler)
+  } finally {
+    await frames.close()
+  }
+}
+
+/** Passes the chunks on, and stores the segments that they have filled. */
+async function* flushingBetween(
+  chunks: AsyncIterable<Uint8Array>,
+  { store, checkpoints, run }: Receiver,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const chunk of chunks) {
+    yield chunk
+    if (store.writtenBytes - store.flushedBytes >= checkpoints.sizes.fileBytes)
+      await checkpoints.flush(store, run)
+  }
+}
+
+async function receiveCheckpoint<State extends HasStore>(
+  frames: FrameReader,
+  { store, checkpoints, run }: Receiver<State>,
+): Promise<State> {
+  let next = await frames.next()
+  /** The contents of the next frames, as long as they are of this kind. */
+  async function* all(kind: number): AsyncGenerator<Reader, void, undefined> {
+    for (; next.kind === kind; next = await frames.next()) {
+      yield next.content
+      await nextTurn(run)
+    }
+  }
+
+  expectKind(next, FRAME.state)
+  const keys = readKeysInfo(next.content)
+  const own = checkpoints.newest?.state.view.log ?? store.freezeLog()
+  const shared = new SharedHistory({ ...own, end: next.content.u64() })
+  const state = await checkpoints.codec.decode([next.content.bytes()], store, run.scheduler)
+  next = await frames.next()
+
+  for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
+  // Until its sweep has ended, the sender also names changes that are compacted.
+  if (!shared.isComplete && keys.sweep.next >= keys.sweep.end)
+    throw new CodecError('the snapshot refers to changes that this member does not have')
+  const kept = await run.scheduler.run(shared.segments())
+  const received = await receiveSegments(all(FRAME.segment), checkpoints, run)
+  const tree = await readIndex(all(FRAME.pages), store.leases, run)
+  expectKind(next, FRAME.end)
+  await frames.end()
+
+  store.loadKeys(keys, tree, [...kept, ...received])
+  return state
+}
+
+/** Receives the segments of one file while those of the previous one are written. */
+async function receiveSegments(
+  frames: AsyncIterable<Reader>,
+  checkpoints: Checkpoints,
+  run: Run,
+): Promise<Segment[]> {
+  const segments: Segment[] = []
+  let flushing = Promise.resolve()
+  let stored = 0
+  let bytes = 0
+  for await (const content of frames) {
+    bytes += content.remaining
+    segments.push(readSegment(content))
+    if (bytes < checkpoints.sizes.fileBytes) continue
+    await flushing
+    flushing = checkpoints.flushReceived(segments.slice(stored), run)
+    // It is awaited later, unless the stream fails first.
+    flushing.catch(() => {})
+    stored = segments.length
+    bytes = 0
+  }
+  await flushing
+  await checkpoints.flushReceived(segments.slice(stored), run)
+  return segments
+}
+
+function readSegment(content: Reader): Segment {
+  const rows = { first: content.u64(), firstRevision: content.u64(), count: content.count(1) }
+  const columns = decodeColumns(content.bytes(), rows)
+  const dead = readDead(content)
+  const records = RecordBytes.of(content.raw(columns.offset(rows.count)))
+  content.end()
+  return Segment.stored(columns, records, dead)
+}
+
+function expectKind({ kind }: { readonly kind: number }, expected: number): void {
+  if (kind !== expected) throw new CodecError(`unexpected frame of type ${kind}`)
+}

@@ -1,0 +1,87 @@
+/** Streams a checkpoint as it is on disk, without the records that the receiver has. */
+import type { StoredSnapshot } from '@coracle/raft-core'
+import { writeVarint } from '../../bytes/varint.ts'
+import { pause, type Task, type TaskScheduler } from '../../tasks/task.ts'
+import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
+import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
+import { encodeColumns } from '../log/columns-codec.ts'
+import { indexBlocks } from '../index/index-file.ts'
+import type { Part } from '../log/segment-file.ts'
+import { bytesOf, partsOf } from '../checkpoint/flusher.ts'
+import { type Base, sharedEnd } from './base.ts'
+import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
+
+/** The same checkpoint and base give the same bytes, so an interrupted transfer can resume. */
+export async function sendCheckpoint(
+  { meta, state: { view }, index, rest }: StoredCheckpoint,
+  base: Base,
+  scheduler: TaskScheduler,
+): Promise<StoredSnapshot> {
+  const shared = sharedEnd(view, base)
+  const isShared = ({ segment }: Part): boolean => segment.first < shared
+  const parts = await scheduler.run(partsOf(view.log))
+  const state = frame(FRAME.state, (writer) => {
+    writeKeysInfo(writer, view)
+    writer.u64(shared)
+    writer.bytes(rest)
+  })
+  const end = frame(FRAME.end, () => {})
+
+  function* size(): Task<number> {
+    let bytes = TRANSFER_HEADER.length + state.length + index.bytes - index.blocksAt + end.length
+    for (const part of parts) {
+      bytes += isShared(part)
+        ? survivorsFrame(part).length
+        : segmentFrame(part).length + bytesOf(part)
+      yield
+    }
+    return bytes
+  }
+
+  async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
+    yield* [TRANSFER_HEADER.slice(), state]
+    for (const [at, part] of parts.entries()) {
+      if (isShared(part)) yield survivorsFrame(part)
+      else yield* [segmentFrame(part), await part.segment.sealed(part.count)]
+      if (!isShared(part) || at % SURVIVORS_PER_TURN === 0) await scheduler.run(pause())
+    }
+    for await (const pages of indexBlocks(index)) {
+      yield* [frame(FRAME.pages, () => {}, pages.remaining), pages.raw(pages.remaining)]
+      await scheduler.run(pause())
+    }
+    yield end
+  }
+
+  return { meta, bytes: await scheduler.run(size()), chunks: chunks() }
+}
+
+/** These frames are small, and need no disk. */
+const SURVIVORS_PER_TURN = 16
+
+/** Each sequence number is the distance from the one before, the first from 0. */
+function survivorsFrame({ segment, count }: Part): Uint8Array {
+  const distances = new Uint8Array(8 * count)
+  let length = 0
+  for (let slot = 0, last = 0; slot < count; slot++) {
+    if (segment.isDead(slot)) continue
+    length = writeVarint(distances, length, segment.sequenceAt(slot) - last)
+    last = segment.sequenceAt(slot)
+  }
+  return frame(FRAME.survivors, (writer) => writer.raw(distances.subarray(0, length)))
+}
+
+/** The frame up to the records. */
+function segmentFrame(part: Part): Uint8Array {
+  const { columns, dead } = part.segment
+  return frame(
+    FRAME.segment,
+    (writer) => {
+      writer.u64(columns.first)
+      writer.u64(columns.firstRevision)
+      writer.u32(part.count)
+      writer.bytes(encodeColumns(columns, part.count))
+      writeDead(writer, dead)
+    },
+    bytesOf(part),
+  )
+}

@@ -1,0 +1,111 @@
+import type { Command, StateMachine } from '@coracle/raft-core'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import {
+  pause,
+  type Cancellable,
+  type MaybePromise,
+  type Task,
+  type TaskScheduler,
+  untilCancelled,
+} from '../tasks/task.ts'
+import type {
+  KvFailure,
+  KvResult,
+  RangeRequest,
+  RangeResult,
+  TxnRequest,
+  TxnResult,
+} from '../commands/types.ts'
+import type { KvHash } from '../snapshot/hash.ts'
+import type { Pairs } from '../engine/mvcc/read-views.ts'
+
+/** The result of a range whose pairs are read lazily, as of its revision. */
+export interface RangeReading extends Omit<RangeResult, 'kvs'> {
+  readonly kvs: Pairs
+}
+
+/** The result of a read-only transaction. */
+export interface TxnReading extends Omit<TxnResult, 'results'> {
+  readonly results: readonly RangeReading[]
+}
+
+/**
+ * The state machine with cooperative scheduling. An operation longer than a few milliseconds is
+ * executed in batches, and returns a promise. Commands are isolated: readers do not see a partially
+ * applied command, and a read sees a single revision.
+ */
+export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
+  range(request: RangeRequest, cancellable?: Cancellable): MaybePromise<RangeReading | KvFailure>
+  readTxn(request: TxnRequest, cancellable?: Cancellable): MaybePromise<TxnReading | KvFailure>
+  hash(cancellable?: Cancellable): MaybePromise<number>
+  hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
+  /**
+   * Like {@link hashKv}; but for one of the last ten compacted revisions, returns the hash stored
+   * before the compaction, as etcd does. So members can be compared whether or not they have
+   * compacted. A store of more than 64 MiB has it only for the last compaction.
+   */
+  hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
+  /** A frozen view of the whole state, for conversion to other formats. */
+  contents(): KvContents
+}
+
+/** The operations of the state machine as tasks. */
+export interface StateMachineTasks {
+  /** The total number of changes so far. */
+  changes(): number
+  apply(command: Command): KvResult | Task<KvResult>
+  range(request: RangeRequest): Task<RangeReading | KvFailure>
+  readTxn(request: TxnRequest): Task<TxnReading | KvFailure>
+  hash(): Task<number>
+  hashKv(revision: number): Task<KvHash | KvFailure>
+  /** Null if the revision was not compacted since this member started. */
+  compactionHash(revision: number): Promise<KvHash | null>
+  snapshot(): AsyncIterable<Uint8Array>
+  contents(): KvContents
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>
+}
+
+export function cooperative(
+  work: StateMachineTasks,
+  scheduler: TaskScheduler,
+): CooperativeKvStateMachine {
+  const run = <Result>(task: Task<Result>, cancellable?: Cancellable): MaybePromise<Result> =>
+    scheduler.run(cancellable === undefined ? task : untilCancelled(task, cancellable))
+  return {
+    durableIndex: 0,
+    apply: (commands) => applyFrom(0, commands, []),
+    snapshot: () => work.snapshot(),
+    restore: (chunks) => work.restore(chunks),
+    contents: () => work.contents(),
+    range: (request, cancellable) => run(work.range(request), cancellable),
+    readTxn: (request, cancellable) => run(work.readTxn(request), cancellable),
+    hash: (cancellable) => run(work.hash(), cancellable),
+    hashKv: (revision, cancellable) => run(work.hashKv(revision), cancellable),
+    async hashKvBefore(revision, cancellable) {
+      return (await work.compactionHash(revision)) ?? run(work.hashKv(revision), cancellable)
+    },
+  }
+
+  function applyFrom(
+    first: number,
+    commands: readonly Command[],
+    results: KvResult[],
+  ): MaybePromise<readonly KvResult[]> {
+    const changes = work.changes()
+    for (let at = first; at < commands.length; at++) {
+      // Many small commands also take long: yield after a batch of changes.
+      if (work.changes() - changes >= BATCH_SIZE)
+        return Promise.resolve(scheduler.run(pause())).then(() => applyFrom(at, commands, results))
+      const outcome = work.apply(commands[at] as Command)
+      const result = 'type' in outcome ? outcome : scheduler.run(outcome)
+      if (result instanceof Promise)
+        return result.then((late) => {
+          results.push(late)
+          return applyFrom(at + 1, commands, results)
+        })
+      results.push(result)
+    }
+    return results
+  }
+}

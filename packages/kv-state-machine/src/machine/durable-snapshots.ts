@@ -1,0 +1,112 @@
+import {
+  assert,
+  type DurableStateMachine,
+  type SnapshotMeta,
+  type StoredSnapshot,
+} from '@coracle/raft-core'
+import type { Checkpoints, StoredCheckpoint } from '../engine/checkpoint/checkpoints.ts'
+import { Pace, type Throttle } from '../engine/cleaning/pace.ts'
+import { decodeBase, encodeBase, NO_BASE } from '../engine/transfer/base.ts'
+import { receiveSnapshot } from '../engine/transfer/receive.ts'
+import { sendCheckpoint } from '../engine/transfer/send.ts'
+import type { KvState } from '../snapshot/snapshot-codec.ts'
+import type { Run } from '../tasks/run.ts'
+import type { TaskScheduler } from '../tasks/task.ts'
+import { holding } from './holding.ts'
+import type { KvMachine } from './state-machine.ts'
+
+/** A durable state machine but for its commands. */
+export type Snapshots = Required<Omit<DurableStateMachine, 'apply'>>
+
+/** The checkpoints of a store as the snapshots of its node. */
+export class DurableSnapshots {
+  readonly #machine: KvMachine
+  readonly #checkpoints: Checkpoints<KvState>
+  readonly #throttle: Throttle
+  /** The state of a received snapshot, until it is adopted. */
+  #received: KvState | null = null
+
+  constructor(machine: KvMachine, checkpoints: Checkpoints<KvState>, throttle: Throttle) {
+    this.#throttle = throttle
+    this.#machine = machine
+    this.#checkpoints = checkpoints
+  }
+
+  /** The methods of the contract, at the pace of a scheduler. */
+  on(run: Run): Snapshots {
+    const { scheduler } = run
+    return {
+      loadSnapshot: ({ signal }) => this.#load({ scheduler, signal }),
+      persist: (meta, { signal }) => this.#persist(meta, { scheduler, signal }),
+      snapshotBase: () => encodeBase(this.#checkpoints.newest?.state.view ?? NO_BASE),
+      readSnapshot: (base) => this.#read(base, run),
+      writeSnapshot: (meta, chunks) => this.#write(meta, chunks, run),
+      adopt: ({ signal }) => this.#adopt({ scheduler, signal }),
+    }
+  }
+
+  async #load(run: Run): Promise<SnapshotMeta | null> {
+    const state = await this.#checkpoints.open(this.#machine.emptyStore(), run)
+    if (state !== null) this.#machine.replaceState(state)
+    return this.#checkpoints.newest?.meta ?? null
+  }
+
+  async #persist(meta: SnapshotMeta, run: Run): Promise<number> {
+    this.#received = null
+    const bytes = await this.#checkpoints.write(meta, this.#machine.state, run)
+    await this.#removeUnused(run)
+    return bytes
+  }
+
+  async #read(encoded: Uint8Array | undefined, run: Run): Promise<StoredSnapshot | null> {
+    const { newest } = this.#checkpoints
+    if (newest === null) return null
+    const base = encoded === undefined ? null : decodeBase(encoded)
+    const release = this.#checkpoints.hold(newest.state.view.log, [newest.index])
+    try {
+      const snapshot = await (base === null
+        ? encodeWhole(newest, run.scheduler)
+        : sendCheckpoint(newest, base, run.scheduler))
+      const pace = new Pace(this.#machine.counts, this.#throttle)
+      return { ...snapshot, chunks: holding(pace.of(snapshot.chunks), release) }
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
+  async #write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, run: Run): Promise<void> {
+    const checkpoints = this.#checkpoints
+    const received = await this.#machine
+      .readState((store) => receiveSnapshot(chunks, { store, checkpoints, run }))
+      .catch(async (error: unknown) => {
+        // Repeated attempts must not fill the disk.
+        await this.#removeUnused(run)
+        throw error
+      })
+    // If this fails, the checkpoint may be durable nevertheless, so its files must stay.
+    await checkpoints.write(meta, received, run)
+    this.#received = received
+  }
+
+  async #adopt(run: Run): Promise<void> {
+    assert(this.#received !== null, 'a snapshot is adopted after it was received')
+    this.#machine.replaceState(this.#received)
+    this.#received = null
+    await this.#removeUnused(run)
+  }
+
+  #removeUnused(run: Run): Promise<void> {
+    return this.#checkpoints.removeUnused(() => this.#machine.store.freezeLog(), run)
+  }
+}
+
+/** In the format of a store in memory, which all released versions read. */
+async function encodeWhole(
+  { meta, state }: StoredCheckpoint,
+  scheduler: TaskScheduler,
+): Promise<StoredSnapshot> {
+  let bytes = 0
+  for await (const chunk of state.encode(state.view, scheduler)) bytes += chunk.byteLength
+  return { meta, bytes, chunks: state.encode(state.view, scheduler) }
+}

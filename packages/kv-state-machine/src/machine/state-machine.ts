@@ -1,0 +1,432 @@
+import type { Command } from '@coracle/raft-core'
+import { CodecError } from '@coracle/raft-core/codec'
+import { type Access, accessOf } from '../auth/auth-access.ts'
+import { AuthObservers, changeAuth } from '../auth/auth-commands.ts'
+import { AuthStore } from '../auth/auth-store.ts'
+import type { AuthObserver, AuthRequest, Identity } from '../commands/auth-types.ts'
+import { takeTokens, withTokens } from '../auth/token-records.ts'
+import {
+  changeAlarm,
+  type ClusterState,
+  EMPTY_CLUSTER,
+  publishMember,
+  errorByAlarm,
+  forgetMembers,
+  setDowngrade,
+} from '../cluster/cluster-state.ts'
+import { decodeCommand, identityOf } from '../commands/command-codec.ts'
+import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import { type KvState, readSnapshot } from '../snapshot/snapshot-codec.ts'
+import { failure } from '../commands/failure.ts'
+import {
+  checkpointLeases,
+  grantLease,
+  type LeaseObserver,
+  LeaseObservers,
+  renewLeases,
+  revokeLease,
+} from '../lease/lease-commands.ts'
+import { byId } from '../engine/index/leases.ts'
+import { type HoldFiles, Reads } from './reads.ts'
+import { SEGMENT_BYTES } from '../engine/sizes.ts'
+import { BytePool } from '../bytes/byte-pool.ts'
+import { Counts } from '../engine/mvcc/counts.ts'
+import type { KvHash } from '../snapshot/hash.ts'
+import { cooperative, type CooperativeKvStateMachine } from './cooperative-state-machine.ts'
+import { bytesOf } from '../engine/key.ts'
+import { mayBeLarge } from '../kv/large-commands.ts'
+import { deleteRange } from '../kv/range.ts'
+import { Store, type SweepPace } from '../engine/mvcc/store.ts'
+import { checkLease, errorOfPut, executeTxn, put } from '../kv/txn.ts'
+import {
+  synchronous,
+  type EventLoop,
+  finish,
+  type Task,
+  type TaskScheduler,
+  taskScheduler,
+} from '../tasks/task.ts'
+import type {
+  Alarm,
+  AlarmRequest,
+  CompactRequest,
+  KvCommand,
+  KvFailure,
+  KvResult,
+  Lease,
+  MemberAttributes,
+  NewClusterRequest,
+  PutRequest,
+  RangeRequest,
+  RangeResult,
+  TxnRequest,
+  TxnResult,
+} from '../commands/types.ts'
+import { WatchHub } from '../watch/watch-hub.ts'
+import type { WatchCounts, WatchStream, WatchStreamOptions } from '../watch/watch.ts'
+import { type WorkObserver, WorkObservers } from './work-observers.ts'
+
+/** Creates an in-memory key-value store with etcd's semantics. */
+export function kvStateMachine(options: KvStateMachineOptions = {}): KvStateMachine {
+  return new KvMachine(options)
+}
+
+/** Throws a RangeError unless all options are integers of at least `least`. */
+export function checkInteger(options: Readonly<Record<string, number>>, least: number): void {
+  for (const [name, value] of Object.entries(options)) {
+    if (!Number.isInteger(value) || value < least) {
+      throw new RangeError(`${name} must be an integer of at least ${least}: ${value}`)
+    }
+  }
+}
+
+const pool = new BytePool()
+
+/** The key-value store, in memory or over files. */
+export class KvMachine implements KvStateMachine {
+  readonly durableIndex = 0
+  readonly counts: Counts = new Counts()
+  readonly #pace: SweepPace
+  readonly #segmentBytes: number
+  #store: Store
+  #cluster: ClusterState = EMPTY_CLUSTER
+  readonly #leaseObservers = new LeaseObservers()
+  #auth = new AuthStore()
+  readonly #authObservers = new AuthObservers()
+  readonly #workObservers = new WorkObservers()
+  /** Notifies the observers when the current command has been applied. */
+  #notifyApplied: (succeeded: boolean) => void = () => {}
+  readonly #watches: WatchHub
+  readonly #reads: Reads
+
+  constructor(options: KvStateMachineOptions, holdFiles: HoldFiles = () => () => {}) {
+    const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
+    const { replayPerTurn = 1_000, replayBatchBytes = 256 * 1024 } = options
+    const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
+    checkInteger({ sweepAtOnce, maxHeldBytes }, 0)
+    checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
+    this.#segmentBytes = segmentBytes
+    this.#pace = { atOnce: sweepAtOnce, perCommand: sweepPerCommand }
+    this.#store = this.emptyStore()
+    const replayPace = { changesPerTurn: replayPerTurn, batchBytes: replayBatchBytes }
+    this.#watches = new WatchHub(this.#store, replayPace)
+    this.#reads = new Reads(this, { observers: this.#workObservers, holdFiles, maxHeldBytes })
+  }
+
+  /** The current state, between two commands. */
+  get state(): KvState {
+    return { store: this.#store, cluster: withTokens(this.#cluster, this.#auth), auth: this.#auth }
+  }
+
+  get cluster(): ClusterState {
+    return this.#cluster
+  }
+
+  get store(): Store {
+    return this.#store
+  }
+
+  /** A large command is partly applied: nothing else may change the store. */
+  get isWithinCommand(): boolean {
+    return this.#reads.isIsolated
+  }
+
+  emptyStore(): Store {
+    return new Store(this.#pace, this.counts, this.#segmentBytes)
+  }
+
+  get revision(): number {
+    return this.#reads.visible.revision
+  }
+
+  get compactRevision(): number {
+    return this.#store.compactRevision
+  }
+
+  get keyCount(): number {
+    return this.#reads.visible.root.live
+  }
+
+  get size(): number {
+    return this.#store.size
+  }
+
+  get sizeInUse(): number {
+    return this.#store.sizeInUse
+  }
+
+  apply(commands: readonly Command[]): readonly KvResult[] {
+    return commands.map((command) => {
+      const outcome = this.#apply(command)
+      return 'type' in outcome ? outcome : finish(outcome)
+    })
+  }
+
+  /** Applies the command, or returns the task that does. */
+  #apply(command: Command): KvResult | Task<KvResult> {
+    const decoded = tryDecode(command.data)
+    if (decoded === null) return failure('UNKNOWN_COMMAND')
+    this.#notifyApplied = this.#workObservers.begin(decoded)
+    // Without authentication there is no permission check: this is the fast path of every plain
+    // put.
+    const error =
+      (this.#auth.enabled ? this.#authorize(decoded, command.data) : null) ??
+      errorByAlarm(this.#cluster, decoded)
+    if (error !== null) return this.#complete(failure(error))
+    const outcome = this.#execute(decoded, command.index)
+    if ('type' in outcome) return this.#complete(outcome)
+    // Compaction needs no isolation, since readable data does not change.
+    if (decoded.type === 'compact') return this.#completeTask(outcome)
+    return mayBeLarge(this.#store, decoded)
+      ? this.#completeTask(this.#isolate(outcome))
+      : this.#complete(finish(outcome))
+  }
+
+  *#completeTask(task: Task<KvResult>): Task<KvResult> {
+    return this.#complete(yield* task)
+  }
+
+  /** Isolation: readers see the state before the command until it is complete. */
+  *#isolate(task: Task<KvResult>): Task<KvResult> {
+    const endIsolation = this.#reads.isolate()
+    this.#store.leases.hide()
+    const result = yield* task
+    this.#store.commit()
+    // No other command is applied meanwhile, so a compaction cannot remove events before synced
+    // watchers get them.
+    yield* this.#watches.publishInBatches()
+    endIsolation()
+    this.#store.leases.show()
+    return result
+  }
+
+  /** Makes the changes of a command visible, and notifies watchers and observers. */
+  #complete(result: KvResult): KvResult {
+    this.counts.endTxn()
+    this.#store.commit()
+    this.#watches.publish()
+    this.#store.sweepSome()
+    this.#reads.expireOldest()
+    this.#notifyApplied(result.type !== 'failure')
+    return result
+  }
+
+  range(request: RangeRequest): RangeResult | KvFailure {
+    return this.#reads.range(request)
+  }
+
+  readTxn(request: TxnRequest): TxnResult | KvFailure {
+    return this.#reads.readTxn(request)
+  }
+
+  hash(): number {
+    return finish(this.#reads.hash())
+  }
+
+  hashKv(revision: number): KvHash | KvFailure {
+    return finish(this.#reads.hashKv(revision))
+  }
+
+  cooperative(loop: EventLoop): CooperativeKvStateMachine {
+    const scheduler = taskScheduler(loop)
+    return cooperative(
+      {
+        ...this.#reads.tasks(scheduler),
+        apply: (command) => this.#apply(command),
+        changes: () => this.#store.end,
+        restore: (chunks) => this.#restore(chunks, scheduler),
+      },
+      scheduler,
+    )
+  }
+
+  members(): readonly MemberAttributes[] {
+    return [...this.#cluster.members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+  }
+
+  member(id: string): MemberAttributes | null {
+    return this.#cluster.members.get(id) ?? null
+  }
+
+  alarms(): readonly Alarm[] {
+    return this.#cluster.alarms
+  }
+
+  get downgradeTarget(): string {
+    return this.#cluster.downgradeTarget
+  }
+
+  tidySome(): boolean {
+    return this.isWithinCommand || this.#store.tidySome()
+  }
+
+  leases(): readonly Lease[] {
+    return [...this.#store.leases.all()].sort(byId)
+  }
+
+  lease(id: bigint): Lease | null {
+    return this.#store.leases.get(id)
+  }
+
+  keysOfLease(id: bigint): readonly Uint8Array[] {
+    return finish(this.#store.leases.keysInOrder(id)).map((key) => bytesOf(key, pool))
+  }
+
+  followLeases(observer: LeaseObserver): () => void {
+    return this.#leaseObservers.add(observer)
+  }
+
+  snapshot(): AsyncIterable<Uint8Array> {
+    return this.#reads.snapshot(synchronous)
+  }
+
+  contents(): KvContents {
+    return this.#reads.contents(synchronous)
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#restore(chunks, synchronous)
+  }
+
+  async #restore(chunks: AsyncIterable<Uint8Array>, scheduler: TaskScheduler): Promise<void> {
+    this.replaceState(await this.readState((store) => readSnapshot(chunks, store, scheduler)))
+  }
+
+  /** Switches to another state, such as that of a snapshot. */
+  replaceState({ store, cluster, auth }: KvState): void {
+    this.#reads.expireAll()
+    this.#store = store
+    this.#cluster = takeTokens(cluster, auth)
+    this.#auth = auth
+    this.#leaseObservers.restored()
+    // The snapshot contains the valid tokens.
+    this.#authObservers.reset()
+    this.#watches.replaceStore(store)
+  }
+
+  /** Reads a snapshot into an empty store. The current state stays in use. */
+  async readState(read: (store: Store) => Promise<KvState>): Promise<KvState> {
+    this.counts.isRestoring = true
+    try {
+      return await read(this.emptyStore())
+    } finally {
+      this.counts.isRestoring = false
+    }
+  }
+
+  watchCounts(): WatchCounts {
+    return this.#watches.counts()
+  }
+
+  get auth(): AuthStore {
+    return this.#auth
+  }
+
+  accessOf(identity: Identity | null): Access {
+    return accessOf(this.#auth, this.#store.leases, identity)
+  }
+
+  followAuth(observer: AuthObserver): () => void {
+    return this.#authObservers.add(observer)
+  }
+
+  followWork(observer: WorkObserver): () => void {
+    return this.#workObservers.add(observer)
+  }
+
+  watchStream(options: WatchStreamOptions): WatchStream {
+    return this.#watches.openStream(options)
+  }
+
+  #authorize(command: KvCommand, data: Uint8Array): KvFailure['code'] | null {
+    const identity = identityOf(data)
+    if (identity === 'member') return null
+    return accessOf(this.#auth, this.#store.leases, identity).command(command)
+  }
+
+  #execute(command: KvCommand, index: number): KvResult | Task<KvResult> {
+    switch (command.type) {
+      case 'put':
+        return this.#put(command.request)
+      case 'delete-range':
+        return deleteRange(this.#store, command.request)
+      case 'txn':
+        return executeTxn(this.#store, command.request)
+      case 'compact':
+        return this.#compact(command.request)
+      case 'publish-member':
+        this.#cluster = publishMember(this.#cluster, command.request)
+        return { type: 'publish-member', revision: this.#store.revision }
+      case 'forget-members':
+        this.#cluster = forgetMembers(this.#cluster, command.request)
+        return { type: 'forget-members', revision: this.#store.revision }
+      case 'alarm':
+        return this.#changeAlarm(command.request)
+      case 'downgrade':
+        this.#cluster = setDowngrade(this.#cluster, command.request)
+        return { type: 'downgrade', revision: this.#store.revision }
+      case 'new-cluster':
+        return this.#startNewCluster(command.request)
+      case 'lease-grant':
+        return grantLease(this.#store, command.request, this.#leaseObservers)
+      case 'lease-revoke':
+        return revokeLease(this.#store, command.request, this.#leaseObservers)
+      case 'lease-renew':
+        return renewLeases(this.#store, command.request, this.#leaseObservers)
+      case 'lease-checkpoint':
+        return checkpointLeases(this.#store, command.request, this.#leaseObservers)
+      case 'auth':
+        return this.#changeAuth(command.request, index)
+    }
+  }
+
+  #changeAuth(request: AuthRequest, index: number): KvResult {
+    const outcome = changeAuth(this.#auth, request, { index, observer: this.#authObservers })
+    if (outcome.code !== null) return failure(outcome.code)
+    return { type: 'auth', token: outcome.token, revision: this.#store.revision }
+  }
+
+  /** Checks the lease before the key, as etcd does; in a transaction, etcd checks the key first. */
+  #put(request: PutRequest): KvResult {
+    const code = checkLease(this.#store, request.lease) ?? errorOfPut(this.#store, request)
+    if (code === null) return put(this.#store, request)
+    if (code === 'KEY_NOT_FOUND') this.counts.ranges += 1
+    return failure(code)
+  }
+
+  #changeAlarm(request: AlarmRequest): KvResult {
+    const { cluster, changed } = changeAlarm(this.#cluster, request)
+    this.#cluster = cluster
+    return { type: 'alarm', changed, revision: this.#store.revision }
+  }
+
+  #startNewCluster({ bumpRevision }: NewClusterRequest): KvResult {
+    if (!Number.isSafeInteger(this.#store.revision + bumpRevision))
+      return failure('FUTURE_REVISION')
+    this.#cluster = EMPTY_CLUSTER
+    this.#auth.tokens.clear()
+    if (bumpRevision > 0) this.#store.skipAhead(bumpRevision)
+    return { type: 'new-cluster', revision: this.#store.revision }
+  }
+
+  *#compact({ revision }: CompactRequest): Task<KvResult> {
+    const store = this.#store
+    if (revision <= store.compactRevision) return failure('COMPACTED')
+    if (revision > store.revision) return failure('FUTURE_REVISION')
+    this.#reads.hashBeforeCompaction(revision)
+    yield* store.compact(revision)
+    // etcd counts a range here: it reads a key to get the revision of its response.
+    this.counts.ranges += 1
+    return { type: 'compact', revision: store.revision }
+  }
+}
+
+function tryDecode(bytes: Uint8Array): KvCommand | null {
+  try {
+    return decodeCommand(bytes)
+  } catch (error) {
+    if (error instanceof CodecError) return null
+    throw error
+  }
+}

@@ -1,0 +1,32 @@
+import type { KvCommand } from '../commands/types.ts'
+
+/** An applied command, or a range. */
+export type KvWork = KvCommand | { readonly type: 'range' }
+
+/**
+ * Called when an operation starts; the returned function is called when it ends, with its success.
+ * Neither may throw. The state machine has no clock, so observers measure the duration.
+ */
+export type WorkObserver = (work: KvWork) => (succeeded: boolean) => void
+
+/** The current subscribers. */
+export class WorkObservers {
+  #observers: readonly WorkObserver[] = []
+
+  add(observer: WorkObserver): () => void {
+    this.#observers = [...new Set([...this.#observers, observer])]
+    return () => {
+      this.#observers = this.#observers.filter((each) => each !== observer)
+    }
+  }
+
+  begin(work: KvWork): (succeeded: boolean) => void {
+    if (this.#observers.length <= 1) return this.#observers[0]?.(work) ?? noop
+    const ends = this.#observers.map((observer) => observer(work))
+    return (succeeded) => {
+      for (const end of ends) end(succeeded)
+    }
+  }
+}
+
+function noop(): void {}

@@ -1,0 +1,32 @@
+/** The state as plain records, for conversion from and to the formats of other programs. */
+import type { AuthState } from '../commands/auth-types.ts'
+import type { MaybePromise } from '../tasks/task.ts'
+import type { Alarm, KeyValue, Lease } from '../commands/types.ts'
+
+/** A change in the history of the keys. */
+export interface KvChange {
+  /** Of a deletion, only the key and `modRevision` count. */
+  readonly kv: KeyValue
+  /** The index of the change within its revision, from 0. */
+  readonly sub: number
+  readonly isDeletion: boolean
+}
+
+/** Everything but the members of the cluster and their tokens. */
+export interface KvContents {
+  readonly revision: number
+  /**
+   * The compacted revision, -1 without a compaction. Changes up to it may include superseded ones,
+   * which are ignored.
+   */
+  readonly compactRevision: number
+  readonly auth: AuthState
+  readonly alarms: readonly Alarm[]
+  /** Ordered by id. */
+  leases(): MaybePromise<readonly Lease[]>
+  /**
+   * The history in order, in batches of limited size. Can be iterated repeatedly. Do not modify the
+   * bytes, and copy those that you keep.
+   */
+  changes(): AsyncIterable<readonly KvChange[]>
+}

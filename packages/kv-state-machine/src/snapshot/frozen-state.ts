@@ -1,0 +1,55 @@
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { AuthState } from '../commands/auth-types.ts'
+import type { StateCodec } from '../engine/checkpoint/state-codec.ts'
+import { inOrder } from '../engine/index/leases.ts'
+import type { StoreView } from '../engine/mvcc/store.ts'
+import type { TaskScheduler } from '../tasks/task.ts'
+import { changesOf } from './changes.ts'
+import type { KvContents } from './contents.ts'
+import { type KvState, readSnapshot, writeSnapshot } from './snapshot-codec.ts'
+
+/** A frozen view of the whole state. */
+export interface FrozenState {
+  readonly view: StoreView
+  readonly cluster: ClusterState
+  readonly auth: AuthState
+}
+
+export function freezeState({ store, cluster, auth }: KvState): FrozenState {
+  return { view: store.freeze(), cluster, auth: auth.freeze() }
+}
+
+export function contentsOf(
+  { view, cluster, auth }: FrozenState,
+  scheduler: TaskScheduler,
+): KvContents {
+  return {
+    revision: view.revision,
+    compactRevision: view.compactRevision,
+    auth,
+    alarms: cluster.alarms,
+    leases: () => scheduler.run(inOrder(view.leases.leases)),
+    changes: () => changesOf(view, scheduler),
+  }
+}
+
+/** The chunks of a snapshot. */
+export function encodeState(
+  state: FrozenState,
+  scheduler: TaskScheduler,
+): AsyncIterable<Uint8Array> {
+  const { cluster, view } = state
+  const { renewals } = view.leases
+  return writeSnapshot(contentsOf(state, scheduler), { cluster, renewals }, scheduler)
+}
+
+export const KV_STATE_CODEC: StateCodec<KvState> = {
+  freeze(state) {
+    const frozen = freezeState(state)
+    return {
+      view: frozen.view,
+      encode: (view, scheduler) => encodeState({ ...frozen, view }, scheduler),
+    }
+  },
+  decode: readSnapshot,
+}

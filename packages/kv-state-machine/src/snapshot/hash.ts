@@ -1,0 +1,206 @@
+import type { AuthState } from '../commands/auth-types.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import { combineCrc32c, crc32c } from '../bytes/crc32c.ts'
+import { inOrder } from '../engine/index/leases.ts'
+import { mapped, type Task, waitFor } from '../tasks/task.ts'
+import type { Lease } from '../commands/types.ts'
+import { endOfRevision, segmentIndex } from '../engine/log/change-log.ts'
+import type { Sequence } from '../engine/ref.ts'
+import type { Segment } from '../engine/log/segment.ts'
+import type { HistoryView, StoreView } from '../engine/mvcc/store.ts'
+import { removedBy } from '../engine/mvcc/superseded.ts'
+
+/** The result of etcd's HashKV. Members with equal data have equal values in all four numbers. */
+export interface KvHash {
+  readonly type: 'hash'
+  readonly hash: number
+  /** The store's revision. */
+  readonly revision: number
+  readonly compactRevision: number
+  /** The last revision included in the hash. */
+  readonly hashRevision: number
+}
+
+/** etcd's hash starts with the name of the bucket. */
+const BUCKET_HASH = crc32c(ascii('key'))
+const UNDERSCORE = 0x5f
+const TOMBSTONE = 0x74
+
+/**
+ * CRC-32C over the content of etcd's key bucket, in order of revision: the revision in 17 bytes
+ * (and a `t` for a tombstone), then the pair as protobuf. As in etcd, it excludes tombstones at the
+ * compacted revision, because members may or may not have removed them; and, of the versions that
+ * compaction kept, those no longer visible at the hashed revision. Revision 0 means the latest; a
+ * negative one includes nothing.
+ */
+export function* hashChanges(view: HistoryView, revision: number): Task<KvHash> {
+  const { compactRevision } = view
+  const hashRevision = revision === 0 ? view.revision : revision
+  const to = endOfRevision(view.log, hashRevision)
+  const isVisible = yield* visibleBefore(view, to)
+  // As in etcd, if no key is visible, nothing is excluded.
+  const isExcluded: Filter = (segment, slot) =>
+    isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
+  const { hash } = yield* hashLog(view, { to, isExcluded })
+  return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
+}
+
+/**
+ * The part of {@link hashChanges} that a compaction at the hashed revision destroys: the changes
+ * since the compaction before. The other part is what survives it.
+ */
+export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
+  readonly type: 'recent-hash'
+  readonly bytes: number
+}
+
+/** Takes time in proportion to the changes since the last compaction. */
+export function* hashRecentChanges(view: HistoryView, revision: number): Task<RecentHash | KvHash> {
+  const { log, compactRevision } = view
+  const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
+  // Later changes cannot have created more keys than there are of them.
+  const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
+  if (!hasVisibleKey) return yield* hashChanges(view, revision)
+  const recent = yield* hashLog(view, { from, to, continued: 0 })
+  return { type: 'recent-hash', ...recent, compactRevision, hashRevision: revision }
+}
+
+/** Adds the versions that have survived. Null if a later compaction may have removed some. */
+export function* completeHash(recent: RecentHash, view: HistoryView): Task<KvHash | null> {
+  const { compactRevision, hashRevision } = recent
+  if (view.compactRevision !== hashRevision) return null
+  const survivors = yield* hashLog(view, { to: endOfRevision(view.log, compactRevision) })
+  const hash = combineCrc32c(survivors.hash, recent.hash, recent.bytes)
+  return { type: 'hash', hash, revision: view.revision, compactRevision, hashRevision }
+}
+
+type Filter = (segment: Segment, slot: number) => boolean
+
+/** Selects the versions that are visible before the change `end`; null if there is none. */
+function* visibleBefore(
+  { log, sweep, compactRevision }: HistoryView,
+  end: Sequence,
+): Task<Filter | null> {
+  const next = sweep.next < sweep.end ? sweep.next : endOfRevision(log, compactRevision)
+  const superseded = yield* removedBy({ next, end, revision: 0 }, log)
+  const isVisible: Filter = (segment, slot) =>
+    !segment.isDead(slot) && !segment.isTombstone(slot) && !superseded.has(segment, slot)
+  for (const segment of log.segments) {
+    for (let slot = segment.slotFrom(end) - 1; slot >= 0; slot--)
+      if (isVisible(segment, slot)) return isVisible
+    yield
+  }
+  return null
+}
+
+interface Hashed {
+  readonly from?: Sequence
+  readonly to: Sequence
+  readonly isExcluded?: Filter
+  /** The hash of what precedes these changes. */
+  readonly continued?: number
+}
+
+/** Hashes the changes in [from, to), one segment per batch. */
+function* hashLog(
+  { log, sweep, compactRevision }: HistoryView,
+  { from = 0, to, isExcluded, continued = BUCKET_HASH }: Hashed,
+): Task<{ readonly hash: number; readonly bytes: number }> {
+  const unswept = yield* removedBy(sweep, log)
+  const revisionKey = new RevisionKey()
+  let hash = continued
+  let bytes = 0
+  for (const segment of log.segments.slice(Math.max(segmentIndex(log.firsts, from), 0))) {
+    const end = segment.slotFrom(to)
+    if (end === 0) break
+    const loaded = yield* loadedSegment(segment)
+    for (let slot = segment.slotFrom(from); slot < end; slot++) {
+      if (segment.isDead(slot) || unswept.has(segment, slot) || isExcluded?.(segment, slot))
+        continue
+      if (segment.isTombstone(slot) && segment.main(slot) === compactRevision) continue
+      const key = revisionKey.of(loaded, slot)
+      const pair = loaded.encodedPair(slot)
+      hash = crc32c(pair, crc32c(key, hash))
+      bytes += key.length + pair.length
+    }
+    yield
+  }
+  return { hash, bytes }
+}
+
+/** Reads a segment whose records are only in a file. */
+function* loadedSegment(segment: Segment): Task<Segment> {
+  if (segment.records.isInMemory) return segment
+  let loaded: Segment | null = null
+  yield* waitFor(async () => {
+    loaded = await segment.load()
+  })
+  return loaded ?? segment.loaded()
+}
+
+/** A hash of all readable data, and of the rest of the replicated state. */
+export function* hashStore(view: StoreView, cluster: ClusterState, auth: AuthState): Task<number> {
+  const { revision, compactRevision } = view
+  const { hash } = yield* hashLog(view, { to: endOfRevision(view.log, revision) })
+  const { renewals } = view.leases
+  const leases = yield* mapped(yield* inOrder(view.leases.leases), fieldsOfLease)
+  const rest = JSON.stringify([
+    revision,
+    compactRevision,
+    fieldsOfCluster(cluster),
+    [renewals, leases],
+    fieldsOf(auth),
+  ])
+  return crc32c(new TextEncoder().encode(rest), hash)
+}
+
+function fieldsOfCluster({ members, alarms, downgradeTarget }: ClusterState): readonly unknown[] {
+  return [[...members].sort(byKey), alarms, downgradeTarget]
+}
+
+function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
+  return a < b ? -1 : 1
+}
+
+function fieldsOfLease({ id, ttl, remainingTtl, renewal }: Lease): readonly unknown[] {
+  return [String(id), ttl, remainingTtl, renewal]
+}
+
+function fieldsOf({ enabled, revision, users, roles }: AuthState): readonly unknown[] {
+  const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
+    a.name < b.name ? -1 : 1
+  const userFields = users
+    .toSorted(byName)
+    .map((user) => [user.name, user.passwordHash, user.noPassword, user.roles])
+  const roleFields = roles
+    .toSorted(byName)
+    .map(({ name, permissions }) => [
+      name,
+      permissions.map(({ type, key, rangeEnd }) => [type, [...key], [...rangeEnd]]),
+    ])
+  return [enabled, revision, userFields, roleFields]
+}
+
+/** Encodes revisions like the keys of etcd's bucket. */
+class RevisionKey {
+  readonly #bytes = new Uint8Array(18)
+  readonly #ofPut = this.#bytes.subarray(0, 17)
+  readonly #view = new DataView(this.#bytes.buffer)
+
+  constructor() {
+    this.#bytes[8] = UNDERSCORE
+    this.#bytes[17] = TOMBSTONE
+  }
+
+  of(segment: Segment, slot: number): Uint8Array {
+    const main = segment.main(slot)
+    this.#view.setUint32(0, Math.floor(main / 2 ** 32))
+    this.#view.setUint32(4, main)
+    this.#view.setUint32(13, segment.sub(slot))
+    return segment.isTombstone(slot) ? this.#bytes : this.#ofPut
+  }
+}
+
+function ascii(text: string): Uint8Array {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0))
+}
