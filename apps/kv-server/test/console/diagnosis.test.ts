@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest'
+import {
+  type ClusterFacts,
+  diagnose,
+  type MemberFacts,
+  type StatusFacts,
+} from '../../src/console/diagnosis.ts'
+
+const WELL: StatusFacts = {
+  leaderId: '1',
+  term: 2,
+  appliedIndex: 20_000,
+  version: '3.6.0',
+  sizeBytes: 100,
+  sizeInUseBytes: 100,
+  quotaBytes: 1_024,
+  errors: [],
+}
+
+function cluster(...statuses: readonly (Partial<StatusFacts> | null)[]): ClusterFacts {
+  const members = statuses.map((status, i): MemberFacts => ({
+    id: `${i + 1}`,
+    name: `m${i + 1}`,
+    isLearner: false,
+    status: status && { ...WELL, ...status },
+    silentMs: 12_000,
+  }))
+  return { members, alarms: [] }
+}
+
+const well = cluster({}, {}, {})
+const lost = { leaderId: null, errors: ['etcdserver: no leader'] }
+const learner = { id: 'f', name: '', isLearner: true, status: null }
+
+test.each<[string, string, ClusterFacts]>([
+  ['ok', 'would survive the loss of one member', well],
+  ['ok', 'needs three voting members', cluster({})],
+  [
+    'warning',
+    'm3 has not answered for 12 s. The cluster works, and would not survive another loss.',
+    cluster({}, {}, null),
+  ],
+  ['warning', 'would survive one more loss', cluster({}, {}, {}, {}, null)],
+  ['warning', 'has not started. It is a learner', { ...well, members: [...well.members, learner] }],
+  ['warning', 'm2 is running, but has no contact', cluster({}, { ...lost, term: 9 }, {})],
+  ['critical', 'needs 2 of its 3 voting members', cluster({}, null, null)],
+  ['critical', 'has no leader', cluster(null, lost, lost)],
+  ['critical', 'm2 ran out of space', { ...well, alarms: [{ memberId: '2', type: 'NOSPACE' }] }],
+  ['critical', 'data of m3 differs', { ...well, alarms: [{ memberId: '3', type: 'CORRUPT' }] }],
+  ['critical', 'm1 reports: disk full', cluster({ errors: ['disk full'] })],
+  [
+    'warning',
+    'm2 uses 87 % of its quota of 1.0 KiB',
+    cluster({ sizeBytes: 850 }, { sizeBytes: 900 }),
+  ],
+  ['warning', 'm2 is 19,000 entries behind', cluster({}, { appliedIndex: 1_000 }, {})],
+  ['warning', 'disk of m1 is slow', cluster({ fsyncMs: 256 })],
+  [
+    'warning',
+    '5 times in 15 min',
+    { ...well, elections: [1, 2, 3, 4, 5, 1e7].map((ageMs) => ({ ageMs })) },
+  ],
+  ['warning', 'm1 3.6.0, m2 3.5.0', cluster({}, { version: '3.5.0' })],
+])('%s: %s', (severity, text, facts) => {
+  expect(diagnose(facts)).toMatchObject([{ severity, text: expect.stringContaining(text) }])
+})
+
+test('the worst finding comes first', () => {
+  const findings = diagnose(cluster({}, { errors: ['disk full'] }, null))
+  expect(findings.map(({ severity }) => severity)).toEqual(['critical', 'warning'])
+})
