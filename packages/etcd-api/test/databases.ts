@@ -26,7 +26,7 @@ const EMPTY = new Uint8Array(0)
 const NO_OPTIONS = { prevKv: false, ignoreValue: false, ignoreLease: false }
 
 /** A command, and an operation of a transaction. */
-function put(key: string, value: string, lease = 0n) {
+export function put(key: string, value: string, lease = 0n): Extract<KvCommand, { type: 'put' }> {
   const request = { key: text(key), value: text(value), lease, ...NO_OPTIONS }
   return { type: 'put', request } as const
 }

@@ -4,13 +4,21 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { encodeCommand } from '@coracle/kv-state-machine'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { describeEtcdDatabase, etcdSnapshotPieces } from '../src/index.ts'
-import { fillWithEverything, inMemory } from './databases.ts'
+import { fillWithEverything, inMemory, put } from './databases.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { isInstalled, type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
 const EVERYTHING = { key: text('\0'), range_end: text('\0') }
+
+async function snapshotOf({ stateMachine }: Harness): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  for await (const { bytes } of etcdSnapshotPieces(stateMachine, () => Promise.resolve()))
+    pieces.push(bytes)
+  return new Uint8Array(Buffer.concat(pieces))
+}
 
 describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () => {
   let directory: string
@@ -23,10 +31,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     path = join(directory, 'snapshot.db')
     own = await startHarness()
     fillWithEverything(own.stateMachine)
-    const pieces: Uint8Array[] = []
-    for await (const { bytes } of etcdSnapshotPieces(own.stateMachine, () => Promise.resolve()))
-      pieces.push(bytes)
-    file = new Uint8Array(Buffer.concat(pieces))
+    file = await snapshotOf(own)
     await writeFile(path, file)
     const dataDir = `--data-dir=${join(directory, 'etcd')}`
     await etcdctl('snapshot', 'restore', path, dataDir)
@@ -64,6 +69,27 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     for (let at = compactRevision; at <= revision; at++)
       await both(answer('KV/Range', { ...EVERYTHING, revision: at }))
     await both(async (client) => (await client.call('Maintenance/HashKV', { revision }))['hash'])
+  })
+
+  test('is compacted, written and opened again by etcd', { timeout: 60_000 }, async () => {
+    await using source = await startHarness()
+    // Three values fill a leaf and 123 leaves a branch, so one leaf is left over: the compaction shrinks it.
+    for (let index = 1; index <= 372; index++) {
+      const data = encodeCommand(put(`k${Math.min(index, 370)}`, 'x'.repeat(1_100)))
+      source.stateMachine.apply([{ term: 1, index, data }])
+    }
+    const saved = join(directory, 'uneven.db')
+    await writeFile(saved, await snapshotOf(source))
+    const dataDir = `--data-dir=${join(directory, 'uneven')}`
+    await etcdctl('snapshot', 'restore', saved, dataDir)
+    {
+      await using restored = await startRealEtcd([dataDir])
+      await restored.client.call('KV/Compact', { revision: 373, physical: true })
+      await restored.client.call('KV/Put', { key: text('later') })
+    }
+    await using restarted = await startRealEtcd([dataDir])
+    const counted = await restarted.client.call('KV/Range', { ...EVERYTHING, count_only: true })
+    expect(counted).toMatchObject({ count: 371, header: { revision: 374 } })
   })
 
   test('has all leases, users, roles and alarms in etcd', async () => {
