@@ -4,6 +4,7 @@ import {
   CodecError,
   decodeMessage,
   encodeMessage,
+  encodeMessageParts,
   MESSAGE_VERSION,
   writeEntry,
   Writer,
@@ -162,6 +163,26 @@ describe('a message is decoded as it was encoded', () => {
         const encoded = encodeMessage(message, { reserveBytes })
         expect(encoded.subarray(reserveBytes)).toEqual(encodeMessage(message))
       }),
+    )
+  })
+
+  test('as parts that are the same bytes, and share large commands', () => {
+    const large = new Uint8Array(8_192).fill(7)
+    const enlarged = (data: Uint8Array): Uint8Array => (data.length % 2 === 0 ? large : data)
+    fc.assert(
+      fc.property(anyMessage, fc.nat(40), (small, reserveBytes) => {
+        const entries = ('entries' in small ? small.entries : []).map((entry) => ({
+          ...entry,
+          data: enlarged(entry.data),
+        }))
+        const commands = ('commands' in small ? small.commands : []).map(enlarged)
+        const message = { ...small, entries, commands }
+        const parts = encodeMessageParts(message, { reserveBytes })
+        expect(parts.join()).toBe(encodeMessage(message, { reserveBytes }).join())
+        const shared = (all: readonly Uint8Array[]) => all.filter((each) => each === large).length
+        expect(shared(parts)).toBe(shared([...commands, ...entries.map(({ data }) => data)]))
+      }),
+      { numRuns: 300 },
     )
   })
 

@@ -1,3 +1,4 @@
+import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 
 /** Lets writes wait while the disk is full, instead of failing. To a node, the disk is stalled then. */
@@ -11,8 +12,8 @@ export interface WaitForSpace {
 }
 
 /**
- * Repeats `work` while it fails for lack of space. It must not repeat an fsync of the same data: after
- * a failed one, the system may have dropped it.
+ * Repeats `work` while it fails for lack of space. It must not repeat an fsync without the write: after
+ * a failed one, the system may have dropped the data.
  */
 export async function whenThereIsSpace<Result>(
   waiting: WaitForSpace | undefined,
@@ -33,6 +34,16 @@ export async function whenThereIsSpace<Result>(
   } finally {
     end?.()
   }
+}
+
+const AMPLE_BYTES = 2 ** 32
+
+/** Whether the disk is so far from full that no space needs to be reserved. False if it cannot tell. */
+export function hasAmpleSpace(location: string): Promise<boolean> {
+  return statfs(location).then(
+    ({ bavail, bsize }) => bavail * bsize >= AMPLE_BYTES,
+    () => false,
+  )
 }
 
 export function isFull(error: unknown): boolean {

@@ -63,9 +63,11 @@ export interface FoundRecord {
   readonly end: number
 }
 
+/** The result is a view of `scratch` if it fits there. */
 export function encodeRecord(
   record: StoredRecord,
   { marker, number }: { readonly marker: Uint8Array; readonly number: number },
+  scratch: Buffer,
 ): Uint8Array {
   const { checkpoint, reset, hardState, owner, compacted, entries } = record
   const head = new Writer(160)
@@ -81,7 +83,8 @@ export function encodeRecord(
   if (owner !== undefined) writeOwner(head, owner)
   if (compacted !== null) writePosition(head, compacted)
   head.u32(entries.length)
-  const bytes = Buffer.allocUnsafe(head.length + entryRunBytes(entries))
+  const length = head.length + entryRunBytes(entries)
+  const bytes = length <= scratch.length ? scratch.subarray(0, length) : Buffer.allocUnsafe(length)
   bytes.set(head.finish())
   writeEntryRun(bytes, head.length, entries, before(entries[0]?.index ?? 1))
   bytes.writeUInt32LE(bytes.byteLength - HEADER_BYTES, LENGTH_AT)

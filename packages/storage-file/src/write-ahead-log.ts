@@ -5,7 +5,7 @@ import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { attempt, corruption, ioFailed } from './errors.ts'
 import { readFully, syncDirectory, syncFile } from './files.ts'
-import { isFull, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
+import { hasAmpleSpace, isFull, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { Place } from './places.ts'
 import {
@@ -20,6 +20,8 @@ import {
 
 /** The number of free segments that are kept for reuse: a new one is written twice. */
 const MAX_FREE = 20
+/** For records of this size, writing zeros first costs more than the metadata that it saves. */
+const LARGE_RECORD_BYTES = 128 << 10
 
 /** An open file of a fixed size. */
 interface LogFile {
@@ -69,6 +71,8 @@ export interface LogParts {
  */
 export class WriteAheadLog {
   readonly #parts: LogParts
+  /** Holds the one record that is being written. Pages that no record reaches take no memory. */
+  readonly #scratch = Buffer.allocUnsafeSlow(4 << 20)
   /** In the order of the manifest; those after the active one have no records yet. */
   #segments: Segment[] = []
   #active: Segment | null = null
@@ -76,6 +80,8 @@ export class WriteAheadLog {
   #nextFile = 1
   #nextSegment = 1
   #lastRecord = 0
+  /** The moving average of the size of a record. */
+  #recordBytes = 0
   #isPrepared = false
   #isClosed = false
   #failure: StorageError | null = null
@@ -183,7 +189,11 @@ export class WriteAheadLog {
   #encode(record: LogRecord, segment: Segment): Uint8Array {
     const checkpoint = segment.end === 0 ? this.#parts.checkpoint() : null
     const { marker } = segment
-    return encodeRecord({ ...record, checkpoint }, { marker, number: this.#lastRecord + 1 })
+    return encodeRecord(
+      { ...record, checkpoint },
+      { marker, number: this.#lastRecord + 1 },
+      this.#scratch,
+    )
   }
 
   #put(segment: Segment, bytes: Uint8Array): Place | Promise<Place> {
@@ -191,15 +201,22 @@ export class WriteAheadLog {
     const advance = (): Place => {
       segment.end = at + bytes.byteLength
       this.#lastRecord += 1
+      this.#recordBytes += (bytes.byteLength - this.#recordBytes) / 16
       if (segment.end * 2 > segment.file.bytes) this.#prepareNext()
       return { segment: segment.number, at, length: bytes.byteLength }
     }
+    const { disk, waitForSpace } = this.#parts
+    const write = (): Promise<void> | undefined => disk.write(segment.file.handle.fd, bytes, at)
     const fail = (error: unknown): never => this.#fail(error, nameOf(segment.file))
+    // A sparse segment takes its space now, as does any on a file system that copies on write.
+    const retry = (cause: unknown): Promise<Place> =>
+      waitForSpace !== undefined && isFull(cause)
+        ? whenThereIsSpace(waitForSpace, async () => write()).then(advance, fail)
+        : fail(cause)
     try {
-      const written = this.#parts.disk.write(segment.file.handle.fd, bytes, at)
-      return written === undefined ? advance() : written.then(advance, fail)
+      return write()?.then(advance, retry) ?? advance()
     } catch (error) {
-      return fail(error)
+      return retry(error)
     }
   }
 
@@ -224,7 +241,7 @@ export class WriteAheadLog {
   async #writeToNext(record: LogRecord): Promise<Place> {
     const empty = { marker: new Uint8Array(MARKER_BYTES), number: 0 }
     const checkpoint = this.#parts.checkpoint()
-    const needed = encodeRecord({ ...record, checkpoint }, empty).byteLength
+    const needed = encodeRecord({ ...record, checkpoint }, empty, this.#scratch).byteLength
     try {
       const segment = await this.#next(needed)
       if (this.#failure !== null) throw this.#failure
@@ -299,7 +316,8 @@ export class WriteAheadLog {
     const path = join(location, nameOf({ number }))
     const handle = await open(path, 'w+', 0o600)
     try {
-      await this.#parts.disk.allocate(handle.fd, bytes)
+      const isSparse = this.#recordBytes >= LARGE_RECORD_BYTES && (await hasAmpleSpace(location))
+      await (isSparse ? handle.truncate(bytes) : this.#parts.disk.allocate(handle.fd, bytes))
       if (fsync) await syncFile(handle)
       if (fsync) await syncDirectory(location)
       return { number, bytes, handle }

@@ -1,7 +1,12 @@
+import type { StatsFs } from 'node:fs'
+import { statfs } from 'node:fs/promises'
 import { afterEach, expect, test, vi } from 'vitest'
-import { Disk } from '../src/disk.ts'
+import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
+vi.mock('node:fs/promises', { spy: true })
+
+const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
 const directory = testDirectory()
 afterEach(() => void vi.restoreAllMocks())
 
@@ -11,9 +16,8 @@ async function onFullDisk() {
   const onSpace = vi.fn()
   const onFull = vi.fn(() => onSpace)
   const waitForSpace = { onFull, signal: stop.signal, retryMs: 1 }
-  const storage = smallStorage(directory.data, { waitForSpace })
+  const storage = smallStorage(directory.data, { waitForSpace, onError() {} })
   await storage.load()
-  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
   const allocate = vi.spyOn(Disk.prototype, 'allocate').mockRejectedValue(full)
   await storage.append(batchOf(1, 2, 1, 3_000))
   const appending = storage.append(batchOf(2, 3, 1, 3_000))
@@ -39,3 +43,40 @@ test('the signal ends the waiting with the error of the disk', async () => {
   await expect(appending).rejects.toThrow('no space left on device')
   await storage[Symbol.asyncDispose]()
 })
+
+test('a record waits for space within its segment, too', async () => {
+  const writeSync = vi.fn(SYSTEM_CALLS.writeSync)
+  const onFull = (): (() => void) => {
+    writeSync.mockReset()
+    return () => {}
+  }
+  const waitForSpace = { onFull, signal: new AbortController().signal, retryMs: 1 }
+  await using storage = smallStorage(directory.data, { waitForSpace, calls: { writeSync } })
+  await storage.load()
+  writeSync.mockImplementation(() => {
+    throw full
+  })
+  await storage.append(batchOf(1, 2, 1))
+  expect(await storage.entries(1, 2, ALL)).toEqual(batchOf(1, 2, 1).entries)
+})
+
+test.each([
+  { recordBytes: 1 << 20, freeBytes: 2 ** 33, isReserved: false },
+  { recordBytes: 1 << 20, freeBytes: 2 ** 30, isReserved: true },
+  { recordBytes: 1 << 16, freeBytes: 2 ** 33, isReserved: true },
+])(
+  'space is reserved for records of $recordBytes bytes with $freeBytes free: $isReserved',
+  async ({ recordBytes, freeBytes, isReserved }) => {
+    vi.mocked(statfs).mockResolvedValue({ bavail: freeBytes, bsize: 1 } as StatsFs)
+    const sizes = { firstBytes: 8 * recordBytes, bytes: 8 * recordBytes }
+    const storage = smallStorage(directory.data, { sizes })
+    await storage.load()
+    const allocate = vi.spyOn(Disk.prototype, 'allocate')
+    for (let index = 1; index <= 9; index++)
+      await storage.append(batchOf(index, index + 1, 1, recordBytes))
+    await storage[Symbol.asyncDispose]()
+    expect(allocate).toHaveBeenCalledTimes(isReserved ? 1 : 0)
+    await using reopened = smallStorage(directory.data)
+    expect(await reopened.load()).toMatchObject({ lastIndex: 9 })
+  },
+)

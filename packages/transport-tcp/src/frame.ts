@@ -17,30 +17,33 @@ export class ProtocolError extends Error {
 
 /**
  * Writes the header into the first {@link FRAME_HEADER_BYTES} of `frame`, which are reserved for
- * it.
+ * it. The payload continues with `rest`, which the caller sends separately, without copying.
  */
-export function seal(frame: Uint8Array): Uint8Array {
-  const payload = frame.subarray(FRAME_HEADER_BYTES)
+export function seal(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8Array {
+  let length = frame.byteLength - FRAME_HEADER_BYTES
+  let checksum = crc32(frame.subarray(FRAME_HEADER_BYTES))
+  for (const part of rest) {
+    length += part.byteLength
+    checksum = crc32(part, checksum)
+  }
   const view = new DataView(frame.buffer, frame.byteOffset, FRAME_HEADER_BYTES)
-  view.setUint32(0, payload.byteLength, true)
-  view.setUint32(4, crc32(payload), true)
+  view.setUint32(0, length, true)
+  view.setUint32(4, checksum, true)
   return frame
 }
 
-/**
- * The header and the first byte of a frame. The caller writes the rest separately, without copying.
- */
+/** The header and the first byte of a frame that continues with `rest`. */
 export function sealHead(kind: number, rest: Uint8Array): Uint8Array {
   const head = new Uint8Array(FRAME_HEADER_BYTES + 1)
-  const view = new DataView(head.buffer)
   head[FRAME_HEADER_BYTES] = kind
-  view.setUint32(0, rest.byteLength + 1, true)
-  view.setUint32(4, crc32(rest, crc32(head.subarray(FRAME_HEADER_BYTES))), true)
-  return head
+  return seal(head, [rest])
 }
 
-/** Enough for a chunk of a snapshot, which is then copied only once. */
-const FIRST_CAPACITY_BYTES = 272 << 10
+/**
+ * An incomplete frame gets room for so many times its received bytes. One record of TLS is then
+ * enough for a frame of 2 MiB to be copied only once.
+ */
+const GROWTH = 128
 
 /**
  * Parses frames from a stream of chunks with any boundaries. Memory grows with the received bytes,
@@ -124,8 +127,8 @@ export class FrameParser {
   }
 
   #grow(least: number, most: number): void {
-    const doubled = Math.max(least, this.#partial.byteLength * 2, FIRST_CAPACITY_BYTES)
-    const larger = new Uint8Array(Math.min(doubled, most))
+    // Not zeroed: only a frame that is completely filled is passed on.
+    const larger = new Uint8Array(Buffer.allocUnsafeSlow(Math.min(least * GROWTH, most)).buffer)
     larger.set(this.#partial.subarray(0, this.#filled))
     this.#partial = larger
   }

@@ -2,7 +2,7 @@
  * The outbound connection to one peer: reconnects, and drops messages when its send queue is full.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
-import { encodeMessage } from '@coracle/raft-core/codec'
+import { encodeMessageParts } from '@coracle/raft-core/codec'
 import { Reconnector } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { dial } from './dial.ts'
@@ -29,9 +29,9 @@ export class Link {
     const frame = this.#encode(message)
     if (frame === null) return
     const { queuedBytes } = connection
-    if (queuedBytes > 0 && queuedBytes + frame.byteLength > maxQueuedBytes)
+    if (queuedBytes > 0 && queuedBytes + byteLengthOf(frame) > maxQueuedBytes)
       return this.reconnector.lost()
-    connection.write(frame)
+    connection.write(...frame)
   }
 
   close(why: Error): void {
@@ -40,12 +40,13 @@ export class Link {
     this.#connection?.destroy(why)
   }
 
-  #encode(message: Message): Uint8Array | null {
+  #encode(message: Message): readonly Uint8Array[] | null {
     try {
-      const frame = encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })
-      const length = frame.byteLength - FRAME_HEADER_BYTES
+      const frame = encodeMessageParts(message, { reserveBytes: FRAME_HEADER_BYTES })
+      const length = byteLengthOf(frame) - FRAME_HEADER_BYTES
       const { maxMessageBytes } = this.#options
-      if (length <= maxMessageBytes) return seal(frame)
+      const [head, ...rest] = frame
+      if (length <= maxMessageBytes) return [seal(head as Uint8Array, rest), ...rest]
       this.reconnector.refused(
         `a message of ${length} bytes exceeds the limit of ${maxMessageBytes}`,
       )
@@ -71,4 +72,8 @@ export class Link {
       this.reconnector.ended(why.message)
     })
   }
+}
+
+function byteLengthOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.byteLength, 0)
 }

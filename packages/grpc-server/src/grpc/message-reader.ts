@@ -7,6 +7,8 @@ import { Code, GrpcError } from './status.ts'
 
 export const PREFIX_BYTES = 5
 const FIRST_CAPACITY = 1_024
+/** Room for so many times the received bytes: after one full frame, 512 KiB need no second copy. */
+const GROWTH = 32
 
 /** Reserves (or with a negative number releases) receive buffer. False if the limit is reached. */
 export type ReserveBuffer = (bytes: number) => boolean
@@ -99,13 +101,14 @@ export class MessageReader {
   #grow(needed: number): Uint8Array {
     const body = this.#body
     if (body !== null && body.length >= needed) return body
-    const capacity = Math.min(this.#length, Math.max(FIRST_CAPACITY, 2 * needed))
+    const capacity = Math.min(this.#length, Math.max(FIRST_CAPACITY, GROWTH * needed))
     if (!this.#reserveBuffer(capacity - (body?.length ?? 0)))
       throw new GrpcError(
         Code.RESOURCE_EXHAUSTED,
         'grpc: receive buffer of the connection exhausted by incomplete messages',
       )
-    const grown = new Uint8Array(capacity)
+    // Not zeroed: only the bytes that were received are passed on.
+    const grown = new Uint8Array(Buffer.allocUnsafeSlow(capacity).buffer)
     if (body !== null) grown.set(body.subarray(0, this.#bodyBytes))
     this.#body = grown
     return grown

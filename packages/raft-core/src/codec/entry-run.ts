@@ -40,8 +40,7 @@ export function writeEntryRun(
     const { data } = entry
     const length = data.byteLength
     const type = TYPES.indexOf(entry.type)
-    if (!follows(entry, index, term) || type === -1)
-      throw new RangeError('entries must be consecutive, with terms that never decrease')
+    if (!follows(entry, index, term) || type === -1) throw notConsecutive()
     index = entry.index
     term = entry.term
     setU64(view, at, index)
@@ -50,6 +49,15 @@ export function writeEntryRun(
     view.setUint32(at + LENGTH_AT, length, true)
     target.set(data, at + RUN_ENTRY_BYTES)
     at += RUN_ENTRY_BYTES + length
+  }
+}
+
+/** Throws a RangeError if the entries are not consecutive. */
+export function checkEntryRun(entries: readonly Entry[], after: Position): void {
+  let last = after
+  for (const entry of entries) {
+    if (!follows(entry, last.index, last.term)) throw notConsecutive()
+    last = entry
   }
 }
 
@@ -95,6 +103,10 @@ function follows(entry: Position, index: number, term: number): boolean {
     Number.isSafeInteger(entry.index) &&
     Number.isSafeInteger(entry.term)
   )
+}
+
+function notConsecutive(): RangeError {
+  return new RangeError('entries must be consecutive, with terms that never decrease')
 }
 
 function setU64(view: DataView, at: number, value: number): void {

@@ -4,4 +4,10 @@ export { crc32 } from './crc32.ts'
 export { type EntryRun, entryRunBytes, readEntryRun, writeEntryRun } from './entry-run.ts'
 export { readHeldSnapshot, writeHeldSnapshot } from './held-snapshot.ts'
 export * from './records.ts'
-export { decodeMessage, encodeMessage, type Ends, MESSAGE_VERSION } from './messages.ts'
+export {
+  decodeMessage,
+  encodeMessage,
+  encodeMessageParts,
+  type Ends,
+  MESSAGE_VERSION,
+} from './messages.ts'

@@ -17,11 +17,19 @@ import type {
 } from '../messages.ts'
 import type { Entry, NodeId, Term } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
-import { entryRunBytes, readEntryRun, RUN_ENTRY_BYTES, writeEntryRun } from './entry-run.ts'
+import {
+  checkEntryRun,
+  entryRunBytes,
+  readEntryRun,
+  RUN_ENTRY_BYTES,
+  writeEntryRun,
+} from './entry-run.ts'
+import { isLarge, PartsWriter } from './parts-writer.ts'
 import {
   readMembership,
   readPosition,
   readSnapshotMeta,
+  writeEntry,
   writeMembership,
   writePosition,
   writeSnapshotMeta,
@@ -77,11 +85,28 @@ export function encodeMessage(
   const reserveBytes = options.reserveBytes ?? 0
   const writer = new Writer(reserveBytes + capacityFor(message))
   if (reserveBytes > 0) writer.raw(new Uint8Array(reserveBytes))
-  writer.u8(MESSAGE_VERSION)
-  writer.u8(TYPE_BYTES.get(message.type) ?? MESSAGE_TYPES.length)
-  writer.u64(message.term)
-  writeFields(writer, message)
+  writeHead(writer, message)
   return message.type === 'append-entries' ? withEntries(writer, message) : writer.finish()
+}
+
+/**
+ * The bytes of {@link encodeMessage} in one or more parts, the first of which begins with the
+ * reserved bytes. Large commands are parts themselves, not copies.
+ */
+export function encodeMessageParts(
+  message: Message,
+  options: { readonly reserveBytes?: number } = {},
+): readonly Uint8Array[] {
+  if (!hasLargeCommand(message)) return [encodeMessage(message, options)]
+  const writer = new PartsWriter()
+  for (let left = options.reserveBytes ?? 0; left > 0; left--) writer.u8(0)
+  writeHead(writer, message)
+  if (message.type === 'append-entries') {
+    checkEntryRun(message.entries, message.prevLog)
+    for (const entry of message.entries) writeEntry(writer, entry)
+    writeClusterId(writer, message)
+  }
+  return writer.parts()
 }
 
 /**
@@ -108,6 +133,19 @@ function capacityFor(message: Message): number {
   if (message.type === 'propose')
     for (const command of message.commands) capacity += COMMAND_OVERHEAD_BYTES + command.byteLength
   return capacity
+}
+
+function hasLargeCommand(message: Message): boolean {
+  if (message.type === 'propose') return message.commands.some(isLarge)
+  return message.type === 'append-entries' && message.entries.some(({ data }) => isLarge(data))
+}
+
+/** All of a message but the entries of AppendEntries and what follows them. */
+function writeHead(writer: Writer, message: Message): void {
+  writer.u8(MESSAGE_VERSION)
+  writer.u8(TYPE_BYTES.get(message.type) ?? MESSAGE_TYPES.length)
+  writer.u64(message.term)
+  writeFields(writer, message)
 }
 
 function writeFields(writer: Writer, message: Message): void {
@@ -264,6 +302,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
 }
 
 function writeAppendEntries(writer: Writer, message: AppendEntries): void {
+  if ((message.entries.at(-1)?.term ?? 0) > message.term)
+    throw new RangeError('an entry has a later term than its sender')
   writePosition(writer, message.prevLog)
   writer.u64(message.commitIndex)
   writer.u64(message.round)
@@ -274,9 +314,7 @@ function writeAppendEntries(writer: Writer, message: AppendEntries): void {
 const CLUSTER_ID_BYTES = 8
 
 function withEntries(writer: Writer, message: AppendEntries): Uint8Array {
-  const { prevLog, entries, term } = message
-  if ((entries.at(-1)?.term ?? 0) > term)
-    throw new RangeError('an entry has a later term than its sender')
+  const { prevLog, entries } = message
   const runStart = writer.length
   const runEnd = runStart + entryRunBytes(entries)
   writeClusterId(writer, message)
