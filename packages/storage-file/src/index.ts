@@ -8,6 +8,7 @@ export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { isFileStorage } from './directory.ts'
 export { syncDirectory } from './files.ts'
 export type { WaitForSpace } from './full-disk.ts'
+export { isDirectoryInUse } from './lock.ts'
 export { fileStateFiles, type FileStateFilesOptions } from './state-files.ts'
 
 export interface FileStorageOptions {

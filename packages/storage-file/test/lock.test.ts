@@ -1,0 +1,57 @@
+/** The lock on other systems and file systems, which are imitated. */
+import { mkdir, readdir, symlink } from 'node:fs/promises'
+import { type ListenOptions, Server } from 'node:net'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { isDirectoryInUse, lockDirectory } from '../src/lock.ts'
+import { testDirectory } from './support.ts'
+
+const directory = testDirectory()
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+/** `codeFor` returns the error of a socket at a path, or null. */
+function refuseSockets(codeFor: (path: string) => string | null): void {
+  const listen = Reflect.get(Server.prototype, 'listen')
+  vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args) {
+    const code = codeFor((args[0] as ListenOptions).path!)
+    if (code === null) return listen.apply(this, args)
+    this.emit('error', Object.assign(new Error(code), { code, syscall: 'listen' }))
+    return this
+  })
+}
+
+async function expectExclusive(location: string): Promise<void> {
+  await mkdir(location, { recursive: true })
+  const link = join(directory.root, 'link')
+  await symlink(location, link)
+  for (const path of [location, link]) {
+    expect(await isDirectoryInUse(location)).toBe(false)
+    await using _ = await lockDirectory(path)
+    expect(await isDirectoryInUse(location)).toBe(true)
+    await expect(lockDirectory(location)).rejects.toMatchObject({ code: 'LOCKED' })
+  }
+  expect(await readdir(location)).toEqual([])
+}
+
+describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (platform) => {
+  beforeEach(() => {
+    vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+  })
+
+  test('a directory with a long path is locked', async () => {
+    refuseSockets((path) => {
+      if (platform === 'darwin' && path.startsWith('/proc')) return 'ENOENT'
+      return Buffer.byteLength(path) > 103 ? 'ENAMETOOLONG' : null
+    })
+    await expectExclusive(join(directory.data, 'ä'.repeat(40)))
+  })
+
+  test('a directory on a file system without sockets is locked', async () => {
+    refuseSockets((path) =>
+      [directory.root, '/proc'].some((start) => path.startsWith(start)) ? 'ENOTSUP' : null,
+    )
+    await expectExclusive(directory.data)
+  })
+})
