@@ -7,7 +7,7 @@ import type { Log } from '../log/log.ts'
 import { type Certificates, openCertificates } from './certificates.ts'
 import { clientSecurity, ObjectionError, peerSecurity } from './connections.ts'
 import type { TlsConfig } from './tls-config.ts'
-import { whyFailed } from './verdicts.ts'
+import { isProbe, whyFailed } from './verdicts.ts'
 
 export interface Security extends Disposable {
   /** For the client API. */
@@ -94,6 +94,6 @@ function reportTo(log: Log, config: TlsConfig): NonNullable<EtcdServerOptions['o
       error instanceof ObjectionError
         ? error.message
         : whyFailed(error, socket, { ...config, shown })
-    log.warn({ ...from, error: why }, 'rejected connection')
+    log[isProbe(error, socket) ? 'debug' : 'warn']({ ...from, error: why }, 'rejected connection')
   }
 }

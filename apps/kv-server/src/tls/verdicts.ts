@@ -84,9 +84,18 @@ export function whyFailed(
   if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
   if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))
     return `the remote side rejected the certificate in ${certFile}: ${reasonOf(error)}`
+  if (isProbe(error, socket))
+    return 'connection closed before the handshake, as by a TCP health check'
   if (code === 'ECONNRESET')
     return `connection closed during the handshake: the remote side may not trust the certificate in ${certFile}`
   return reasonOf(error)
+}
+
+/** Whether the remote side closed the connection before it was sent a certificate. */
+export function isProbe(error: Error, socket: Socket): boolean {
+  // A TLS socket counts only plain text, and Node has no public name for the socket below it.
+  const below = Reflect.get(socket, '_parent') as Socket | null | undefined
+  return 'code' in error && error.code === 'ECONNRESET' && below?.bytesWritten === 0
 }
 
 export const NO_CERTIFICATE = "client didn't provide a certificate"
