@@ -22,11 +22,14 @@ const DATA = new Map([
 
 let old: TestCluster
 let file = ''
+let olderFile = ''
 beforeAll(async () => {
   old = await startCluster({ size: 1 })
   const [member] = old.members as [TestMember]
-  for (const [key, value] of DATA) await member.client.put(key, value)
   using admin = adminOf(member.address)
+  olderFile = join(old.directory, 'older.db')
+  await writeFile(olderFile, await admin.snapshot())
+  for (const [key, value] of DATA) await member.client.put(key, value)
   file = join(old.directory, 'snapshot.db')
   await writeFile(file, await admin.snapshot())
 })
@@ -158,6 +161,44 @@ describe('restored with names and URLs', () => {
       'has already been bootstrapped',
     )
   })
+})
+
+test.each([
+  ['an older snapshot', 'tcp', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
+  ['an older snapshot, and no names', 'tcp', /^--name=/],
+  ['no snapshot', 'grpc', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
+])(
+  'of three restored members, the one with %s is refused, over %s',
+  async (what, transport, given) => {
+    await using cluster = await planned(3)
+    const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]
+    const flagsOf = (member: TestMember) => member.flags.filter((flag) => given.test(flag))
+    for (const member of others) restore(restoredOf(member), ...flagsOf(member))
+    if (what !== 'no snapshot')
+      coracle('snapshot', 'restore', olderFile, `--data-dir=${restoredOf(odd)}`, ...flagsOf(odd))
+    await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
+      /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
+    )
+    await Promise.all(others.map((member) => member.process.ready))
+    await expectAllHold(others, 'kept/', DATA)
+    const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
+    expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(
+      'at revision 3, but this member',
+    )
+  },
+)
+
+test('a member joins a restored cluster', async () => {
+  await using cluster = await planned(2)
+  const [first, second] = cluster.members as [TestMember, TestMember]
+  restore(restoredOf(first))
+  await first.restart({ flags: [`--data-dir=${restoredOf(first)}`, '--force-new-cluster'] })
+  using admin = adminOf(first.address)
+  await admin.add(`http://127.0.0.1:${second.plan.peerPort}`)
+  await second.restart({
+    flags: [`--data-dir=${restoredOf(second)}`, '--initial-cluster-state=existing'],
+  })
+  await expectAllHold(cluster.members, 'kept/', DATA)
 })
 
 test('a member does not start from an interrupted restore, which can be repeated', async () => {

@@ -1,6 +1,16 @@
 /** The state of real members on full and corrupted disks. */
 import { execFile } from 'node:child_process'
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import {
+  mkdir,
+  readdir,
+  readFile,
+  readlink,
+  rename,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
@@ -43,6 +53,12 @@ async function segmentFiles({ plan }: TestMember) {
     return { name, path, bytes: (await stat(path)).size }
   })
   return (await Promise.all(files)).sort((a, b) => b.bytes - a.bytes)
+}
+
+function repair({ plan }: TestMember, source: TestMember, ...flags: string[]) {
+  const from = `--from=http://127.0.0.1:${source.plan.peerPort}`
+  const args = [builtProgram('main'), 'repair', `--data-dir=${plan.dataDir}`, from, ...flags]
+  return promisify(execFile)(process.execPath, args)
 }
 
 describe('a member with a full disk', () => {
@@ -91,16 +107,9 @@ describe('a member with a full disk', () => {
 test('a corrupted file stops the member, which names it, and one command repairs it', async () => {
   await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
   const [damaged, other] = cluster.members as [TestMember, TestMember]
-  const repair = (port: number = other.plan.peerPort) =>
-    promisify(execFile)(process.execPath, [
-      builtProgram('main'),
-      'repair',
-      `--data-dir=${damaged.plan.dataDir}`,
-      `--from=http://127.0.0.1:${port}`,
-    ])
   const acknowledged = await fill(damaged, 100)
   await post(damaged, 'maintenance/defragment')
-  await expect(repair()).rejects.toThrow(/not repaired: .* in use/)
+  await expect(repair(damaged, other)).rejects.toThrow(/not repaired: .* in use/)
   await damaged.kill()
   const { name, path } = (await segmentFiles(damaged))[0]!
   await writeFile(path, (await readFile(path)).fill('w', 1_000, 1_001))
@@ -112,14 +121,57 @@ test('a corrupted file stops the member, which names it, and one command repairs
   expect(why).toContain(`${damaged.plan.dataDir}/state is corrupted: the file ${name}`)
   expect(why).toContain(`coracle repair --data-dir ${damaged.plan.dataDir} --from`)
 
-  await expect(repair(damaged.plan.peerPort)).rejects.toThrow(/not repaired: .*ECONNREFUSED/)
+  await expect(repair(damaged, damaged)).rejects.toThrow(/not repaired: .*ECONNREFUSED/)
   expect(await readdir(damaged.plan.dataDir)).toEqual(['member.json', 'raft', 'state'])
   await rm(join(damaged.plan.dataDir, 'state'), { recursive: true })
   await expect(damaged.restart()).rejects.toThrow('coracle repair --data-dir')
   await until('the others go on', () => other.client.put('key/later', '1').catch(() => null))
-  await repair()
+  await repair(damaged, other)
   await damaged.restart()
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
+})
+
+test('a repair names a damaged source, and leaves the state on its own disk', async () => {
+  await using cluster = await startCluster()
+  const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
+  const acknowledged = await fill(damaged, 100)
+  await post(damaged, 'maintenance/defragment')
+  await damaged.kill()
+  const { name, path } = (await segmentFiles(damaged))[0]!
+  await writeFile(path, (await readFile(path)).fill('w', 1_000_000, 1_000_001))
+  await damaged.restart()
+  await member.kill()
+  const [state, disk] = [join(member.plan.dataDir, 'state'), join(cluster.directory, 'disk')]
+  await rename(state, disk)
+  await symlink(disk, state)
+  await mkdir(join(disk, 'lost+found'))
+
+  await expect(repair(member, damaged)).rejects.toThrow(
+    new RegExp(`the source \\S+:${damaged.plan.peerPort} .*is damaged itself`),
+  )
+  expect((await damaged.process.exited).why).toContain(name)
+  await repair(member, sound)
+  expect(await readlink(state)).toBe(disk)
+  expect((await readdir(disk)).filter((file) => !file.includes('-'))).toEqual(['lost+found'])
+  await member.restart()
+  await expectAllHold([member, sound], 'key/', acknowledged)
+})
+
+test('with users and an open peer port, a repair needs the password of root, and no quorum', async () => {
+  await using cluster = await startCluster({ size: 2, flags: ['--bcrypt-cost=4'] })
+  const [member, source] = cluster.members as [TestMember, TestMember]
+  for (const name of ['root', 'guest'])
+    await post(source, 'auth/user/add', { name, password: 'p:ä' })
+  await post(source, 'auth/user/grant', { user: 'root', role: 'root' })
+  expect(source.logText()).not.toContain('the peer port is open')
+  await post(source, 'auth/enable')
+  await source.logged(({ level, msg }) => level === 'warn' && msg.includes('the peer port is open'))
+  await member.kill()
+  for (const flags of [[], ['--user=root:wrong'], ['--user=guest:p:ä']])
+    await expect(repair(member, source, ...flags)).rejects.toThrow(/401: .*--user root:PASSWORD/)
+  await repair(member, source, '--user=root:p:ä')
+  await repair(member, source, '--user', 'root', '--password', 'p:ä')
+  await member.restart()
 })
 
 test.each(['tcp', 'grpc'])(

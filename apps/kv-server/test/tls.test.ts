@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { readFile, rename, rm, stat } from 'node:fs/promises'
 import { request as plainRequest } from 'node:http'
 import { request } from 'node:https'
+import { createConnection } from 'node:net'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { promisify } from 'node:util'
@@ -377,6 +378,16 @@ test.each(['tcp', 'grpc'])(
     const repair = (tls: readonly string[]) =>
       promisify(execFile)(process.execPath, [builtProgram('main'), ...command, ...tls])
     await other.client.put('key', '1')
+    const auth = async (path: string, request: object, authorization: string = '') => {
+      const options = { method: 'POST', body: JSON.stringify(request), headers: { authorization } }
+      const response = await fetch(`http://${other.address}/v3/auth/${path}`, options)
+      expect(response.status).toBe(200)
+      return (await response.json()) as { readonly token: string }
+    }
+    const root = { name: 'root', password: 'not needed' }
+    await auth('user/add', root)
+    await auth('user/grant', { user: 'root', role: 'root' })
+    await auth('enable', {})
     await damaged.kill()
     await rm(join(dataDir, 'state'), { recursive: true })
     await expect(repair(peerFlags(stranger.issue({ commonName: 'strange' })))).rejects.toThrow(
@@ -385,6 +396,11 @@ test.each(['tcp', 'grpc'])(
     await repair(flags)
     expect((await stat(join(dataDir, 'state'))).isDirectory()).toBe(true)
     await damaged.restart()
+    expect(other.logText()).not.toContain('the peer port is open')
+    await auth('disable', {}, (await auth('authenticate', root)).token)
+    await until('the repaired member needs no user', () =>
+      damaged.client.list('key').catch(() => null),
+    )
     await expectAllHold([damaged], 'key', new Map([['key', '1']]))
   },
 )
@@ -492,3 +508,20 @@ async function expectRefused(
   await member.kill()
   await restarted
 }
+
+test('a connection that closes before the handshake is not said to distrust the certificate', async () => {
+  const files = authority.issue({ as: 'probed' })
+  await using cluster = await startCluster({
+    size: 1,
+    secure: { clients: true, peers: true },
+    flags: [...clientFlags(files), ...peerFlags(files), '--log-level=debug'],
+  })
+  const [member] = cluster.members as [TestMember]
+  for (const port of [member.plan.clientPort, member.plan.peerPort])
+    createConnection(port, '127.0.0.1').end().resume()
+  const probed = 'closed before the handshake'
+  const { level } = await member.logged(({ fields }) => String(fields['error']).includes(probed))
+  expect(level).toBe('debug')
+  await member.logged(({ fields }) => String(fields['why']).includes(probed))
+  expect(member.logText()).not.toContain('not trust')
+})

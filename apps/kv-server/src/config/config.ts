@@ -38,6 +38,8 @@ export interface ServerConfig extends Beginning, Security {
   readonly discovery: DiscoveryService | null
   /** False: this member joins an existing cluster, to which it was added. */
   readonly isNewCluster: boolean
+  /** Names the snapshot that the cluster was restored from, if any. Not a flag: the data directory has it. */
+  readonly origin?: string | undefined
   /** The addresses of the other members, for a member that joins and has no membership yet. */
   readonly contacts: readonly Peer[]
   /** Restart as a one-member cluster from this member's data. */

@@ -1,6 +1,6 @@
 /** `member.json`: the member that a data directory belongs to. A member must not vote with another's log (§5.2). */
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, readdir, readFile, stat } from 'node:fs/promises'
+import { chmod, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
@@ -8,8 +8,9 @@ import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import type { Log } from '../log/log.ts'
 import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
-import { newNameOf, replaceFile } from './replace-file.ts'
+import { durableDirectory, newNameOf, replaceFile } from './durable.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
+import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
 /** This member cannot use the data directory. The message names it. */
 export class DirectoryError extends Error {
@@ -31,6 +32,8 @@ export interface Identity {
   /** In hexadecimal, like `clusterId`. */
   readonly memberId: string
   readonly clusterId: string
+  /** Names the snapshot that the cluster was restored from, if any. */
+  readonly origin?: string | undefined
   /** `--initial-cluster-token` at the first start. */
   readonly token?: string
   /** The advertised peer URLs that the membership has, as far as this member knows. */
@@ -49,11 +52,14 @@ type Placed = Pick<
   | 'member'
   | 'advertisePeerUrls'
   | 'clusterId'
+  | 'origin'
   | 'clusterToken'
   | 'isNewCluster'
 >
 
 const FILE = 'member.json'
+/** The fields that never change. Earlier releases change the others without renewing the checksum. */
+const SEALED = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
 const STORAGE = 'raft'
 const STATE = 'state'
 /** Generated self-signed certificates. */
@@ -99,7 +105,7 @@ export async function contentOf(dataDir: string): Promise<readonly string[]> {
 export async function claimDirectory(config: ServerConfig, log: Log): Promise<Identity | null> {
   const { dataDir } = config
   return reportFailure(dataDir, async () => {
-    await mkdir(dataDir, { recursive: true, mode: 0o700 })
+    await durableDirectory(dataDir)
     const names = await contentOf(dataDir)
     const isInUse = names.includes(FILE)
     const foreign = names.filter((name) => ![...OWN, STORAGE, STATE, FIXTURES].includes(name))
@@ -155,6 +161,7 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
       nodeId: identity.memberId,
     },
     clusterId: BigInt(`0x${identity.clusterId}`),
+    origin: identity.origin,
     isNewCluster: isFounder,
   }
 }
@@ -172,6 +179,12 @@ export async function recordIdentity(config: Placed): Promise<Identity> {
     await writeIdentity(dataDir, identity)
   })
   return identity
+}
+
+/** Adds the checksum to the file of an earlier release. Call it when the log has confirmed the identity. */
+export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
+  if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
+    await amendIdentity(dataDir, {})
 }
 
 /** Records that the member was removed, so that it does not start again. */
@@ -197,6 +210,7 @@ function identityOf(config: Placed): Identity {
     name,
     memberId: member.nodeId,
     clusterId: idOf(config),
+    origin: config.origin,
     token,
     peerUrls,
   } as const
@@ -246,25 +260,20 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
 }
 
 export async function readIdentity(dataDir: string): Promise<Identity> {
-  const identity = parse(await readFile(join(dataDir, FILE), 'utf8'))
+  const identity = parse(await readFile(join(dataDir, FILE)))
   if (identity !== null) return identity
   const why = `is corrupted: ${FILE} cannot be read; replace this member of the cluster by a new one`
   throw new StorageError('CORRUPT', why, { location: dataDir })
 }
 
-function parse(text: string): Identity | null {
-  try {
-    const value = JSON.parse(text) as Partial<Identity> | null
-    const { format, name, memberId, clusterId } = value ?? {}
-    const ids = [memberId, clusterId]
-    const isGood =
-      format === 1 && typeof name === 'string' && ids.every((id) => ID_FORM.test(String(id)))
-    return isGood ? (value as Identity) : null
-  } catch {
-    return null
-  }
+function parse(bytes: Uint8Array): Identity | null {
+  const value = decodeSealed<Identity>(bytes, SEALED)
+  const { format, name, memberId, clusterId, peerUrls = [] } = value ?? {}
+  const hasIds = [memberId, clusterId].every((id) => ID_FORM.test(String(id)))
+  const isGood = format === 1 && typeof name === 'string' && hasIds && Array.isArray(peerUrls)
+  return isGood ? (value as Identity) : null
 }
 
 function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
-  return replaceFile(join(dataDir, FILE), `${JSON.stringify(identity, null, 2)}\n`)
+  return replaceFile(join(dataDir, FILE), encodeSealed(identity, SEALED))
 }

@@ -3,9 +3,11 @@ import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BeginningSettings } from '../config/initial-cluster.ts'
-import { replaceFile } from './replace-file.ts'
+import { replaceFile } from './durable.ts'
+import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
 export const RESTORED_FILE = 'restored.json'
+const SEALED = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
@@ -13,6 +15,8 @@ export interface Restored {
   readonly isWhole: boolean
   /** Identifies the restored state. Only members with the same state form a cluster. */
   readonly state: string
+  /** Names the snapshot to other members. Earlier releases wrote none. */
+  readonly origin?: string
   /** The initial members given to `snapshot restore`. Null: those of the flags of the first start. */
   readonly beginning: BeginningSettings | null
 }
@@ -20,12 +24,16 @@ export interface Restored {
 /** Null if the directory was not restored from a snapshot, or a member has started in it. */
 export function readRestored(dataDir: string): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
-  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Restored) : null
+  if (!existsSync(path)) return null
+  const restored = decodeSealed<Restored>(readFileSync(path), SEALED)
+  if (restored?.format === 1) return restored as Restored
+  throw new Error(
+    `${RESTORED_FILE} is corrupted: empty the directory, and restore the snapshot again`,
+  )
 }
 
 export function writeRestored(dataDir: string, restored: Omit<Restored, 'format'>): Promise<void> {
-  const text = JSON.stringify({ format: 1, ...restored }, null, 2)
-  return replaceFile(join(dataDir, RESTORED_FILE), `${text}\n`)
+  return replaceFile(join(dataDir, RESTORED_FILE), encodeSealed({ format: 1, ...restored }, SEALED))
 }
 
 export function forgetRestored(dataDir: string): Promise<void> {

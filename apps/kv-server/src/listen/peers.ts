@@ -5,6 +5,7 @@ import type { GrpcTransport } from '@coracle/transport-grpc'
 import { type TcpTransport, tcpTransport } from '@coracle/transport-tcp'
 import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../log/log.ts'
+import { clusterNameOf } from '../peers/origin.ts'
 import type { Security } from '../tls/security.ts'
 import type { TlsConfig } from '../tls/tls-config.ts'
 
@@ -24,7 +25,7 @@ export async function transportOf(
   const options = {
     id: config.member.nodeId,
     // Members of another cluster may still dial this address if it was theirs before.
-    cluster: config.clusterId.toString(16),
+    cluster: clusterNameOf(config),
     listen: config.listenPeers.map(({ isSecure, ...place }) => ({ ...place, secure: isSecure })),
     maxConnections,
     onHttp,

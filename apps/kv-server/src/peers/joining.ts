@@ -59,6 +59,7 @@ async function join(
     ...config,
     member: { ...config.member, id: memberIdOf(itself.id), nodeId: itself.id },
     clusterId: BigInt(`0x${view.clusterId}`),
+    origin: view.origin,
     contacts: view.members.map(({ id, peerUrls }) => ({ id, address: addressOfUrls(peerUrls) })),
   }
 }

@@ -9,6 +9,8 @@ import { urlsOfAddress } from './addresses.ts'
 import {
   CLUSTER_HEADER,
   type ClusterView,
+  type Credentials,
+  formatCredentials,
   FORWARD_PATH,
   HASH_PATH,
   MEMBERS_PATH,
@@ -52,6 +54,7 @@ interface Question extends Omit<AskOptions, 'clusterId'> {
   /** Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number
   readonly clusterId?: string
+  readonly credentials?: Credentials | undefined
   readonly body?: Uint8Array
 }
 
@@ -128,11 +131,11 @@ export async function askHash(
 export async function askState(
   base: string,
   body: Uint8Array,
-  options: AskOptions,
+  options: AskOptions & Pick<Question, 'credentials'>,
 ): Promise<StoredSnapshot> {
   const question = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
   const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
-  if (response.statusCode === 200) return receiveState(response)
+  if (response.statusCode === 200) return receiveState(response, base)
   const why = new TextDecoder().decode(await bodyOf(response, base)).trim()
   throw new Error(`${base} answered with status ${response.statusCode}: ${why.slice(0, 200)}`)
 }
@@ -150,7 +153,7 @@ async function bodyOf(response: IncomingMessage, base: string): Promise<Uint8Arr
 
 /** Resolves when the response begins. The request ends by a signal, or by an idle timeout. */
 function send(
-  { method, base, path, clusterId, body, tls, ...times }: Question,
+  { method, base, path, clusterId, credentials, body, tls, ...times }: Question,
   limit: { readonly signal: AbortSignal } | { readonly timeout: number },
 ): Promise<IncomingMessage> {
   const address = parseAddress(base)
@@ -162,7 +165,10 @@ function send(
   const to = 'path' in place ? { socketPath: place.path } : place
   const { timeoutMs, connectTimeoutMs = timeoutMs } = times
   return new Promise((resolve, reject) => {
-    const headers = clusterId === undefined ? {} : { [CLUSTER_HEADER]: clusterId }
+    const headers = {
+      ...(clusterId !== undefined && { [CLUSTER_HEADER]: clusterId }),
+      ...(credentials && { authorization: formatCredentials(credentials) }),
+    }
     const agent = secure === true ? secureAgent : plainAgent
     const asked = request({ ...tls, ...to, ...limit, path, method, headers, agent }, resolve)
     asked.on('timeout', () => asked.destroy(new Error(`${base} stopped responding`)))

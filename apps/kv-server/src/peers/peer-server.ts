@@ -9,6 +9,7 @@ import {
 } from '@coracle/etcd-api'
 import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
+import { stateGuard } from './access.ts'
 import { urlsOfAddress } from './addresses.ts'
 import {
   CLUSTER_HEADER,
@@ -27,6 +28,7 @@ import { sendState } from './state-transfer.ts'
 export interface PeerAnswers {
   /** In hexadecimal. */
   readonly clusterId: string
+  readonly origin?: string | undefined
   readonly node: Pick<RaftNode, 'status' | 'snapshot'>
   readonly stateMachine: KvStateMachine
   /** The same state machine, if it is on disk. */
@@ -52,15 +54,24 @@ const LIMITS = {
   connectionsCheckingInterval: 1_000,
 }
 
+const REFUSALS = {
+  denied: {
+    status: 401,
+    text: 'authentication is enabled: the state needs the right password of root, as in --user root:PASSWORD',
+  },
+  busy: { status: 429, text: 'another password is being checked: try again' },
+}
+
 export function peerServer({
   maxRequestBytes,
   ...limits
 }: { readonly maxRequestBytes: number } & Partial<typeof LIMITS>): PeerServer {
   let answers: PeerAnswers | null = null
   const maxBytes = maxRequestBytes + OVERHEAD_BYTES
+  const guard = stateGuard()
   const server = createServer({ ...LIMITS, ...limits }, (request, response) => {
     if (answers === null) return send(response, 503, 'the member is starting')
-    answer(answers, request, response, maxBytes).catch((error: unknown) =>
+    answer(answers, request, response, { maxBytes, guard }).catch((error: unknown) =>
       send(response, 500, error instanceof Error ? error.message : 'unknown error'),
     )
   })
@@ -85,7 +96,7 @@ async function answer(
   answers: PeerAnswers,
   request: IncomingMessage,
   response: ServerResponse,
-  maxBytes: number,
+  { maxBytes, guard }: { readonly maxBytes: number; readonly guard: ReturnType<typeof stateGuard> },
 ): Promise<void> {
   response.setHeader(CLUSTER_HEADER, answers.clusterId)
   const { method, url = '' } = request
@@ -98,7 +109,11 @@ async function answer(
   const body = await readBody(request, maxBytes)
   if (body === null) return send(response, 413, 'the request is too large')
   if (url === HASH_PATH) return sendJson(response, await hashOf(answers.stateMachine, body))
-  if (url === STATE_PATH) return answerState(answers, body, response)
+  if (url === STATE_PATH) {
+    const verdict = await guard(request, answers.stateMachine.auth)
+    if (verdict === 'allowed') return answerState(answers, body, response)
+    return send(response, REFUSALS[verdict].status, REFUSALS[verdict].text)
+  }
   if (!url.startsWith(`${FORWARD_PATH}/`)) return send(response, 404, 'not found')
   const outcome = await answers.answerForwarded(url.slice(FORWARD_PATH.length), body)
   if ('code' in outcome) return sendJson(response, outcome, 422)
@@ -118,13 +133,14 @@ async function answerState(
   else await sendState(response, snapshot)
 }
 
-function viewOf({ clusterId, node, stateMachine }: PeerAnswers): ClusterView {
+function viewOf({ clusterId, origin, node, stateMachine }: PeerAnswers): ClusterView {
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>
     urlsOfAddress(address)
   return {
     format: 1,
     clusterId,
+    origin,
     members: describeMembers(membership, stateMachine.members(), urls).map(
       ({ nodeId, name, peerUrls, clientUrls, isLearner }) => ({
         id: nodeId,

@@ -19,6 +19,8 @@ export interface ClusterView {
   readonly format: 1
   /** In hexadecimal, like all IDs here. */
   readonly clusterId: string
+  /** Names the snapshot that the cluster was restored from, if any. */
+  readonly origin?: string | undefined
   readonly members: readonly RemoteMember[]
   /** The IDs of removed members, which must not rejoin. */
   readonly removed: readonly string[]
@@ -36,6 +38,27 @@ export interface RemoteMember {
 export type RemoteHash =
   | { readonly hash: number; readonly compactRevision: number; readonly revision: number }
   | { readonly refused: string }
+
+export interface Credentials {
+  readonly user: string
+  readonly password: string
+}
+
+/** The header `authorization` (RFC 7617). */
+export function formatCredentials({ user, password }: Credentials): string {
+  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+}
+
+export function parseCredentials(header: string = ''): Credentials | null {
+  const encoded = /^basic +(\S+)$/i.exec(header)?.[1] ?? ''
+  return splitCredentials(Buffer.from(encoded, 'base64').toString())
+}
+
+/** Of `user:password`. Null without a colon. */
+export function splitCredentials(text: string): Credentials | null {
+  const at = text.indexOf(':')
+  return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }
+}
 
 /** Null if the body is larger than `maxBytes`. */
 export async function readBody(
@@ -56,7 +79,8 @@ export async function readBody(
 export function parseClusterView(text: string): ClusterView | null {
   const value: Partial<ClusterView> | null = parse(text)
   if (value === null || value.format !== 1 || !isId(value.clusterId)) return null
-  const { members, removed } = value
+  const { members, removed, origin = '' } = value
+  if (typeof origin !== 'string') return null
   if (!Array.isArray(members) || !members.every(isMember)) return null
   return Array.isArray(removed) && removed.every(isId) ? (value as ClusterView) : null
 }

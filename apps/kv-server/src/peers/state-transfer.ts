@@ -1,7 +1,7 @@
 /** The state of a member as an HTTP response: its position in a header, its checksum in a trailer. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
-import type { StoredSnapshot } from '@coracle/raft-core'
+import { StorageError, type StoredSnapshot } from '@coracle/raft-core'
 import {
   crc32,
   Reader,
@@ -13,6 +13,8 @@ import {
 const META = 'x-coracle-snapshot'
 const BYTES = 'x-coracle-snapshot-bytes'
 const CHECKSUM = 'x-coracle-snapshot-crc32'
+/** Instead of the checksum: why the sender cannot read its own state. */
+const DAMAGE = 'x-coracle-snapshot-damage'
 
 /** A transfer keeps files from being removed, so it ends if its connection is idle for this long. */
 export const IDLE_TIMEOUT_MS = 60_000
@@ -25,24 +27,44 @@ export async function sendState(
   writeSnapshotMeta(writer, meta)
   const encoded = Buffer.from(writer.finish()).toString('base64')
   response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy())
-  response.writeHead(200, { [META]: encoded, [BYTES]: bytes, trailer: CHECKSUM })
+  response.writeHead(200, { [META]: encoded, [BYTES]: bytes, trailer: `${CHECKSUM}, ${DAMAGE}` })
   async function* sealed(): AsyncGenerator<Uint8Array> {
-    const checksum = yield* summed(chunks)
-    response.addTrailers({ [CHECKSUM]: checksum })
+    try {
+      response.addTrailers({ [CHECKSUM]: yield* summed(chunks) })
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error
+      response.addTrailers({ [DAMAGE]: encodeURIComponent(error.message) })
+    }
   }
   await pipeline(sealed(), response)
 }
 
 /** The chunks fail at their end if they are not those that were sent. */
-export function receiveState(response: IncomingMessage): StoredSnapshot {
+export function receiveState(response: IncomingMessage, source: string): StoredSnapshot {
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {
-    const checksum = yield* summed(response)
+    const checksum = yield* summed(bodyOf(response, source))
+    const damage = response.trailers[DAMAGE]
+    if (damage !== undefined)
+      throw new Error(
+        `the source ${source} is damaged itself, so copy from another member: its ${decodeURIComponent(damage)}`,
+      )
     if (checksum !== response.trailers[CHECKSUM])
       throw new Error('checksum mismatch: the received state is corrupted')
   }
   const meta = readSnapshotMeta(new Reader(Buffer.from(String(headers[META]), 'base64')))
   return { meta, bytes: Number(headers[BYTES]), chunks: verified() }
+}
+
+async function* bodyOf(response: IncomingMessage, source: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* response
+  } catch (cause) {
+    throw new Error(
+      `the source ${source} ended the transfer; if its log says that it is damaged itself, copy from another member`,
+      { cause },
+    )
+  }
 }
 
 async function* summed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, string> {

@@ -6,6 +6,7 @@ import { isInitialized, storageLocation } from '../data-dir/identity.ts'
 import { parseCommandLine } from '../flags/parse.ts'
 import { explain } from '../log/explain.ts'
 import { createLog } from '../log/log.ts'
+import { type Credentials, splitCredentials } from '../peers/protocol.ts'
 import { progressBar } from '../status-line.ts'
 import { openSecurity } from '../tls/security.ts'
 import { repairState } from './repair-state.ts'
@@ -19,17 +20,25 @@ Replaces the corrupted or lost state of a stopped member by a copy from a runnin
 identity and its log. The disk needs space for the copy.
 
 Flags:
-  --from <url>      a peer URL of another member, as in \`etcdctl member list\`
-  --data-dir <dir>  the data directory to repair
+  --from <url>              a peer URL of another member, as in \`etcdctl member list\`
+  --data-dir <dir>          the data directory to repair
+  --user <name[:password]>  a user with the role root, if authentication is enabled and members have no
+                            certificates (default: $ETCDCTL_USER)
+  --password <password>     its password (default: $ETCDCTL_PASSWORD)
 
 With TLS between members, add the --peer-... flags of this member, or its --config-file.
 `
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
 export async function runRepairCommand(args: readonly string[]): Promise<number> {
-  const words = args.flatMap((arg) => /^(--from)=(.*)$/s.exec(arg)?.slice(1) ?? [arg])
-  const at = words.indexOf('--from')
-  const [, from] = at < 0 ? [] : words.splice(at, 2)
+  const words = args.flatMap(
+    (arg) => /^(--(?:from|user|password))=(.*)$/s.exec(arg)?.slice(1) ?? [arg],
+  )
+  const take = (flag: string): string | undefined =>
+    words.includes(flag) ? words.splice(words.indexOf(flag), 2)[1] : undefined
+  const from = take('--from')
+  const user = take('--user') ?? process.env['ETCDCTL_USER']
+  const password = take('--password') ?? process.env['ETCDCTL_PASSWORD']
   const asked = parseCommandLine(words, process.env, { isTerminal: false })
   if (asked.type !== 'run') {
     process.stdout.write(HELP)
@@ -37,6 +46,7 @@ export async function runRepairCommand(args: readonly string[]): Promise<number>
   }
   if (from === undefined)
     throw new UsageError('repair needs --from, a peer URL of another member; see --help')
+  const credentials = credentialsOf({ user, password })
   const dataDir = dataDirOf(asked.settings)
   await checkDirectory(dataDir)
   const { peerTls } = resolveConfig(asked.settings, { isInitialized: true })
@@ -46,13 +56,22 @@ export async function runRepairCommand(args: readonly string[]): Promise<number>
       createLog('error', process.stderr),
     )
     using progress = progressBar(process.stderr)
-    await repairState({ dataDir, from, tls: security.askingPeers(), progress })
+    await repairState({ dataDir, from, credentials, tls: security.askingPeers(), progress })
   } catch (error) {
     process.stderr.write(`coracle: the state was not repaired: ${explain(error)}\n`)
     return FAILED
   }
   process.stdout.write(`Copied the state of ${from} to ${dataDir}. Start the member as before.\n`)
   return OK
+}
+
+/** As in etcdctl, a separate password is not looked for in the name. */
+function credentialsOf({
+  user = '',
+  password,
+}: Record<keyof Credentials, string | undefined>): Credentials | undefined {
+  if (user === '') return undefined
+  return password === undefined ? (splitCredentials(user) ?? undefined) : { user, password }
 }
 
 async function checkDirectory(dataDir: string): Promise<void> {

@@ -7,6 +7,7 @@ import { contentOf, storageLocation } from '../data-dir/identity.ts'
 import { forgetRestored, readRestored, writeRestored } from '../data-dir/restored.ts'
 import type { StorageSettings } from '../flags/storage.ts'
 import { foundersOf } from '../peers/addresses.ts'
+import { originOf } from '../peers/origin.ts'
 import { storageOf } from '../start/storage.ts'
 import { type SnapshotFile, SnapshotError, withSnapshot } from './file.ts'
 
@@ -74,7 +75,12 @@ async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise
   })
   await writeState(chunks, options)
   const state = `${checksum}-${revision}`
-  await writeRestored(dataDir, { beginning, state, isWhole: true })
+  await writeRestored(dataDir, {
+    beginning,
+    state,
+    origin: originOf(checksum, revision),
+    isWhole: true,
+  })
   return revision
 }
 

@@ -61,12 +61,11 @@ function checkOwner(config: ServerConfig, { owner }: Stored): void {
 
 /**
  * A restored snapshot always bootstraps a new cluster. The initial members are those of `snapshot restore`,
- * or else those of the flags; then the cluster ID depends on the snapshot, so that only members with the
- * same snapshot connect.
+ * or else those of the flags; then the IDs depend on the snapshot, and so differ from those of the old cluster.
  */
 async function settleRestored(
   flags: ServerConfig,
-  { isWhole, state, beginning }: Restored,
+  { isWhole, state, origin, beginning }: Restored,
   settle: (flags: ServerConfig) => Promise<ServerConfig>,
 ): Promise<ServerConfig> {
   const { dataDir, name, clusterToken, forceNewCluster } = flags
@@ -74,7 +73,7 @@ async function settleRestored(
     new DirectoryError(`data directory ${dataDir} ${why}`)
   if (!isWhole)
     throw refuse('contains an incomplete snapshot: run `coracle snapshot restore` again')
-  const founding = { ...flags, isNewCluster: true }
+  const founding = { ...flags, origin, isNewCluster: true }
   if (beginning !== null) {
     const { member, initialMembers, clusterId } = beginningOf(beginning)
     if (member.name !== name && initialMembers.some((each) => each.name === name))

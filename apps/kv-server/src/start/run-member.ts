@@ -8,16 +8,21 @@ import {
   recordMove,
   recordRemoval,
   RemovedError,
+  sealIdentity,
   withIdentity,
 } from '../data-dir/identity.ts'
 import { diskSpace } from '../data-dir/disk-space.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
+import { withHealthSocket } from '../listen/health-socket.ts'
 import { transportOf } from '../listen/peers.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
 import { explain, howToChangePort } from '../log/explain.ts'
 import type { Log } from '../log/log.ts'
+import { warnOfOpenPort } from '../peers/access.ts'
 import { addressOfUrls } from '../peers/addresses.ts'
 import { hasMoved, newAddressOf } from '../peers/moving.ts'
+import { checkOrigin } from '../peers/origin.ts'
+import type { AskOptions } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { startFirst } from './first-start.ts'
@@ -25,7 +30,7 @@ import { collectBuffersEarly } from './garbage-collection.ts'
 import { howToRepair, howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
-import { stateOf } from './state.ts'
+import { type MemberState, stateOf } from './state.ts'
 import { storageOf } from './storage.ts'
 
 const OK = 0
@@ -48,7 +53,7 @@ export async function runMember(
   const stop = stopSignal(log)
   for (const warning of warnings) log.warn(warning)
   try {
-    await runUntil(stop, config, { log, tell })
+    await runUntil(stop, withHealthSocket(config), { log, tell })
     log.info('stopped')
     return OK
   } catch (error) {
@@ -136,13 +141,14 @@ async function runUntil(
       isDiskFull: space.isFull,
     }
     const server = await startServer(config, { ...parts, signal: stop })
+    await sealIdentity(config).catch((error: unknown) => log.warn(String(error)))
     const moving = address === null ? null : recordNewAddress(server, address, { config, log })
     const greeting = greet(server, { config, tell })
     try {
       logStart(config, log)
       using _ = await reportToServiceManager(server.ready, { log })
       collectBuffersEarly()
-      await untilStopped(stop, server)
+      await untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() })
     } finally {
       space[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
@@ -217,13 +223,24 @@ function logStart(config: ServerConfig, log: Log): void {
   )
 }
 
-/** Resolves when `stop` aborts. Rejects if the node fails or is removed first. */
-async function untilStopped(stop: AbortSignal, { node }: Server): Promise<void> {
+interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachine'> {
+  readonly config: ServerConfig
+  readonly log: Log
+}
+
+/** Resolves when `stop` aborts. Rejects if the node fails, is removed or is refused first. */
+async function untilStopped(
+  stop: AbortSignal,
+  { node }: Server,
+  { config, log, stateMachine, tls }: Watched,
+): Promise<void> {
+  using _ = warnOfOpenPort(config, stateMachine, log)
   const aborted = new Promise<null>((resolve) => {
     if (stop.aborted) resolve(null)
     else stop.addEventListener('abort', () => resolve(null), { once: true })
   })
-  const failure = await Promise.race([aborted, node.stopped])
+  const refused = checkOrigin(node, { ...config, tls, signal: stop }).then(() => aborted)
+  const failure = await Promise.race([aborted, refused, node.stopped])
   if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()
   if (failure !== null) throw failure
 }

@@ -99,6 +99,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     const { answerForwarded } = api
     peers?.serve({
       clusterId: config.clusterId.toString(16),
+      origin: config.origin,
       node,
       stateMachine,
       durable,

@@ -1,7 +1,8 @@
 /** Generates self-signed certificates, and keeps them in the data directory. */
 import { X509Certificate } from 'node:crypto'
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { replaceFile } from '../data-dir/durable.ts'
 
 export interface SelfSigned {
   readonly certFile: string
@@ -23,8 +24,8 @@ export async function ensureSelfSigned(wanted: SelfSigned, now: Date): Promise<b
     notAfter,
   })
   await mkdir(dirname(wanted.certFile), { recursive: true, mode: 0o700 })
-  await write(wanted.keyFile, keyPem)
-  await write(wanted.certFile, certificatePem)
+  await replaceFile(wanted.keyFile, keyPem)
+  await replaceFile(wanted.certFile, certificatePem)
   return true
 }
 
@@ -35,10 +36,4 @@ async function isGood({ certFile, keyFile }: SelfSigned, now: Date): Promise<boo
   } catch {
     return false
   }
-}
-
-/** Writes a temporary file and renames it, so that a reader never sees a partial file. */
-async function write(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.new`, text, { mode: 0o600 })
-  await rename(`${path}.new`, path)
 }

@@ -1,0 +1,72 @@
+/**
+ * The origin of a cluster is the snapshot that it was restored from. Raft takes equal positions for equal
+ * states, and every restored log begins at the same position: members of different origins must not connect.
+ */
+import { createHash } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import type { RaftNode } from '@coracle/raft-core'
+import type { ServerConfig } from '../config/config.ts'
+import { DirectoryError } from '../data-dir/identity.ts'
+import { addressOfUrls, urlsOfAddress } from './addresses.ts'
+import { type AskOptions, askCluster } from './peer-client.ts'
+
+const INTERVAL_MS = 500
+const ANSWER_TIMEOUT_MS = 2_000
+
+export function originOf(checksum: string, revision: number): string {
+  const hash = createHash('sha256').update(checksum).digest('hex')
+  return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
+}
+
+/** The predicate of a sentence about a member. */
+export function describeOrigin(origin: string | undefined): string {
+  return origin === undefined ? 'has no record of a restore' : `was restored from ${origin}`
+}
+
+/** What transports compare in their handshake. The ID alone is etcd's, which does not depend on the data. */
+export function clusterNameOf({ clusterId, origin }: ServerConfig): string {
+  const id = clusterId.toString(16)
+  return origin === undefined ? id : `${id} (restored from ${origin})`
+}
+
+interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<AskOptions, 'tls'> {
+  readonly signal: AbortSignal
+}
+
+/**
+ * Rejects with a {@link DirectoryError} if so many voters have another origin that this member can never
+ * have a quorum. Resolves when there is a leader, or soon after `signal` aborts.
+ */
+export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing): Promise<void> {
+  for (;;) {
+    await setTimeout(INTERVAL_MS, undefined, { ref: false })
+    if (own.signal.aborted || node.status().leader !== null) return
+    const others = await otherOrigins(node, own)
+    if (others.length === 0 || 2 * others.length < node.status().membership.voters.length) continue
+    throw new DirectoryError(
+      `data directory ${own.dataDir} ${describeOrigin(own.origin)}, but ${others.join(', and ')}: ` +
+        'restore all members from the same file, with the same --bump-revision',
+    )
+  }
+}
+
+/** A sentence about each voter that responds, and has another origin. */
+async function otherOrigins(
+  node: Pick<RaftNode, 'status'>,
+  { origin, tls }: Comparing,
+): Promise<readonly string[]> {
+  const { id, membership } = node.status()
+  const itself = membership.peers.find((peer) => peer.id === id)
+  const answers = membership.peers
+    .filter((peer) => peer !== itself && membership.voters.includes(peer.id))
+    .map(async ({ address }) => {
+      const view = await askCluster(urlsOfAddress(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
+      if (view === null || view.origin === origin) return []
+      // An unrelated cluster may have got the address of a member.
+      const isMeant = view.members.some(
+        ({ peerUrls }) => addressOfUrls(peerUrls) === itself?.address,
+      )
+      return isMeant ? [`${address} ${describeOrigin(view.origin)}`] : []
+    })
+  return (await Promise.all(answers)).flat()
+}

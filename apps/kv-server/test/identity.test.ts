@@ -1,0 +1,60 @@
+/** What a start finds in a data directory: it is verified, and made durable. */
+import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { syncDirectory } from '@coracle/storage-file'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
+import {
+  claimDirectory,
+  readIdentity,
+  recordIdentity,
+  sealIdentity,
+} from '../src/data-dir/identity.ts'
+import { parseCommandLine } from '../src/flags/parse.ts'
+import { createLog } from '../src/log/log.ts'
+
+vi.mock('@coracle/storage-file', { spy: true })
+
+const log = createLog('error', process.stderr)
+let root = ''
+let file = ''
+let config: ServerConfig
+beforeEach(async () => {
+  root = await realpath(await mkdtemp(join(tmpdir(), 'coracle-test-')))
+  const asked = parseCommandLine([`--data-dir=${root}/disk/data`], {})
+  if (asked.type === 'run') config = resolveConfig(asked.settings)
+  file = join(config.dataDir, 'member.json')
+  await claimDirectory(config, log)
+  await recordIdentity(config)
+})
+afterEach(() => rm(root, { recursive: true }))
+
+test('a start syncs the name of member.json, and all names that lead to it', async () => {
+  const dataDir = join(root, 'link')
+  await symlink(config.dataDir, dataDir)
+  vi.mocked(syncDirectory).mockClear()
+  await claimDirectory({ ...config, dataDir }, log)
+  expect(vi.mocked(syncDirectory).mock.calls.flat()).toEqual(
+    expect.arrayContaining([dataDir, dirname(config.dataDir), root, dirname(root)]),
+  )
+})
+
+test('no flipped bit in member.json makes another member of it', async () => {
+  const { name, memberId, clusterId, token } = await readIdentity(config.dataDir)
+  const bytes = await readFile(file)
+  for (const [at, byte] of bytes.entries()) {
+    await writeFile(file, bytes.with(at, byte ^ 1))
+    const found = await readIdentity(config.dataDir).catch((error: unknown) => error)
+    expect(found).toMatchObject(
+      found instanceof Error ? { code: 'CORRUPT' } : { name, memberId, clusterId, token },
+    )
+  }
+})
+
+test('the member.json of an earlier release gets its checksum', async () => {
+  const sealed = await readFile(file, 'utf8')
+  await writeFile(file, JSON.stringify(await readIdentity(config.dataDir)))
+  await sealIdentity(config)
+  expect(await readFile(file, 'utf8')).toBe(sealed)
+})
