@@ -9,6 +9,7 @@ RUN npx -y pnpm@12 --config.node-linker=hoisted --filter=@coracle/server deploy 
 
 FROM node:24-slim
 COPY --from=build /server /usr/local/lib/coracle
+COPY apps/kv-server/deploy/image /usr/local/bin
 # Manifests for etcd, kubeadm's among them, run the command `etcd`.
 RUN ln -s /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
     ln -s coracle /usr/local/bin/etcd && \
@@ -28,5 +29,6 @@ WORKDIR /var/lib/etcd
 VOLUME /var/lib/etcd
 EXPOSE 2379 2380
 STOPSIGNAL SIGTERM
-HEALTHCHECK --start-period=1m CMD ["node", "--input-type=module", "-e", "process.exit((await fetch('http://127.0.0.1:2381/livez')).ok ? 0 : 1)"]
+HEALTHCHECK --start-period=1m CMD ["coracle-health"]
+ENTRYPOINT ["coracle-entrypoint"]
 CMD ["coracle"]

@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 3ed9e6f34a1290050dced396b1bfeb098991260f46e6623e0142bd5dbc715638
+# 1612aa316b8b4f026d940fbf10b9ad4731a7712ec10340c43a59c41dad150387
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # A drain evicts one member at a time.
@@ -18,6 +18,23 @@ spec:
     matchLabels:
       app.kubernetes.io/name: coracle
       app.kubernetes.io/instance: coracle
+
+---
+# Source: coracle/templates/initial-cluster.yaml
+# Only a member's first start reads these. In the pod template, a change of them would restart all members.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: coracle-initial
+  labels:
+    app.kubernetes.io/name: coracle
+    app.kubernetes.io/instance: coracle
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+data:
+  ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
+  ETCD_INITIAL_CLUSTER_STATE: new
+
 ---
 # Source: coracle/templates/services.yaml
 # Load-balances clients over the ready members.
@@ -58,6 +75,7 @@ spec:
     - { name: client, port: 2379, targetPort: client }
     - { name: peer, port: 2380, targetPort: peer }
     - { name: metrics, port: 2381, targetPort: metrics }
+
 ---
 # Source: coracle/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -104,13 +122,13 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          envFrom:
+            - configMapRef: { name: coracle-initial }
           env:
             - name: ETCD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # A subdirectory, because the volume's root may belong to another user.
             - { name: ETCD_DATA_DIR, value: /var/lib/etcd/data }
-            - { name: ETCD_INITIAL_CLUSTER, value: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380" }
-            - { name: ETCD_INITIAL_CLUSTER_STATE, value: new }
             - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: coracle.default }
             - { name: ETCD_LISTEN_PEER_URLS, value: 'http://0.0.0.0:2380' }
             - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: 'http://$(ETCD_NAME).coracle-members.default.svc:2380' }

@@ -25,6 +25,7 @@ type Variables = Readonly<Record<string, string>>
 /** The fields of a container that the tests use. */
 interface Container {
   readonly env: readonly { readonly name: string; readonly value?: string }[]
+  readonly envFrom: readonly [{ readonly configMapRef: { readonly name: string } }]
   readonly livenessProbe: { readonly httpGet: { readonly path: string } }
   readonly readinessProbe: { readonly httpGet: { readonly path: string } }
 }
@@ -44,14 +45,21 @@ function statefulSetIn(manifests: string): StatefulSet['spec'] {
   return found.spec
 }
 
-function containerOf({ template }: StatefulSet['spec']): Container {
-  return template.spec.containers[0]
+/** With the variables of its ConfigMap. */
+function containerIn(manifests: string): Container {
+  const [container] = statefulSetIn(manifests).template.spec.containers
+  const [{ configMapRef }] = container.envFrom
+  const { data } = parseAllDocuments(manifests)
+    .find((each) => each.getIn(['metadata', 'name']) === configMapRef.name)!
+    .toJS() as { readonly data: Variables }
+  const shared = Object.entries(data).map(([name, value]) => ({ name, value }))
+  return { ...container, env: [...shared, ...container.env] }
 }
 
-function render(...settings: readonly string[]): string {
+function render(settings: readonly string[] = [], release: string = 'coracle'): string {
   const set = settings.flatMap((setting) => ['--set', setting])
   const where = ['--namespace=default', '--kube-version=1.21']
-  const args = ['template', 'coracle', CHART, ...where, ...set]
+  const args = ['template', release, CHART, ...where, ...set]
   return execFileSync('helm', args, { encoding: 'utf8', stdio: 'pipe' })
 }
 
@@ -78,9 +86,18 @@ test('the chart has the version of the server', () => {
 /** `vitest --update` renders the manifests again. */
 async function renderAndCompare(): Promise<void> {
   await expect(HEADER + render()).toMatchFileSnapshot(MANIFESTS)
-  const larger = containerOf(statefulSetIn(render('replicas=4', 'initialClusterState=existing')))
-  expect(variablesOf(larger, 3)).toEqual(joining(containerOf(statefulSetIn(render()))))
-  expect(() => render('replica=5')).toThrow('replica')
+  const larger = render(['replicas=4', 'initialClusterState=existing'])
+  expect(variablesOf(containerIn(larger), 3)).toEqual(joining(containerIn(render())))
+  // Another template would restart all pods.
+  expect(statefulSetIn(larger).template).toEqual(statefulSetIn(render()).template)
+  expect(() => render(['replica=5'])).toThrow('replica')
+  const longest = ['a', 'b'].map((last) =>
+    parseAllDocuments(render([], last.padStart(53, 'x')))
+      .find((each) => each.get('kind') === 'StatefulSet')!
+      .getIn(['metadata', 'name']),
+  )
+  for (const name of longest) expect(name).toHaveLength(52)
+  expect(longest[0]).not.toBe(longest[1])
 }
 
 function compareChecksum(): void {
@@ -157,7 +174,7 @@ class Pods implements AsyncDisposable {
 
 test('the pods form a cluster and pass their probes, and a fourth member joins', async () => {
   const stateful = statefulSetIn(readFileSync(MANIFESTS, 'utf8'))
-  const container = containerOf(stateful)
+  const container = containerIn(readFileSync(MANIFESTS, 'utf8'))
   const volumes = await mkdtemp(join(tmpdir(), 'coracle-pods-'))
   await using pods = new Pods(await freePorts(3 * (stateful.replicas + 1)), volumes)
   const probe = async (place: number, { path }: { readonly path: string }): Promise<number> =>

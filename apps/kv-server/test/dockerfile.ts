@@ -9,6 +9,7 @@ export interface Image {
   readonly script: string
   /** Prefix of a command that runs in the image, with its user and environment. */
   readonly run: string
+  readonly entryPoint: readonly string[]
   readonly command: readonly string[]
   readonly healthCheck: readonly string[]
   readonly stopSignal: NodeJS.Signals
@@ -25,6 +26,7 @@ export function imageOf(dockerfile: string): Image {
     user: 'root',
     folder: '/',
     variables: [] as readonly string[],
+    entryPoint: [] as readonly string[],
     command: [] as readonly string[],
     healthCheck: [] as readonly string[],
     stopSignal: 'SIGTERM' as NodeJS.Signals,
@@ -66,6 +68,7 @@ export function imageOf(dockerfile: string): Image {
     },
     USER: (_, text) => (image.user = text),
     STOPSIGNAL: (_, text) => (image.stopSignal = text as NodeJS.Signals),
+    ENTRYPOINT: (_, text) => (image.entryPoint = JSON.parse(text) as string[]),
     CMD: (_, text) => (image.command = JSON.parse(text) as string[]),
     HEALTHCHECK: (_, text) =>
       (image.healthCheck = JSON.parse(text.replace(/^CMD /, '')) as string[]),

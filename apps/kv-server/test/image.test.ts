@@ -17,7 +17,7 @@ const hasNamespaces = process.platform === 'linux' && process.getuid?.() === 0
 const VISIT = `
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { statSync } from 'node:fs'
+import { statSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 
 const [[program, ...args], [check, ...asked], signal] = JSON.parse(process.argv[1])
@@ -35,14 +35,22 @@ await call('put', { key, value: btoa('hello') })
 const { kvs } = await call('range', { key })
 member.kill(signal)
 const [exitCode] = await ended
+// A configuration file replaces the variables of the image.
+writeFileSync('.config.yaml', 'name: configured')
+const configured = spawn(program, ['--config-file=.config.yaml'], { stdio: ['ignore', 'ignore', 'inherit'] })
+while (!(await isWell())) if (configured.exitCode !== null) process.exit(1)
+configured.kill(signal)
+await once(configured, 'exit')
+if (await isWell()) throw new Error('a stopped member passes the health check')
 const { mode } = statSync(process.env.ETCD_DATA_DIR)
-const name = execFileSync('etcd', ['--version'], { encoding: 'utf8' }).split(/[ :]/)[0]
+const names = [['etcd', '--version'], ['--version'], ['version']].map((words) =>
+  execFileSync(program, words, { encoding: 'utf8' }).split(/[ :]/)[0])
 const { username } = userInfo()
-console.log(JSON.stringify({ value: atob(kvs[0].value), exitCode, mode: (mode & 0o777).toString(8), username, name }))
+console.log(JSON.stringify({ value: atob(kvs[0].value), exitCode, mode: (mode & 0o777).toString(8), username, names }))
 `
 
-function visit({ command, healthCheck, stopSignal }: Image): readonly string[] {
-  const asked = JSON.stringify([command, healthCheck, stopSignal])
+function visit({ entryPoint, command, healthCheck, stopSignal }: Image): readonly string[] {
+  const asked = JSON.stringify([[...entryPoint, ...command], healthCheck, stopSignal])
   return ['node', '--input-type=module', '--eval', VISIT, asked]
 }
 
@@ -85,7 +93,7 @@ test.runIf(hasEngine || hasNamespaces)(
       exitCode: 0,
       mode: '700',
       username: 'node',
-      name: 'coracle',
+      names: ['coracle', 'coracle', 'coracle'],
     })
   },
   BUILDING_MS,

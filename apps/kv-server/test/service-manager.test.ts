@@ -65,3 +65,9 @@ test.runIf(hasSystemd)('systemd accepts the unit that comes with the server', as
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
 })
+
+test('the unit allows the protection keys of V8, and no system call kills the member', async () => {
+  const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
+  expect(unit).toMatch(/^SystemCallFilter=.* @pkey$/m)
+  expect(unit).toMatch(/^SystemCallErrorNumber=EPERM$/m)
+})

@@ -1,6 +1,6 @@
 # Number of members. Use an odd number: the cluster tolerates the loss of fewer than half.
 replicas: 3
-# `existing` when adding members to a running cluster: see the notes that `helm install` prints.
+# `existing` when adding or replacing members of a running cluster: see the notes that `helm install` prints.
 initialClusterState: new
 
 image:

@@ -1,5 +1,10 @@
+{{/*
+At most 52 characters: Kubernetes appends 11 for a label of the pods, which may have 63. The hash keeps
+shortened names apart.
+*/}}
 {{- define "coracle.name" -}}
-{{- if contains "coracle" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-coracle{{ end }}
+{{- $name := contains "coracle" .Release.Name | ternary .Release.Name (printf "%s-coracle" .Release.Name) }}
+{{- if le (len $name) 52 }}{{ $name }}{{ else }}{{ trunc 43 $name }}-{{ sha256sum $name | trunc 8 }}{{ end }}
 {{- end }}
 
 {{- define "coracle.selector" -}}

@@ -1,10 +1,6 @@
 {{- $name := include "coracle.name" . }}
 {{- $domain := include "coracle.domain" . }}
 {{- $peerScheme := include "coracle.peerScheme" . }}
-{{- $founders := list }}
-{{- range $i := until (int .Values.replicas) }}
-{{- $founders = append $founders (printf "%s-%d=%s://%s-%d.%s:2380" $name $i $peerScheme $name $i $domain) }}
-{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -45,13 +41,13 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          envFrom:
+            - configMapRef: { name: {{ $name }}-initial }
           env:
             - name: ETCD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # A subdirectory, because the volume's root may belong to another user.
             - { name: ETCD_DATA_DIR, value: /var/lib/etcd/data }
-            - { name: ETCD_INITIAL_CLUSTER, value: {{ join "," $founders | quote }} }
-            - { name: ETCD_INITIAL_CLUSTER_STATE, value: {{ .Values.initialClusterState }} }
             - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: {{ printf "%s.%s" $name .Release.Namespace }} }
             - { name: ETCD_LISTEN_PEER_URLS, value: '{{ $peerScheme }}://0.0.0.0:2380' }
             - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: '{{ $peerScheme }}://$(ETCD_NAME).{{ $domain }}:2380' }
