@@ -197,6 +197,8 @@ importers:
         specifier: workspace:*
         version: link:../kv-server
 
+  apps/console: {}
+
   apps/demo-counter:
     dependencies:
       '@coracle/raft-core':
@@ -343,6 +345,9 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:^
         version: link:../bolt-file
+      '@coracle/etcd-client':
+        specifier: workspace:^
+        version: link:../etcd-client
       '@coracle/etcd-protocol':
         specifier: workspace:^
         version: link:../etcd-protocol
@@ -389,6 +394,12 @@ importers:
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
+
+  packages/etcd-client:
+    dependencies:
+      '@coracle/etcd-protocol':
+        specifier: workspace:^
+        version: link:../etcd-protocol
 
   packages/etcd-protocol:
     dependencies:

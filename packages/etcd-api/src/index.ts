@@ -3,20 +3,16 @@
  *
  * @packageDocumentation
  */
-export { type EtcdServer, type EtcdServerOptions, etcdServer } from './server.ts'
+export {
+  type EtcdServer,
+  type EtcdServerOptions,
+  etcdServer,
+  type RunningEtcdServer,
+} from './server.ts'
 export { startServer, type StartServerOptions } from './embedded/start-server.ts'
-export type {
-  EtcdClient,
-  PutOptions,
-  RangeAnswer,
-  RangeOptions,
-  ReadOptions,
-} from './embedded/client.ts'
-export type { InProcessOptions } from './embedded/in-process-call.ts'
-export type { Lease } from './embedded/lease.ts'
-export type { Comparison, Condition, Operation, Txn, TxnOutcome } from './embedded/txn.ts'
-export type { Bytes, Keys, Pair } from './embedded/values.ts'
-export type { WatchedEvent, WatchOptions } from './embedded/watch.ts'
+export type { InProcessClient } from './embedded/client.ts'
+export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
+export type * from './embedded/released-types.ts'
 export { createEtcdServices, type EtcdServices } from './services.ts'
 export type { AutoCompaction } from './maintenance/auto-compaction.ts'
 export type { Call, DuplexCall, Receiver } from './call/call.ts'

@@ -2,15 +2,18 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
+import type { Carrier } from '@coracle/etcd-client/carrier'
 import { type GrpcLimits, type GrpcServer, type Handler, grpcServer } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
-import { etcdClient, type EtcdClient } from './embedded/client.ts'
+import { type InProcessClient, inProcessClient } from './embedded/client.ts'
+import { InProcessCarrier } from './embedded/in-process-carrier.ts'
+import type { EtcdClient } from './embedded/released-types.ts'
 import { type Gateway, jsonGateway } from './gateway/gateway.ts'
 import { handlerOf } from './grpc/grpc-adapter.ts'
 import type { AccessOptions } from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options.ts'
-import { timeout } from './protocol/errors.ts'
+import { stopped as serverStopped, timeout } from './protocol/errors.ts'
 import { createEtcdServices, type EtcdServices } from './services.ts'
 
 export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
@@ -84,6 +87,15 @@ export interface EtcdServer
   setSecureContext(tls: TlsOptions): void
 }
 
+/** What {@link etcdServer} returns. */
+export interface RunningEtcdServer extends EtcdServer {
+  readonly client: InProcessClient
+  /** For further clients in this process: `clientOver(server.carrier, { user })`. */
+  readonly carrier: Carrier
+  /** The same as disposal. */
+  close(): Promise<void>
+}
+
 const METRICS_CONNECTIONS = 50
 
 /** etcd's allowance for the gRPC overhead of a request, on top of its size limit. */
@@ -95,13 +107,13 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024
  * complete, and the rest is aborted after `shutdownTimeoutMs`. The caller disposes the node and the
  * state machine.
  */
-export async function etcdServer(options: EtcdServerOptions): Promise<EtcdServer> {
+export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtcdServer> {
   if (options.listen.length === 0) throw new RangeError('listen must have at least one address')
   return serveEtcd(options)
 }
 
 /** The same, but `listen` may be empty for in-process clients only. */
-export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer> {
+export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcdServer> {
   const services = createEtcdServices(options)
   const { endpoints } = services
   const { environment } = resolveOptions(options)
@@ -111,11 +123,14 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
   const endpointsOnly = httpServer({ gateway: null, endpoints })
   const limits = grpcLimits(options)
   const servers: GrpcServer[] = []
+  const ended = new AbortController()
+  const carrier = new InProcessCarrier(services.rpcs, scheduler, ended.signal)
   let stopped: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     services.endStreams()
     for (const server of [http, endpointsOnly]) server.close()
     await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()))
+    ended.abort(serverStopped)
     await services[Symbol.asyncDispose]()
   }
   const dispose = (): Promise<void> => (stopped ??= stop())
@@ -129,7 +144,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
     const secure = securityOf(options)
     const admitted = { ...secure, ...(options.admit === undefined ? {} : { admit: options.admit }) }
     return {
-      client: etcdClient(services.rpcs, { environment, scheduler }),
+      client: inProcessClient(carrier, { environment }),
+      carrier,
       addresses: await start(
         grpcServer({
           ...admitted,
@@ -166,6 +182,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
       setSecureContext(tls) {
         for (const server of servers) server.setSecureContext(tls)
       },
+      close: dispose,
       [Symbol.asyncDispose]: dispose,
     }
   } catch (error) {

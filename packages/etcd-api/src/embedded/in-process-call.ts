@@ -1,24 +1,16 @@
 /** The in-process transport of calls, with the same checks as any other transport. */
+import type { Metadata } from '@coracle/etcd-client/carrier'
 import type { Call, DuplexCall, Receiver } from '../call/call.ts'
-import { canceled, type EtcdError } from '../protocol/errors.ts'
-
-export interface InProcessOptions {
-  /** Cancels the call. A write may still be applied. */
-  readonly signal?: AbortSignal
-  /** The gRPC metadata, such as `token`. */
-  readonly metadata?: Readonly<Record<string, string>>
-}
+import { canceled, type EtcdError, unexpected } from '../protocol/errors.ts'
 
 export class InProcessCall implements Call {
   readonly commonName = undefined
-  readonly #options: InProcessOptions
+  readonly #metadata: Metadata
   readonly #listeners: (() => void)[] = []
   #isOver = false
-  readonly #abort = (): void => this.finish()
 
-  constructor(options: InProcessOptions) {
-    this.#options = options
-    options.signal?.addEventListener('abort', this.#abort, { once: true })
+  constructor(metadata: Metadata) {
+    this.#metadata = metadata
   }
 
   get cancelled(): boolean {
@@ -26,7 +18,7 @@ export class InProcessCall implements Call {
   }
 
   metadata(name: string): string | undefined {
-    return this.#options.metadata?.[name]
+    return this.#metadata[name]
   }
 
   onceOver(listener: () => void): void {
@@ -38,7 +30,6 @@ export class InProcessCall implements Call {
   finish(): void {
     if (this.#isOver) return
     this.#isOver = true
-    this.#options.signal?.removeEventListener('abort', this.#abort)
     for (const listener of this.#listeners) listener()
   }
 }
@@ -63,10 +54,10 @@ export class InProcessStream extends InProcessCall implements DuplexCall<object,
   /** The result: an error, null for success, or undefined while the stream is open. */
   #result: EtcdError | null | undefined
 
-  constructor(options: InProcessOptions) {
-    super(options)
+  constructor(metadata: Metadata) {
+    super(metadata)
     this.onceOver(() => {
-      this.#result ??= canceled
+      if (this.#result === undefined) this.#result = canceled
       this.#wake()
     })
   }
@@ -97,8 +88,26 @@ export class InProcessStream extends InProcessCall implements DuplexCall<object,
     this.finish()
   }
 
+  /** Makes this a server stream: its request is answered with these messages. */
+  serve(respond: (request: object) => AsyncIterable<object>): void {
+    const writeAll = async (request: object): Promise<void> => {
+      for await (const message of respond(request)) {
+        if (!this.write(message)) await new Promise<void>((resolve) => this.onRoom(resolve))
+        if (this.cancelled) return
+      }
+      this.end()
+    }
+    this.onceOver(() => this.#onRoom())
+    this.receive({
+      message: (request) => {
+        writeAll(request).catch((error: unknown) => this.end(unexpected(error)))
+      },
+      end() {},
+    })
+  }
+
   send(request: object): void {
-    this.#receiver?.message(request)
+    if (!this.cancelled) this.#receiver?.message(request)
   }
 
   /** The next message, or null at the end of the stream. Rejects if the stream failed. */

@@ -11,7 +11,7 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { etcdMetrics } from '../metrics/etcd-metrics.ts'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
-import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../server.ts'
+import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server.ts'
 
 export interface StartServerOptions extends Pick<
   EtcdServerOptions,
@@ -51,7 +51,7 @@ const TICKS = { tickMs: 10, heartbeatTicks: 1, electionTicks: 10 }
  * await server.client.put('greeting', 'hello')
  * console.log((await server.client.get('greeting'))?.text)
  */
-export async function startServer(options: StartServerOptions = {}): Promise<EtcdServer> {
+export async function startServer(options: StartServerOptions = {}): Promise<RunningEtcdServer> {
   const { storage: givenStorage, listen = [], ...others } = options
   const storage = givenStorage ?? memoryStorage()
   const id = memberId([PEER_URL], TOKEN)
@@ -88,7 +88,8 @@ export async function startServer(options: StartServerOptions = {}): Promise<Etc
     disposables.unshift(server)
     await publish(node, server.addresses)
     let disposed: Promise<void> | undefined
-    return { ...server, [Symbol.asyncDispose]: () => (disposed ??= dispose()) }
+    const close = (): Promise<void> => (disposed ??= dispose())
+    return { ...server, close, [Symbol.asyncDispose]: close }
   } catch (error) {
     await dispose()
     throw error

@@ -1,0 +1,86 @@
+/** The members of the cluster. */
+import { toUnsigned } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { checkNames, flag, id64, list, text } from '../arguments.ts'
+import type { Caller } from '../call/caller.ts'
+import { CALL_OPTIONS, type CallOptions } from '../call/options.ts'
+
+export interface Member {
+  readonly id: bigint
+  /** Empty until the member has started. */
+  readonly name: string
+  readonly peerUrls: readonly string[]
+  readonly clientUrls: readonly string[]
+  readonly isLearner: boolean
+}
+
+export interface MemberList {
+  readonly clusterId: bigint
+  readonly members: readonly Member[]
+}
+
+export interface ListMembersOptions extends CallOptions {
+  /** List what the member knows, also without a leader, as etcd 3.4 always does. Default: false. */
+  readonly serializable?: boolean | undefined
+}
+
+export interface AddMemberOptions extends CallOptions {
+  /** The member has no vote until it is promoted. Default: false. */
+  readonly learner?: boolean | undefined
+}
+
+/** Each change returns the members after it. */
+export interface Members {
+  list(options?: ListMembersOptions): Promise<MemberList>
+  add(
+    peerUrls: readonly string[],
+    options?: AddMemberOptions,
+  ): Promise<MemberList & { readonly added: Member }>
+  /** Makes a learner a voter. FAILED_PRECONDITION until it has caught up. */
+  promote(id: bigint, options?: CallOptions): Promise<MemberList>
+  update(id: bigint, peerUrls: readonly string[], options?: CallOptions): Promise<MemberList>
+  remove(id: bigint, options?: CallOptions): Promise<MemberList>
+}
+
+export function members(caller: Caller): Members {
+  return {
+    async list(options = {}) {
+      const request = { linearizable: !flag('serializable', options.serializable) }
+      return listOf(await caller.call('etcdserverpb.Cluster/MemberList', request, options))
+    },
+    async add(peerUrls, options = {}) {
+      // A voter that was meant to be a learner can cost the cluster its majority.
+      checkNames('options', options, ['learner', ...CALL_OPTIONS])
+      const request = { peerURLs: urlsOf(peerUrls), isLearner: flag('learner', options.learner) }
+      const response = await caller.call('etcdserverpb.Cluster/MemberAdd', request, options)
+      return { ...listOf(response), added: memberOf(response.member as wire.Member) }
+    },
+    async promote(id, options) {
+      const request = { ID: id64('id', id) }
+      return listOf(await caller.call('etcdserverpb.Cluster/MemberPromote', request, options))
+    },
+    async update(id, peerUrls, options) {
+      const request = { ID: id64('id', id), peerURLs: urlsOf(peerUrls) }
+      return listOf(await caller.call('etcdserverpb.Cluster/MemberUpdate', request, options))
+    },
+    async remove(id, options) {
+      const request = { ID: id64('id', id) }
+      return listOf(await caller.call('etcdserverpb.Cluster/MemberRemove', request, options))
+    },
+  }
+}
+
+function urlsOf(peerUrls: readonly string[]): readonly string[] {
+  return list('peerUrls', peerUrls).map((url) => text('a peer URL', url))
+}
+
+function listOf(response: wire.MemberListResponse): MemberList {
+  return {
+    clusterId: toUnsigned(response.header?.cluster_id),
+    members: response.members.map(memberOf),
+  }
+}
+
+function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: wire.Member): Member {
+  return { id: toUnsigned(ID), name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner }
+}

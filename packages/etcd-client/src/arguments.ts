@@ -1,0 +1,76 @@
+/** Checks of arguments. The codec encodes a value of the wrong type as zero, which etcd accepts. */
+import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
+
+/** Names the type and never the value, which may be a secret. */
+export function wrongType(name: string, expected: string, value: unknown): TypeError {
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  return new TypeError(
+    `${name} must be ${expected}, not ${typeof value === 'object' && value !== null ? type : type.toLowerCase()}`,
+  )
+}
+
+export function checkObject(name: string, value: unknown): asserts value is object {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw wrongType(name, 'an object', value)
+}
+
+/** Throws unless the value is an object with only these properties. */
+export function checkNames(name: string, value: unknown, known: readonly string[]): void {
+  checkObject(name, value)
+  for (const each of Object.keys(value))
+    if (!known.includes(each))
+      throw new TypeError(`unknown property ${each} in ${name}; known are ${known.join(', ')}`)
+}
+
+export function text(name: string, value: unknown): string {
+  if (typeof value !== 'string') throw wrongType(name, 'a string', value)
+  return value
+}
+
+export function flag(name: string, value: unknown = false): boolean {
+  if (typeof value !== 'boolean') throw wrongType(name, 'a boolean', value)
+  return value
+}
+
+export function integer(name: string, value: unknown): number {
+  if (typeof value !== 'number') throw wrongType(name, 'a number', value)
+  if (!Number.isSafeInteger(value))
+    throw new RangeError(`${name} must be a whole number, not ${value}`)
+  return value
+}
+
+/** A number above 0, Infinity included. */
+export function positive(name: string, value: unknown): number {
+  if (typeof value !== 'number') throw wrongType(name, 'a number', value)
+  if (!(value > 0)) throw new RangeError(`${name} must be above 0, not ${value}`)
+  return value
+}
+
+/** The id of a lease or a member. A number beyond the safe integers has lost digits. */
+export function id64(name: string, value: unknown): Int64 {
+  if (Number.isSafeInteger(value)) return value as number
+  if (typeof value !== 'bigint') throw wrongType(name, 'a bigint', value)
+  if (value < -(2n ** 63n) || value >= 2n ** 64n)
+    throw new RangeError(`${name} must fit 64 bits, not ${value}`)
+  return fromBigInt(value)
+}
+
+export function list<Item>(name: string, value: readonly Item[]): readonly Item[] {
+  if (!Array.isArray(value)) throw wrongType(name, 'an array', value)
+  return value
+}
+
+export function callback<Callback>(name: string, value: Callback): Callback {
+  if (typeof value !== 'function') throw wrongType(name, 'a function', value)
+  return value
+}
+
+/** What the table has for a word. */
+export function choice<Meaning>(
+  name: string,
+  word: string,
+  table: Readonly<Record<string, Meaning>>,
+): Meaning {
+  if (Object.hasOwn(table, text(name, word))) return table[word] as Meaning
+  throw new TypeError(`${name} must be one of ${Object.keys(table).join(' ')}, not ${word}`)
+}

@@ -1,0 +1,260 @@
+/** The attempts of one call or stream, under one deadline. Every retry is decided here. */
+import { Code } from '@coracle/etcd-protocol'
+import { EtcdError } from '@coracle/etcd-protocol/errors'
+import { onAbort } from './abort.ts'
+import type { Carrier, Connection, Metadata, PendingCall, Stream } from './carrier.ts'
+import { ClientError } from './client-error.ts'
+import { after, type Environment } from './environment.ts'
+import type { Login } from './login.ts'
+import {
+  LONG_RUNNING,
+  methodOf,
+  type Path,
+  type Request,
+  type Response,
+  type Traits,
+  traitsOf,
+} from './methods.ts'
+import { type CallOptions, checkCallOptions, type Settings } from './options.ts'
+import { verdictOf } from './verdict.ts'
+
+/** What all calls of a client share. */
+export interface Shared {
+  readonly carrier: Carrier
+  readonly environment: Environment
+  readonly settings: Settings
+  readonly login: Login | null
+  /** Aborts with an EtcdError when the client ends. */
+  readonly ended: AbortSignal
+}
+
+export interface OpenStream<P extends Path> {
+  readonly connection: Connection
+  /** What the stream was opened with, the token included. */
+  readonly metadata: Metadata
+  send(request: Request<P>): void
+  next(): Promise<Response<P> | null>
+}
+
+interface Attempt {
+  readonly path: Path
+  readonly traits: Traits
+  connection: Connection | null
+  credentials: Metadata | null
+  /** Set from the moment at which a member may see the request. */
+  sent: PendingCall | Stream | null
+}
+
+const FIRST_BACKOFF_MS = 10
+const MAX_BACKOFF_MS = 500
+
+/** Serves one flow of control: there is one attempt and one wait at a time. */
+export class Attempts implements Disposable {
+  /** When the latest request was sent. */
+  sentAt = 0
+  /** Whether the deadline has passed. */
+  isExpired = false
+  readonly #shared: Shared
+  readonly #options: CallOptions
+  readonly #login: Login | null
+  readonly #releases: (() => void)[] = []
+  #stopDeadline = (): void => {}
+  /** When the deadline passes; null once a stream is established. */
+  #deadline: number | null
+  #waitForReady: boolean
+  #attempt: Attempt | null = null
+  #failures = 0
+  #lastFailure: ClientError | null = null
+  /** Whether an earlier attempt may have changed something. */
+  #isInDoubt = false
+  #end: { readonly reason: unknown } | null = null
+  #interrupt: (reason: unknown) => void = () => {}
+
+  constructor(shared: Shared, options: CallOptions) {
+    checkCallOptions(options)
+    const { environment, settings, login, ended } = shared
+    const { signal, timeoutMs = settings.timeoutMs, waitForReady = settings.waitForReady } = options
+    this.#shared = shared
+    this.#options = options
+    this.#login = options.metadata?.['token'] === undefined ? login : null
+    this.#waitForReady = waitForReady
+    this.#deadline = environment.now() + timeoutMs
+    this.#expireAfter(timeoutMs)
+    this.endWith(signal)
+    this.#releases.push(
+      onAbort(ended, () => this.#finish(this.#errorOf(ended.reason as EtcdError))),
+    )
+  }
+
+  /** When the signal aborts, the attempt is canceled and waits reject with its reason. */
+  endWith(signal: AbortSignal | undefined): void {
+    if (signal) this.#releases.push(onAbort(signal, () => this.#finish(signal.reason)))
+  }
+
+  /** Sends the request until it is answered, or must not be sent again. */
+  async call<P extends Path>(path: P, request: Request<P>): Promise<Response<P>> {
+    const method = methodOf(path)
+    const traits = traitsOf(path, request)
+    // Encoded before the first wait, so that the caller may reuse its buffers.
+    const bytes = method.requests.encode(request)
+    for (;;) {
+      try {
+        const { response } = await this.#start(path, traits, (connection, metadata) => {
+          const pending = connection.call(method, bytes, metadata)
+          return { response: this.wait(pending.response), cancel: () => pending.cancel() }
+        })
+        return (await response) as Response<P>
+      } catch (error) {
+        await this.recover(error)
+      }
+    }
+  }
+
+  /** Opens a stream, which lasts until `recover` or the end. Its failures are for `recover`. */
+  async open<P extends Path>(path: P, first?: Request<P>): Promise<OpenStream<P>> {
+    const method = methodOf(path)
+    let route!: Pick<OpenStream<P>, 'connection' | 'metadata'>
+    const stream = await this.#start(path, traitsOf(path, first ?? {}), (connection, metadata) => {
+      route = { connection, metadata }
+      return connection.open(method, metadata)
+    })
+    const send = (request: Request<P>): void => stream.send(method.requests.encode(request))
+    if (first !== undefined) send(first)
+    return { ...route, send, next: () => this.wait(stream.next() as Promise<Response<P> | null>) }
+  }
+
+  /** The stream works: from now on there is no deadline, and the backoff starts anew. */
+  established(): void {
+    this.#stopDeadline()
+    this.#deadline = null
+    this.#waitForReady = true
+    this.#failures = Math.min(this.#failures, 1)
+  }
+
+  /** Resolves when the next attempt is due. Rejects if there must be none. */
+  async recover(error: unknown): Promise<void> {
+    const attempt = this.#attempt
+    const failure = this.fail(error)
+    if (attempt === null || !this.#mayRetry(attempt, failure)) throw failure
+    const { environment, settings } = this.#shared
+    if (this.#deadline !== null && LONG_RUNNING.has(attempt.path))
+      this.#expireAfter(this.#deadline - environment.now())
+    this.#lastFailure = failure
+    settings.trace({ type: 'attempt-failed', method: attempt.path, error: failure })
+    this.#failures += 1
+    if (this.#failures === 1) return
+    const backoffMs = Math.min(FIRST_BACKOFF_MS * 2 ** (this.#failures - 1), MAX_BACKOFF_MS)
+    await this.#sleep((backoffMs * (1 + environment.random())) / 2)
+  }
+
+  /**
+   * Ends the attempt, applies the remedy so that later calls fare better, and returns the error for
+   * the user. Throws whatever is no failure of an attempt, such as the reason of a signal.
+   */
+  fail(error: unknown): ClientError {
+    this.throwIfEnded()
+    const attempt = this.#attempt
+    if (attempt === null || !(error instanceof EtcdError)) throw error
+    const { outcome, remedy } = verdictOf(error)
+    attempt.sent?.cancel()
+    if (outcome === 'not-applied') attempt.sent = null
+    if (remedy === 'next-endpoint') attempt.connection?.abandon()
+    if (remedy === 'login') this.#login?.expire(attempt.credentials)
+    const failure = error instanceof ClientError ? error : this.#errorOf(error)
+    this.#isInDoubt = failure.outcome === 'unknown'
+    this.#attempt = null
+    return failure
+  }
+
+  /** The promise, unless the deadline, a signal or the end of the client comes first. */
+  wait<Value>(promise: Promise<Value>): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      this.#interrupt = reject
+      if (this.#end !== null) reject(this.#end.reason)
+      promise.then(resolve, reject)
+    })
+  }
+
+  throwIfEnded(): void {
+    if (this.#end !== null) throw this.#end.reason
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopDeadline()
+    for (const release of this.#releases) release()
+    this.#attempt?.sent?.cancel()
+  }
+
+  /** Calls `send` as soon as there are a connection with room and a token. */
+  async #start<Sent extends PendingCall | Stream>(
+    path: Path,
+    traits: Traits,
+    send: (connection: Connection, metadata: Metadata) => Sent,
+  ): Promise<Sent> {
+    const { carrier, environment, settings } = this.#shared
+    const attempt: Attempt = { path, traits, connection: null, credentials: null, sent: null }
+    this.#attempt = attempt
+    for (;;) {
+      this.throwIfEnded()
+      attempt.connection = carrier.ready()
+      if (attempt.connection === null) await this.wait(carrier.connect())
+      else if (this.#login?.credentials === null)
+        await this.wait(this.#login.renew(attempt.connection))
+      else break
+    }
+    if (LONG_RUNNING.has(path) && this.#options.timeoutMs === undefined) this.#stopDeadline()
+    attempt.credentials = this.#login?.credentials ?? null
+    this.sentAt = environment.now()
+    const metadata = traits.needsLeader ? { hasleader: 'true' } : {}
+    Object.assign(metadata, settings.metadata, attempt.credentials, this.#options.metadata)
+    return (attempt.sent = send(attempt.connection, metadata))
+  }
+
+  #mayRetry({ traits, connection }: Attempt, failure: ClientError): boolean {
+    if (failure.outcome === 'unknown' && traits.effect === 'write') return false
+    if (connection === null) return this.#waitForReady
+    const { remedy } = verdictOf(failure)
+    return remedy === 'login' ? this.#login !== null : remedy !== 'none'
+  }
+
+  async #sleep(delayMs: number): Promise<void> {
+    let stop = (): void => {}
+    const due = new Promise<void>((resolve) => {
+      stop = after(this.#shared.environment, delayMs, resolve)
+    })
+    await this.wait(due).finally(stop)
+  }
+
+  #expireAfter(delayMs: number): void {
+    this.#stopDeadline()
+    this.#stopDeadline = after(this.#shared.environment, delayMs, () => this.#expire())
+  }
+
+  /** Unless a request is unanswered, the last failure says more than that the time is up. */
+  #expire(): void {
+    const { timeoutMs = this.#shared.settings.timeoutMs } = this.#options
+    const connection = this.#attempt?.connection ?? null
+    const { endpoint } = connection ?? this.#shared.carrier
+    const message = `deadline exceeded: no answer from ${endpoint} within ${timeoutMs} ms`
+    const timeout = this.#errorOf({ code: Code.DEADLINE_EXCEEDED, message })
+    this.isExpired = true
+    this.#finish(connection === null ? (this.#lastFailure ?? timeout) : timeout)
+    connection?.abandon()
+  }
+
+  #finish(reason: unknown): void {
+    this.#end ??= { reason }
+    this.#interrupt(this.#end.reason)
+    this[Symbol.dispose]()
+  }
+
+  #errorOf(status: Pick<EtcdError, 'code' | 'message'>): ClientError {
+    const attempt = this.#attempt
+    const isUnanswered =
+      attempt !== null && attempt.sent !== null && attempt.traits.effect !== 'none'
+    return new ClientError(status, {
+      outcome: isUnanswered || this.#isInDoubt ? 'unknown' : 'not-applied',
+      endpoint: attempt?.connection?.endpoint,
+    })
+  }
+}

@@ -1,0 +1,89 @@
+/** Calls methods by name through a carrier. All parts of the client stand on this. */
+import { Code } from '@coracle/etcd-protocol'
+import { EtcdError } from '@coracle/etcd-protocol/errors'
+import { interruptible, onAbort } from './abort.ts'
+import { Attempts, type Shared } from './attempts.ts'
+import type { Carrier } from './carrier.ts'
+import type { Environment } from './environment.ts'
+import { Login } from './login.ts'
+import type { Path, Request, Response } from './methods.ts'
+import type { CallOptions, Settings } from './options.ts'
+
+export class Caller implements Shared {
+  readonly carrier: Carrier
+  readonly environment: Environment
+  readonly settings: Settings
+  readonly login: Login | null
+  readonly ended: AbortSignal
+  readonly #end = new AbortController()
+  readonly #leaveCarrier: () => void
+  #closed: Promise<void> | undefined
+
+  constructor(carrier: Carrier, environment: Environment, settings: Settings) {
+    this.carrier = carrier
+    this.environment = environment
+    this.settings = settings
+    this.login = settings.user === null ? null : new Login(settings.user, settings.metadata)
+    this.ended = this.#end.signal
+    this.#leaveCarrier = onAbort(carrier.ended, () => this.#end.abort(carrier.ended?.reason))
+  }
+
+  /** Whether the user has closed the client. */
+  get isClosed(): boolean {
+    return this.#closed !== undefined
+  }
+
+  begin(options: CallOptions = {}): Attempts {
+    return new Attempts(this, options)
+  }
+
+  async call<P extends Path>(
+    path: P,
+    request: Request<P>,
+    options?: CallOptions,
+  ): Promise<Response<P>> {
+    using attempts = this.begin(options)
+    return await attempts.call(path, request)
+  }
+
+  /** The responses of a server stream. Retries and the deadline end with the first. */
+  stream<P extends Path>(
+    path: P,
+    request: Request<P>,
+    options?: CallOptions,
+  ): AsyncIterable<Response<P>> {
+    return interruptible((left) => this.#responses(path, request, left, options))
+  }
+
+  close(): Promise<void> {
+    this.#leaveCarrier()
+    this.#end.abort(new EtcdError(Code.CANCELLED, 'the client is closed'))
+    return (this.#closed ??= this.carrier.close())
+  }
+
+  async *#responses<P extends Path>(
+    path: P,
+    request: Request<P>,
+    left: AbortSignal,
+    options?: CallOptions,
+  ): AsyncGenerator<Response<P>, void> {
+    using attempts = this.begin(options)
+    attempts.endWith(left)
+    let hasBegun = false
+    for (;;) {
+      try {
+        const stream = await attempts.open(path, request)
+        for (let next = await stream.next(); next !== null; next = await stream.next()) {
+          hasBegun = true
+          attempts.established()
+          yield next
+        }
+        return
+      } catch (error) {
+        if (left.aborted) return
+        if (hasBegun) throw attempts.fail(error)
+        await attempts.recover(error)
+      }
+    }
+  }
+}

@@ -1,0 +1,16 @@
+/**
+ * The client over another carrier than the network, such as a server in the same process.
+ *
+ * @packageDocumentation
+ */
+export {
+  type Carrier,
+  type Connection,
+  type Metadata,
+  NotSentError,
+  type PendingCall,
+  type Stream,
+} from './call/carrier.ts'
+export type { Method } from './call/methods.ts'
+export { type CarriedClientOptions, clientOver } from './client.ts'
+export type { Environment } from './call/environment.ts'

@@ -1,0 +1,21 @@
+/** The client over the network. */
+import { checkNames } from './arguments.ts'
+import { CLIENT_OPTIONS, type ClientOptions } from './call/options.ts'
+import { clientOver, type EtcdClient } from './client.ts'
+import { NetworkCarrier } from './network/network-carrier.ts'
+import { NETWORK_OPTIONS, type NetworkOptions, resolveNetwork } from './network/options.ts'
+
+export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}
+
+/**
+ * Creates a client, which connects on its first call. An idle client does not keep the process
+ * running. Throws a TypeError or RangeError that names a wrong option.
+ *
+ * @example
+ * const etcd = etcdClient({ endpoints: ['10.0.0.1:2379', '10.0.0.2:2379', '10.0.0.3:2379'] })
+ * await etcd.put('greeting', 'hello')
+ */
+export function etcdClient(options: EtcdClientOptions = {}): EtcdClient {
+  checkNames('options', options, [...NETWORK_OPTIONS, ...CLIENT_OPTIONS])
+  return clientOver(new NetworkCarrier(resolveNetwork(options)), options)
+}

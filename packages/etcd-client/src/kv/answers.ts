@@ -1,0 +1,87 @@
+/** etcd's responses as JavaScript values. */
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { type Pair, pairOf } from './pair.ts'
+
+export interface RangeAnswer {
+  readonly pairs: readonly Pair[]
+  /** The number of keys in the range, regardless of the limit. */
+  readonly count: number
+  /** Whether the limit left pairs out. */
+  readonly more: boolean
+  /** The revision of the store. */
+  readonly revision: number
+}
+
+export interface PutAnswer {
+  readonly revision: number
+  /** The pair that was replaced, if requested and if there was one. */
+  readonly previous?: Pair
+}
+
+export interface DeleteAnswer {
+  readonly revision: number
+  /** The number of keys. */
+  readonly deleted: number
+  /** The deleted pairs, if requested and if there were any. */
+  readonly previous?: readonly Pair[]
+}
+
+export type OperationAnswer =
+  | ({ readonly type: 'get' } & RangeAnswer)
+  | ({ readonly type: 'put' } & PutAnswer)
+  | ({ readonly type: 'delete' } & DeleteAnswer)
+  | ({ readonly type: 'txn' } & TxnOutcome)
+
+export interface TxnOutcome {
+  /** Whether all conditions were true, so that `success` was executed and not `failure`. */
+  readonly succeeded: boolean
+  readonly revision: number
+  /** One for each executed operation: the pairs of a `get`, and an empty list for others. */
+  readonly results: readonly (readonly Pair[])[]
+  /** One for each executed operation: all that it would have returned alone. */
+  readonly answers: readonly OperationAnswer[]
+}
+
+export function revisionOf({ header }: { readonly header: wire.ResponseHeader | null }): number {
+  return toSafeInteger(header?.revision)
+}
+
+export function rangeAnswer(response: wire.RangeResponse, pairs: readonly Pair[]): RangeAnswer {
+  return {
+    pairs,
+    count: toSafeInteger(response.count),
+    more: response.more,
+    revision: revisionOf(response),
+  }
+}
+
+export function putAnswer(response: wire.PutResponse): PutAnswer {
+  const revision = revisionOf(response)
+  return response.prev_kv ? { revision, previous: pairOf(response.prev_kv) } : { revision }
+}
+
+export function deleteAnswer(response: wire.DeleteRangeResponse): DeleteAnswer {
+  const answer = { revision: revisionOf(response), deleted: toSafeInteger(response.deleted) }
+  return response.prev_kvs.length > 0
+    ? { ...answer, previous: response.prev_kvs.map(pairOf) }
+    : answer
+}
+
+/** A nested transaction has no revision of its own. */
+export function txnOutcome(
+  response: wire.TxnResponse,
+  revision: number = revisionOf(response),
+): TxnOutcome {
+  const answers = response.responses.map((each) => operationAnswer(each, revision))
+  const results = answers.map((answer) => (answer.type === 'get' ? answer.pairs : []))
+  return { succeeded: response.succeeded, revision, results, answers }
+}
+
+function operationAnswer(response: wire.ResponseOp, revision: number): OperationAnswer {
+  const { response_range: range, response_put: put, response_delete_range: deletion } = response
+  if (range) return { type: 'get', ...rangeAnswer(range, range.kvs.map(pairOf)) }
+  if (put) return { type: 'put', ...putAnswer(put) }
+  if (deletion) return { type: 'delete', ...deleteAnswer(deletion) }
+  return { type: 'txn', ...txnOutcome(response.response_txn as wire.TxnResponse, revision) }
+}

@@ -1,0 +1,75 @@
+/** Keys and ranges of keys, as users write them and as etcd does. */
+import { types } from 'node:util'
+import { checkNames, wrongType } from '../arguments.ts'
+
+/** Strings are encoded as UTF-8. */
+export type Bytes = string | Uint8Array
+
+/**
+ * A single key, all keys with a prefix, or a range from `from` (inclusive) to `to` (exclusive;
+ * default: no end).
+ */
+export type Keys =
+  | Bytes
+  | { readonly prefix: Bytes }
+  | { readonly from: Bytes; readonly to?: Bytes }
+
+export interface Interval {
+  readonly key: Uint8Array
+  readonly range_end: Uint8Array
+}
+
+const NONE = new Uint8Array()
+/** As a key, the first of all; as the end of a range, no end. */
+const ZERO = Uint8Array.of(0)
+
+/** Not by `instanceof`: under Jest, a Buffer belongs to another realm. */
+function isBytes(value: unknown): value is Bytes {
+  return typeof value === 'string' || types.isUint8Array(value)
+}
+
+export function bytesOf(name: string, value: unknown): Uint8Array {
+  if (!isBytes(value)) throw wrongType(name, 'a string or a Uint8Array', value)
+  return typeof value === 'string' ? Buffer.from(value) : value
+}
+
+/** The interval shares no bytes with `keys`, since watches and pages keep it. */
+export function intervalOf(keys: Keys): Interval {
+  if (isBytes(keys)) return { key: Buffer.from(keys), range_end: NONE }
+  if (typeof keys !== 'object' || keys === null || !('prefix' in keys || 'from' in keys))
+    throw wrongType('keys', 'a string, a Uint8Array, { prefix } or { from, to }', keys)
+  if ('prefix' in keys) {
+    const prefix = bytesOf('prefix', keys.prefix)
+    return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
+  }
+  // With a misspelt `to`, a deletion would have no end.
+  checkNames('keys', keys, ['from', 'to'])
+  const range_end = keys.to === undefined ? ZERO : Buffer.from(bytesOf('to', keys.to))
+  return { key: firstKey(bytesOf('from', keys.from)), range_end }
+}
+
+/** The inverse of {@link intervalOf}. */
+export function keysOf({ key, range_end: end }: Interval): Keys {
+  const from = new Uint8Array(key)
+  if (end.length === 0) return from
+  if (Buffer.compare(end, endOfPrefix(key)) === 0) return { prefix: from }
+  return Buffer.compare(end, ZERO) === 0 ? { from } : { from, to: new Uint8Array(end) }
+}
+
+/** The first key after this one. */
+export function successorOf(key: Uint8Array): Uint8Array {
+  return Buffer.concat([key, ZERO])
+}
+
+function firstKey(from: Uint8Array): Uint8Array {
+  return from.length === 0 ? ZERO : Buffer.from(from)
+}
+
+/** The first key after all that have the prefix; without such a key the range has no end. */
+function endOfPrefix(prefix: Uint8Array): Uint8Array {
+  const last = prefix.findLastIndex((byte) => byte !== 0xff)
+  if (last < 0) return ZERO
+  return Uint8Array.from(prefix.subarray(0, last + 1), (byte, at) =>
+    at === last ? byte + 1 : byte,
+  )
+}

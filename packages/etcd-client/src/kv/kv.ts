@@ -1,0 +1,132 @@
+/** Keys and values. */
+import type { Init } from '@coracle/etcd-protocol'
+import type { RangeRequest } from '@coracle/etcd-protocol/wire'
+import { flag, integer, positive } from '../arguments.ts'
+import type { Caller } from '../call/caller.ts'
+import type { CallOptions } from '../call/options.ts'
+import {
+  type DeleteAnswer,
+  deleteAnswer,
+  type PutAnswer,
+  putAnswer,
+  type RangeAnswer,
+  rangeAnswer,
+  type TxnOutcome,
+  txnOutcome,
+} from './answers.ts'
+import { type Bytes, type Keys, successorOf } from './keys.ts'
+import { type Pair, pairOf } from './pair.ts'
+import {
+  type DeleteFields,
+  deleteRequest,
+  type PutFields,
+  putRequest,
+  type RangeFields,
+  rangeRequest,
+  type ReadFields,
+} from './requests.ts'
+import { type Txn, txnRequest } from './txn.ts'
+
+export interface ReadOptions extends CallOptions, ReadFields {}
+export interface RangeOptions extends CallOptions, RangeFields {}
+export interface PutOptions extends CallOptions, PutFields {}
+export interface DeleteOptions extends CallOptions, DeleteFields {}
+
+export interface PageOptions extends ReadOptions, Pick<RangeFields, 'keysOnly'> {
+  /** The maximum number of pairs in a page. Default 1,000. */
+  readonly pageSize?: number | undefined
+}
+
+export interface CompactOptions extends CallOptions {
+  /** Wait until the member has removed the history from its database. Default: false. */
+  readonly physical?: boolean | undefined
+}
+
+export interface Kv {
+  /** The pair, or null if the key does not exist. */
+  get(key: Bytes, options?: ReadOptions): Promise<Pair | null>
+  /** The pairs of a range in one response. */
+  range(keys: Keys, options?: RangeOptions): Promise<RangeAnswer>
+  /**
+   * A range of any size in key order, as one page or more. All are read at one revision, which is their
+   * `revision`; if it is compacted meanwhile, the iteration throws OUT_OF_RANGE. The timeout applies to
+   * each page.
+   */
+  pages(keys: Keys, options?: PageOptions): AsyncIterable<RangeAnswer>
+  put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutAnswer>
+  delete(keys: Keys, options?: DeleteOptions): Promise<DeleteAnswer>
+  /** Executes `success` or `failure` atomically, depending on the comparisons. */
+  txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome>
+  /** Discards the history before the revision. OUT_OF_RANGE if it is compacted already, or in the future. */
+  compact(revision: number, options?: CompactOptions): Promise<void>
+}
+
+export function kv(caller: Caller): Kv {
+  return {
+    async get(key, options = {}) {
+      const { kvs } = await caller.call(
+        'etcdserverpb.KV/Range',
+        rangeRequest(key, options),
+        options,
+      )
+      return kvs[0] === undefined ? null : pairOf(kvs[0])
+    },
+    range: async (keys, options = {}) => await range(caller, rangeRequest(keys, options), options),
+    pages: (keys, options = {}) => pages(caller, keys, options),
+    put: async (key, value, options = {}) =>
+      putAnswer(await caller.call('etcdserverpb.KV/Put', putRequest(key, value, options), options)),
+    delete: async (keys, options = {}) =>
+      deleteAnswer(
+        await caller.call('etcdserverpb.KV/DeleteRange', deleteRequest(keys, options), options),
+      ),
+    txn: async (txn, options) =>
+      txnOutcome(await caller.call('etcdserverpb.KV/Txn', txnRequest(txn), options)),
+    async compact(revision, options = {}) {
+      const request = {
+        revision: integer('revision', revision),
+        physical: flag('physical', options.physical),
+      }
+      await caller.call('etcdserverpb.KV/Compact', request, options)
+    },
+  }
+}
+
+/** Pairs to convert before yielding to the event loop, which a member in this process needs. */
+const PAIRS_PER_TURN = 2_000
+
+async function range(
+  caller: Caller,
+  request: Init<RangeRequest>,
+  options: CallOptions,
+): Promise<RangeAnswer> {
+  const response = await caller.call('etcdserverpb.KV/Range', request, options)
+  const pairs: Pair[] = []
+  for (const each of response.kvs)
+    if (pairs.push(pairOf(each)) % PAIRS_PER_TURN === 0)
+      await new Promise<void>((resolve) => caller.environment.schedule(resolve))
+  return rangeAnswer(response, pairs)
+}
+
+export function pages(
+  caller: Caller,
+  keys: Keys,
+  options: PageOptions,
+): AsyncIterable<RangeAnswer> {
+  const { revision: asked = 0, serializable, keysOnly, pageSize = 1_000 } = options
+  const limit = positive('pageSize', integer('pageSize', pageSize))
+  const first = rangeRequest(keys, { revision: asked, serializable, keysOnly, limit })
+  return {
+    async *[Symbol.asyncIterator]() {
+      let page = await range(caller, first, options)
+      const { count } = page
+      const revision = asked > 0 ? asked : page.revision
+      for (;;) {
+        const last = page.pairs.at(-1)
+        const key = page.more && last !== undefined ? successorOf(last.key) : null
+        yield { ...page, count, revision }
+        if (key === null) return
+        page = await range(caller, { ...first, key, revision }, options)
+      }
+    },
+  }
+}

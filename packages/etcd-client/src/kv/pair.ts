@@ -1,0 +1,70 @@
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type { KeyValue } from '@coracle/etcd-protocol/wire'
+
+/** A key with its value. The bytes are the caller's own. */
+export interface Pair {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  /** The key as text, if it is UTF-8. */
+  readonly keyText: string
+  /** The value as text, if it is UTF-8. */
+  readonly text: string
+  readonly createRevision: number
+  readonly modRevision: number
+  /** The number of puts since the key was created. */
+  readonly version: number
+  /** 0n for none. */
+  readonly lease: bigint
+  /** Parses the value. Throws a SyntaxError that names the key. */
+  json(): unknown
+}
+
+export function pairOf(kv: Partial<KeyValue>): Pair {
+  return new StoredPair(kv)
+}
+
+const decoder = new TextDecoder()
+
+/** Decoded on demand, yet an own property, so that a copy of the pair has it too. */
+function textOf(field: 'key' | 'value'): PropertyDescriptor {
+  return {
+    enumerable: true,
+    get(this: Pair) {
+      return decoder.decode(this[field])
+    },
+  }
+}
+
+const KEY_TEXT = textOf('key')
+const TEXT = textOf('value')
+
+class StoredPair implements Pair {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  declare readonly keyText: string
+  declare readonly text: string
+  readonly createRevision: number
+  readonly modRevision: number
+  readonly version: number
+  readonly lease: bigint
+
+  constructor(kv: Partial<KeyValue>) {
+    // Copies: a view would keep the whole response in memory.
+    this.key = new Uint8Array(kv.key ?? [])
+    this.value = new Uint8Array(kv.value ?? [])
+    this.createRevision = toSafeInteger(kv.create_revision)
+    this.modRevision = toSafeInteger(kv.mod_revision)
+    this.version = toSafeInteger(kv.version)
+    this.lease = toBigInt(kv.lease)
+    Object.defineProperty(this, 'keyText', KEY_TEXT)
+    Object.defineProperty(this, 'text', TEXT)
+  }
+
+  json(): unknown {
+    try {
+      return JSON.parse(this.text)
+    } catch (cause) {
+      throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is no JSON`, { cause })
+    }
+  }
+}

@@ -1,0 +1,118 @@
+/** A lease that the client keeps alive, and gives up before the cluster can let it expire. */
+import { Code } from '@coracle/etcd-protocol'
+import { type EtcdError, leaseNotFound } from '@coracle/etcd-protocol/errors'
+import { onAbort } from '../call/abort.ts'
+import type { Caller } from '../call/caller.ts'
+import { ClientError, is } from '../call/client-error.ts'
+import { after } from '../call/environment.ts'
+import type { CallOptions } from '../call/options.ts'
+import { grant, type GrantedLease, renew, revoke } from './leases.ts'
+
+export interface Lease extends GrantedLease, AsyncDisposable {
+  /**
+   * Aborts with a ClientError when the lease can no longer be relied on: NOT_FOUND if it was revoked or
+   * has expired, DEADLINE_EXCEEDED if no keep-alive was confirmed in time, CANCELLED if the client was
+   * closed. A revocation by another client is noticed at the next keep-alive.
+   */
+  readonly ended: AbortSignal
+  /** Ends the lease and deletes its keys. If this rejects, they stay until the lease expires. */
+  revoke(options?: CallOptions): Promise<void>
+  /** The same, but leaves a lease that cannot be revoked to expire, and never rejects. Idempotent. */
+  close(): Promise<void>
+}
+
+/** As fractions of the TTL: after an unanswered keep-alive, there is time for two other endpoints. */
+const RENEW_AFTER = 1 / 3
+const ANSWER_WITHIN = 1 / 4
+/** The rest is a margin for late timers, and for clocks that run at different rates. */
+const VALID_FOR = 0.95
+
+export async function keptLease(caller: Caller, ttl: number, options: CallOptions): Promise<Lease> {
+  using attempts = caller.begin(options)
+  const granted = await grant(attempts, ttl)
+  // A grant that waited for an election has used up the time for the first keep-alive.
+  while (
+    caller.environment.now() - attempts.sentAt >
+    granted.ttl * 1_000 * (VALID_FOR - ANSWER_WITHIN)
+  )
+    await renew(attempts, granted)
+  return keepAlive(caller, granted, attempts.sentAt, options.metadata)
+}
+
+function keepAlive(
+  caller: Caller,
+  { id, ttl }: GrantedLease,
+  grantSentAt: number,
+  metadata: CallOptions['metadata'],
+): Lease {
+  const { environment, settings } = caller
+  const ttlMs = ttl * 1_000
+  const ended = new AbortController()
+  const { signal } = ended
+  let stopExpiry = (): void => {}
+  let stopRenewal = (): void => {}
+  let lastFailure: unknown
+  let closed: Promise<void> | undefined
+
+  /** The leader started the TTL at some time after the request was sent, so the sending counts. */
+  function confirm(sentAt: number): void {
+    const elapsedMs = environment.now() - sentAt
+    lastFailure = undefined
+    stopExpiry()
+    stopExpiry = after(environment, ttlMs * VALID_FOR - elapsedMs, expire)
+    renewAfter(ttlMs * RENEW_AFTER - elapsedMs)
+  }
+
+  function renewAfter(delayMs: number): void {
+    stopRenewal = after(environment, delayMs, () => {
+      renewNow().catch((error: unknown) => ended.abort(error))
+    })
+  }
+
+  async function renewNow(): Promise<void> {
+    const timeoutMs = ttlMs * ANSWER_WITHIN
+    using attempts = caller.begin({ signal, metadata, timeoutMs, waitForReady: true })
+    try {
+      await renew(attempts, id)
+      signal.throwIfAborted()
+      confirm(attempts.sentAt)
+    } catch (error) {
+      if (signal.aborted || is(error, leaseNotFound)) throw error
+      lastFailure = error
+      renewAfter(attempts.isExpired ? 0 : timeoutMs / 4)
+    }
+  }
+
+  function expire(): void {
+    const message = `lease ${id.toString(16)} may have expired: no keep-alive was confirmed within its TTL of ${ttl} s`
+    ended.abort(
+      new ClientError(
+        { code: Code.DEADLINE_EXCEEDED, message },
+        { outcome: 'unknown', cause: lastFailure },
+      ),
+    )
+  }
+
+  function end(options?: CallOptions): Promise<void> {
+    ended.abort(new ClientError(leaseNotFound))
+    return revoke(caller, id, { metadata, ...options })
+  }
+
+  function close(): Promise<void> {
+    return (closed ??= end({ timeoutMs: Math.min(ttlMs, settings.timeoutMs) }).catch(
+      (error: ClientError) =>
+        settings.trace({ type: 'attempt-failed', method: 'etcdserverpb.Lease/LeaseRevoke', error }),
+    ))
+  }
+
+  confirm(grantSentAt)
+  const leaveClient = onAbort(caller.ended, () =>
+    ended.abort(new ClientError(caller.ended.reason as EtcdError)),
+  )
+  onAbort(signal, () => {
+    stopExpiry()
+    stopRenewal()
+    leaveClient()
+  })
+  return { id, ttl, ended: signal, revoke: end, close, [Symbol.asyncDispose]: close }
+}

@@ -1,0 +1,109 @@
+/** Single calls about leases. */
+import { randomBytes } from 'node:crypto'
+import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import { leaseExists, leaseNotFound } from '@coracle/etcd-protocol/errors'
+import { flag, integer } from '../arguments.ts'
+import type { Attempts } from '../call/attempts.ts'
+import type { Caller } from '../call/caller.ts'
+import { ClientError, is } from '../call/client-error.ts'
+import type { CallOptions } from '../call/options.ts'
+import { type LeaseId, leaseIdOf } from '../kv/requests.ts'
+
+export interface GrantedLease {
+  readonly id: bigint
+  /** In seconds. Members raise a TTL that is too short to outlast an election. */
+  readonly ttl: number
+}
+
+export interface LeaseInfo extends GrantedLease {
+  /** In whole seconds. */
+  readonly remainingTtl: number
+  /** The attached keys, if requested. */
+  readonly keys: readonly Uint8Array[]
+}
+
+export interface Leases {
+  /** Grants a lease that nobody keeps alive: it expires after `ttl` seconds. */
+  grant(ttl: number, options?: CallOptions): Promise<GrantedLease>
+  /** Starts the lease's TTL anew and returns it. NOT_FOUND if the lease has ended. */
+  renew(lease: LeaseId, options?: CallOptions): Promise<number>
+  /** Ends the lease and deletes its keys. Resolves also if it had ended. */
+  revoke(lease: LeaseId, options?: CallOptions): Promise<void>
+  /** Null if the lease has ended. */
+  get(
+    lease: LeaseId,
+    options?: CallOptions & { readonly keys?: boolean },
+  ): Promise<LeaseInfo | null>
+  /** The ids of all leases that the member knows. */
+  list(options?: CallOptions): Promise<readonly bigint[]>
+}
+
+export function leases(caller: Caller): Leases {
+  return {
+    async grant(ttl, options) {
+      using attempts = caller.begin(options)
+      return await grant(attempts, ttl)
+    },
+    async renew(lease, options) {
+      using attempts = caller.begin(options)
+      return await renew(attempts, lease)
+    },
+    revoke: (lease, options) => revoke(caller, lease, options),
+    async get(lease, options = {}) {
+      const request = { ID: leaseIdOf(lease), keys: flag('keys', options.keys) }
+      const { ID, TTL, grantedTTL, keys } = await caller.call(
+        'etcdserverpb.Lease/LeaseTimeToLive',
+        request,
+        options,
+      )
+      const remainingTtl = toSafeInteger(TTL)
+      return remainingTtl < 0
+        ? null
+        : { id: toBigInt(ID), ttl: toSafeInteger(grantedTTL), remainingTtl, keys }
+    },
+    async list(options) {
+      const response = await caller.call('etcdserverpb.Lease/LeaseLeases', {}, options)
+      return response.leases.map(({ ID }) => toBigInt(ID))
+    },
+  }
+}
+
+/** The client chooses the id, so that it can repeat a grant whose answer was lost. */
+export async function grant(attempts: Attempts, ttl: number): Promise<GrantedLease> {
+  const TTL = integer('ttl', typeof ttl === 'number' ? Math.ceil(ttl) : ttl)
+  for (;;) {
+    const id = randomBytes(8).readBigUInt64BE() >> 1n || 1n
+    try {
+      const granted = await attempts.call('etcdserverpb.Lease/LeaseGrant', {
+        ID: fromBigInt(id),
+        TTL,
+      })
+      return { id, ttl: toSafeInteger(granted.TTL) }
+    } catch (error) {
+      if (!is(error, leaseExists)) throw error
+    }
+    // An earlier attempt has granted it, and it may be about to expire.
+    const renewed = await keepAliveOnce(attempts, id)
+    if (renewed > 0) return { id, ttl: renewed }
+  }
+}
+
+export async function renew(attempts: Attempts, lease: LeaseId): Promise<number> {
+  const ttl = await keepAliveOnce(attempts, lease)
+  if (ttl <= 0) throw new ClientError(leaseNotFound)
+  return ttl
+}
+
+export async function revoke(caller: Caller, lease: LeaseId, options?: CallOptions): Promise<void> {
+  try {
+    await caller.call('etcdserverpb.Lease/LeaseRevoke', { ID: leaseIdOf(lease) }, options)
+  } catch (error) {
+    if (!is(error, leaseNotFound)) throw error
+  }
+}
+
+/** A stream for each keep-alive: like any call, it gets the current endpoint and token. */
+async function keepAliveOnce(attempts: Attempts, lease: LeaseId): Promise<number> {
+  const { TTL } = await attempts.call('etcdserverpb.Lease/LeaseKeepAlive', { ID: leaseIdOf(lease) })
+  return toSafeInteger(TTL)
+}

@@ -1,0 +1,165 @@
+/** An HTTP/2 session with a member, and the calls on it. */
+import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2'
+import type { Socket } from 'node:net'
+import { Code } from '@coracle/etcd-protocol'
+import { EtcdError } from '@coracle/etcd-protocol/errors'
+import {
+  type Connection,
+  type Metadata,
+  NotSentError,
+  type PendingCall,
+  type Stream,
+} from '../call/carrier.ts'
+import type { Method } from '../call/methods.ts'
+import { type Dialed, reasonOf } from './dial.ts'
+import type { Endpoint } from './endpoint.ts'
+import { type Exchange, type ExchangeOwner, StreamExchange, UnaryExchange } from './exchange.ts'
+import { Liveness } from './liveness.ts'
+import type { NetworkSettings } from './options.ts'
+
+interface Listener {
+  /** The endpoint should be left. */
+  failed(): void
+  closed(): void
+}
+
+/** Stream ids end at 2^31, and a client has the odd ones. */
+const MAX_REQUESTS = 2 ** 29
+
+export class Http2Connection implements Connection, ExchangeOwner {
+  readonly endpoint: string
+  /** It takes no new calls, and closes after its last one. */
+  isRetired = false
+  readonly #authority: string
+  readonly #session: ClientHttp2Session
+  readonly #socket: Socket
+  readonly #listener: Listener
+  readonly #liveness: Liveness
+  readonly #ticks: NodeJS.Timeout
+  readonly #exchanges = new Set<Exchange>()
+  #requests = 0
+
+  constructor(
+    endpoint: Endpoint,
+    { session, socket }: Dialed,
+    settings: NetworkSettings,
+    listener: Listener,
+  ) {
+    this.endpoint = endpoint.name
+    this.#authority = endpoint.authority
+    this.#session = session
+    this.#socket = socket
+    this.#listener = listener
+    this.#liveness = new Liveness(settings)
+    this.#ticks = setInterval(() => this.#tick(), this.#liveness.tickMs).unref()
+    session.on('goaway', (_code, lastStreamId) => this.#goAway(lastStreamId))
+    session.on('error', (error) => this.#lose(reasonOf(error)))
+    socket.on('close', () => this.#lose('closed by the other side'))
+    socket.unref()
+  }
+
+  get hasRoom(): boolean {
+    const session = this.#session
+    if (this.isRetired || session.closed || session.destroyed) return false
+    return this.#exchanges.size < (session.remoteSettings.maxConcurrentStreams ?? Infinity)
+  }
+
+  call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
+    return this.#track(new UnaryExchange(this.#request(method, metadata), method, this, request))
+  }
+
+  open(method: Method, metadata: Metadata): Stream {
+    return this.#track(new StreamExchange(this.#request(method, metadata), method, this))
+  }
+
+  abandon(): void {
+    if (!this.isRetired) this.#listener.failed()
+  }
+
+  retire(): void {
+    this.isRetired = true
+    // Not from within a callback of the session, whose state Node is still using.
+    if (this.#exchanges.size === 0) setImmediate(() => this.#destroy())
+  }
+
+  async close(): Promise<void> {
+    await new Promise((resolve) => setImmediate(resolve))
+    this.#lose('the client is closed')
+  }
+
+  responded(): void {
+    this.#liveness.responded()
+  }
+
+  finished(exchange: Exchange): void {
+    this.#exchanges.delete(exchange)
+    if (this.#exchanges.size > 0) return
+    this.#socket.unref()
+    if (this.isRetired) this.retire()
+  }
+
+  #request({ route }: Method, metadata: Metadata): ClientHttp2Stream {
+    if (this.#session.closed || this.#session.destroyed)
+      throw new NotSentError(`${this.endpoint} is closing the connection`)
+    return this.#session.request({
+      ':method': 'POST',
+      ':authority': this.#authority,
+      ':path': route,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      ...metadata,
+    })
+  }
+
+  #track<Tracked extends Exchange>(exchange: Tracked): Tracked {
+    if (this.#exchanges.size === 0) this.#socket.ref()
+    this.#exchanges.add(exchange)
+    this.#requests += 1
+    if (this.#requests >= MAX_REQUESTS) this.retire()
+    return exchange
+  }
+
+  /** The member has not processed streams above `lastStreamId`, and never will (RFC 9113 §6.8). */
+  #goAway(lastStreamId: number): void {
+    this.retire()
+    for (const exchange of this.#exchanges)
+      if (exchange.id > lastStreamId)
+        exchange.finish(new NotSentError(`${this.endpoint} is closing the connection`))
+  }
+
+  #tick(): void {
+    if (this.#exchanges.size === 0 || this.#session.destroyed) return
+    const exchanges = [...this.#exchanges]
+    if (this.#session.closed) {
+      // After GOAWAY, Node sends no PING. Streams without an end move to where silence is noticed.
+      for (const exchange of exchanges)
+        if (exchange.isEndless) exchange.finish(this.#lost('the other side is closing it'))
+      return
+    }
+    const step = this.#liveness.tick(
+      this.#socket.bytesRead,
+      exchanges.some(({ isAnswered }) => !isAnswered),
+    )
+    // Any byte counts as the answer.
+    if (step === 'ping') this.#session.ping(() => {})
+    if (step === 'dead') this.#lose('no answer to a PING')
+  }
+
+  #lose(reason: string): void {
+    this.abandon()
+    for (const exchange of this.#exchanges) exchange.finish(this.#lost(reason))
+    this.#destroy()
+  }
+
+  #lost(reason: string): EtcdError {
+    return new EtcdError(Code.UNAVAILABLE, `lost the connection to ${this.endpoint}: ${reason}`)
+  }
+
+  #destroy(): void {
+    clearInterval(this.#ticks)
+    this.#session.destroy()
+    // The session alone would wait for a silent member to close its side.
+    this.#socket.destroy()
+    this.#listener.closed()
+  }
+}

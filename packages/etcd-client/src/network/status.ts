@@ -1,0 +1,45 @@
+/** Reads the status of a call from HTTP/2 headers. */
+import type { IncomingHttpHeaders, IncomingHttpStatusHeader } from 'node:http2'
+import { unescape } from 'node:querystring'
+import { Code } from '@coracle/etcd-protocol'
+import { EtcdError } from '@coracle/etcd-protocol/errors'
+
+/** An error, null for success, or undefined if there is none yet. */
+export type Status = EtcdError | null | undefined
+
+export function statusOfTrailers(trailers: IncomingHttpHeaders): Status {
+  const { 'grpc-status': code, 'grpc-message': message } = trailers
+  if (code === undefined) return undefined
+  if (code === '0') return null
+  return new EtcdError(
+    Number(code) || Code.UNKNOWN,
+    unescape(String(message ?? `gRPC status ${String(code)}`)),
+  )
+}
+
+/** For the answers of proxies. */
+const CODES: ReadonlyMap<number | undefined, number> = new Map([
+  [400, Code.INTERNAL],
+  [401, Code.UNAUTHENTICATED],
+  [403, Code.PERMISSION_DENIED],
+  [404, Code.UNIMPLEMENTED],
+  [413, Code.INVALID_ARGUMENT],
+  [429, Code.UNAVAILABLE],
+  [502, Code.UNAVAILABLE],
+  [503, Code.UNAVAILABLE],
+  [504, Code.UNAVAILABLE],
+])
+
+/** The first headers have a status if no message follows. */
+export function statusOfHeaders(
+  headers: IncomingHttpHeaders & IncomingHttpStatusHeader,
+  endpoint: string,
+): Status {
+  const status = statusOfTrailers(headers)
+  const { ':status': http, 'content-type': type = '' } = headers
+  if (status !== undefined || (http === 200 && type.startsWith('application/grpc'))) return status
+  return new EtcdError(
+    CODES.get(http) ?? Code.UNKNOWN,
+    `${endpoint} answered with HTTP status ${http} instead of gRPC`,
+  )
+}

@@ -1,0 +1,189 @@
+/** A Map that follows a range of keys: list, watch from there, and list again if the watch cannot resume. */
+import { isUtf8 } from 'node:buffer'
+import { Code } from '@coracle/etcd-protocol'
+import { callback, integer } from '../arguments.ts'
+import { onAbort } from '../call/abort.ts'
+import type { Caller } from '../call/caller.ts'
+import { ClientError } from '../call/client-error.ts'
+import { type CallOptions, checkCallOptions } from '../call/options.ts'
+import { intervalOf, type Keys, keysOf } from '../kv/keys.ts'
+import { type PageOptions, pages } from '../kv/kv.ts'
+import { type Pair, pairOf } from '../kv/pair.ts'
+import type { WatchBatch, WatchedEvent } from './cursor.ts'
+import { watchBatches } from './watch.ts'
+
+/** The timeout applies to each page of the first list. The signal ends the mirror. */
+export interface MirrorOptions extends CallOptions, Pick<PageOptions, 'pageSize'> {
+  /**
+   * Called after each change of the Map but the first list. Events have their `previous`; after a new
+   * list they are the difference. If it throws, the mirror ends with that error.
+   */
+  readonly onChange?: ((batch: WatchBatch) => void) | undefined
+}
+
+export interface Mirror extends AsyncDisposable {
+  /**
+   * The pairs at `revision`, by the text of their keys. In a key that is no UTF-8, each byte above 0x7f
+   * stands as the code unit 0xdc00 + byte. While no member can be reached, the Map is stale.
+   */
+  readonly pairs: ReadonlyMap<string, Pair>
+  readonly revision: number
+  /** Aborts when the Map no longer follows, with the reason: it was closed, or lost its permission. */
+  readonly ended: AbortSignal
+  /** Resolves when the Map includes the revision of a write to its keys. */
+  reached(revision: number, options?: Pick<CallOptions, 'signal' | 'timeoutMs'>): Promise<void>
+  close(): Promise<void>
+}
+
+export async function startMirror(
+  caller: Caller,
+  keys: Keys,
+  options: MirrorOptions,
+): Promise<Mirror> {
+  checkCallOptions(options)
+  const mirror = new RangeMirror(caller, keysOf(intervalOf(keys)), options)
+  await mirror.start(options)
+  return mirror
+}
+
+const CLOSED = { code: Code.CANCELLED, message: 'the mirror is closed' }
+
+class RangeMirror implements Mirror {
+  readonly pairs = new Map<string, Pair>()
+  revision = 0
+  readonly #end = new AbortController()
+  readonly ended = this.#end.signal
+  readonly #caller: Caller
+  readonly #keys: Keys
+  readonly #onChange: (batch: WatchBatch) => void
+  readonly #waiting = new Set<() => void>()
+  #following = Promise.resolve()
+
+  constructor(caller: Caller, keys: Keys, { onChange = () => {} }: MirrorOptions) {
+    this.#caller = caller
+    this.#keys = keys
+    this.#onChange = callback('onChange', onChange)
+  }
+
+  async start({
+    signal,
+    timeoutMs,
+    waitForReady,
+    metadata,
+    pageSize,
+  }: MirrorOptions): Promise<void> {
+    this.#apply(await this.#list({ signal, timeoutMs, waitForReady, metadata, pageSize }))
+    const release = onAbort(signal, () => this.#end.abort(signal?.reason))
+    this.#following = this.#follow({
+      signal: this.ended,
+      timeoutMs: Infinity,
+      waitForReady: true,
+      metadata,
+      pageSize,
+    })
+      .catch((error: unknown) => this.#end.abort(error))
+      .finally(release)
+  }
+
+  async reached(revision: number, options?: CallOptions): Promise<void> {
+    if (this.revision >= integer('revision', revision)) return
+    using attempts = this.#caller.begin(options)
+    attempts.endWith(this.ended)
+    let check = (): void => {}
+    const reached = new Promise<void>((resolve) => {
+      check = () => (this.revision >= revision ? resolve() : undefined)
+    })
+    this.#waiting.add(check)
+    await attempts.wait(reached).finally(() => this.#waiting.delete(check))
+  }
+
+  close(): Promise<void> {
+    this.#end.abort(new ClientError(CLOSED))
+    return this.#following
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #follow(options: PageOptions): Promise<void> {
+    for await (const batch of this.#changes(options)) {
+      const events = this.#apply(batch)
+      if (events.length > 0) this.#onChange({ events, revision: batch.revision })
+    }
+    this.#end.abort(new ClientError(CLOSED))
+  }
+
+  async *#changes(options: PageOptions): AsyncGenerator<WatchBatch, void> {
+    for (;;) {
+      try {
+        return yield* watchBatches(this.#caller, this.#keys, {
+          ...options,
+          startRevision: this.revision + 1,
+        })
+      } catch (error) {
+        if (!isHistoryGone(error)) throw error
+      }
+      yield await this.#list(options)
+    }
+  }
+
+  /** The difference between the Map and the latest revision. */
+  async #list(options: PageOptions): Promise<WatchBatch> {
+    const gone = new Map(this.pairs)
+    const events: WatchedEvent[] = []
+    let revision = 0
+    try {
+      for await (const page of pages(this.#caller, this.#keys, options)) {
+        revision = page.revision
+        for (const pair of page.pairs) {
+          const name = nameOf(pair)
+          if (!isSame(pair, gone.get(name))) events.push({ type: 'put', pair, previous: null })
+          gone.delete(name)
+        }
+      }
+    } catch (error) {
+      if (!isHistoryGone(error)) throw error
+      return await this.#list(options)
+    }
+    for (const { key } of gone.values())
+      events.push({ type: 'delete', pair: pairOf({ key, mod_revision: revision }), previous: null })
+    return { events, revision }
+  }
+
+  /** Returns the events with what they replaced. */
+  #apply({ events, revision }: WatchBatch): readonly WatchedEvent[] {
+    const applied = events.map(({ type, pair }) => {
+      const name = nameOf(pair)
+      const previous = this.pairs.get(name) ?? null
+      if (type === 'put') this.pairs.set(name, pair)
+      else this.pairs.delete(name)
+      return { type, pair, previous }
+    })
+    this.revision = revision
+    for (const check of this.#waiting) check()
+    return applied
+  }
+}
+
+function isHistoryGone(error: unknown): boolean {
+  return (
+    error instanceof ClientError &&
+    (error.code === Code.OUT_OF_RANGE || error.code === Code.ABORTED)
+  )
+}
+
+/** After a restore, the same revision may hold another value. */
+function isSame(pair: Pair, known: Pair | undefined): boolean {
+  return (
+    pair.modRevision === known?.modRevision &&
+    pair.lease === known.lease &&
+    Buffer.compare(pair.value, known.value) === 0
+  )
+}
+
+/** Unlike `keyText`, different for different keys. */
+function nameOf({ key }: Pair): string {
+  if (isUtf8(key)) return Buffer.from(key).toString()
+  return Array.from(key, (byte) => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)).join('')
+}

@@ -1,0 +1,183 @@
+/** Watches that resume. Each has a stream of its own, and with it its own backpressure and token. */
+import { Code, type Init, toUnsigned } from '@coracle/etcd-protocol'
+import { EtcdError, invalidAuthToken, permissionDenied } from '@coracle/etcd-protocol/errors'
+import {
+  type WatchCreateRequest,
+  WatchCreateRequest_FilterType,
+  type WatchResponse,
+} from '@coracle/etcd-protocol/wire'
+import { choice, flag, integer, positive } from '../arguments.ts'
+import { interruptible } from '../call/abort.ts'
+import type { Attempts } from '../call/attempts.ts'
+import type { Caller } from '../call/caller.ts'
+import { ClientError, is } from '../call/client-error.ts'
+import { after } from '../call/environment.ts'
+import { type CallOptions, checkCallOptions } from '../call/options.ts'
+import { revisionOf } from '../kv/answers.ts'
+import { intervalOf, type Keys } from '../kv/keys.ts'
+import { cancellationOf } from './cancellation.ts'
+import { Cursor, type WatchBatch, type WatchedEvent } from './cursor.ts'
+import { requestProgress, type WatchStream } from './progress.ts'
+
+/** The timeout applies until the watch exists. From then on it reconnects for as long as it takes. */
+export interface WatchOptions extends CallOptions {
+  /** The first revision to receive. Default: the next one after the member has created the watch. */
+  readonly startRevision?: number | undefined
+  /** Whether events include the previous pair. Default: false. */
+  readonly previous?: boolean | undefined
+  /** Receive events of this type only. Default: both. */
+  readonly only?: 'put' | 'delete' | undefined
+  /** An idle watch asks for the member's revision this often, in milliseconds. Default 5,000. */
+  readonly progressIntervalMs?: number | undefined
+}
+
+export function watchBatches(
+  caller: Caller,
+  keys: Keys,
+  options: WatchOptions,
+): AsyncIterable<WatchBatch> {
+  const plan = planOf(keys, options)
+  return interruptible((left) => new Watch(caller, plan, left).deliver((batch) => [batch]))
+}
+
+export function watchEvents(
+  caller: Caller,
+  keys: Keys,
+  options: WatchOptions,
+): AsyncIterable<WatchedEvent> {
+  const plan = planOf(keys, options)
+  return interruptible((left) => new Watch(caller, plan, left).deliver(({ events }) => events))
+}
+
+interface Plan {
+  readonly request: Init<WatchCreateRequest>
+  readonly startRevision: number
+  readonly progressIntervalMs: number
+  readonly options: CallOptions
+}
+
+const { NOPUT, NODELETE } = WatchCreateRequest_FilterType
+
+function planOf(keys: Keys, options: WatchOptions): Plan {
+  checkCallOptions(options)
+  const { startRevision = 0, previous, only, progressIntervalMs = 5_000 } = options
+  return {
+    request: {
+      ...intervalOf(keys),
+      prev_kv: flag('previous', previous),
+      filters: only === undefined ? [] : [choice('only', only, { put: NODELETE, delete: NOPUT })],
+      fragment: true,
+      progress_notify: true,
+    },
+    startRevision: integer('startRevision', startRevision),
+    progressIntervalMs: positive('progressIntervalMs', progressIntervalMs),
+    options: { ...options },
+  }
+}
+
+class Watch {
+  readonly #caller: Caller
+  readonly #plan: Plan
+  readonly #left: AbortSignal
+  readonly #cursor: Cursor
+  #stream: WatchStream | null = null
+  #clusterId: bigint | null = null
+  /** The highest revision that any member has reported. */
+  #seen = 0
+  /** Whether the latest attempt to create the watch was denied. */
+  #wasDenied = false
+
+  constructor(caller: Caller, plan: Plan, left: AbortSignal) {
+    this.#caller = caller
+    this.#plan = plan
+    this.#left = left
+    this.#cursor = new Cursor(plan.startRevision)
+  }
+
+  async *deliver<Item>(
+    itemsOf: (batch: WatchBatch) => readonly Item[],
+  ): AsyncGenerator<Item, void> {
+    const { options } = this.#plan
+    const wasClosed = this.#caller.isClosed
+    using attempts = this.#caller.begin(options)
+    attempts.endWith(this.#left)
+    try {
+      for (;;)
+        for (const item of itemsOf(await this.#nextBatch(attempts))) {
+          attempts.throwIfEnded()
+          yield item
+        }
+    } catch (error) {
+      const isWanted =
+        this.#left.aborted || options.signal?.aborted || (this.#caller.isClosed && !wasClosed)
+      if (!isWanted) throw error
+    }
+  }
+
+  async #nextBatch(attempts: Attempts): Promise<WatchBatch> {
+    for (;;) {
+      try {
+        this.#stream ??= await attempts.open('etcdserverpb.Watch/Watch', {
+          create_request: { ...this.#plan.request, start_revision: this.#cursor.next },
+        })
+        const response = await this.#receive(this.#stream)
+        if (response.created) {
+          await this.#checkHistory(response, attempts)
+          attempts.established()
+        }
+        this.#seen = Math.max(this.#seen, revisionOf(response))
+        const batch = this.#cursor.advance(response)
+        if (batch !== null) return batch
+      } catch (error) {
+        this.#stream = null
+        await attempts.recover(error)
+      }
+    }
+  }
+
+  async #receive(stream: WatchStream): Promise<WatchResponse> {
+    const askLater = (): (() => void) =>
+      after(this.#caller.environment, this.#plan.progressIntervalMs, () => {
+        stopAsking = askLater()
+        requestProgress(stream)
+      })
+    let stopAsking = askLater()
+    const response = await stream.next().finally(() => stopAsking())
+    if (response === null) throw new EtcdError(Code.UNAVAILABLE, 'the member ended the watch')
+    const error = response.canceled ? cancellationOf(response, stream.connection.endpoint) : null
+    const wasDenied = this.#wasDenied
+    this.#wasDenied = is(error, permissionDenied)
+    if (error === null) return response
+    // etcd 3.4 denies permission when the token has expired, so one more login must tell.
+    throw this.#wasDenied && !wasDenied && this.#caller.login !== null ? invalidAuthToken : error
+  }
+
+  /** In another history, the cursor's revision means something else, and the watch would skip events. */
+  async #checkHistory(created: WatchResponse, attempts: Attempts): Promise<void> {
+    const clusterId = toUnsigned(created.header?.cluster_id)
+    // etcd's gRPC proxy leaves the id out.
+    if (clusterId !== 0n && clusterId !== (this.#clusterId ??= clusterId))
+      throw historyChanged(
+        `the cluster is now ${clusterId.toString(16)}, not ${this.#clusterId.toString(16)}`,
+      )
+    if (revisionOf(created) >= this.#seen) return
+    // The member may only lag. A linearizable read tells.
+    const { request, options } = this.#plan
+    using read = this.#caller.begin(options)
+    read.endWith(this.#left)
+    const revision = revisionOf(
+      await attempts.wait(
+        read.call('etcdserverpb.KV/Range', { key: request.key, count_only: true }),
+      ),
+    )
+    if (revision < this.#seen)
+      throw historyChanged(`the cluster went back from revision ${this.#seen} to ${revision}`)
+  }
+}
+
+function historyChanged(how: string): ClientError {
+  return new ClientError({
+    code: Code.ABORTED,
+    message: `the watch cannot resume: ${how}; read the keys again`,
+  })
+}
