@@ -26,7 +26,7 @@ export class Places {
   #start = 0
   #end = 0
   #firsts: Float64Array = new Float64Array(FIRST_CAPACITY)
-  #segments: Uint32Array = new Uint32Array(FIRST_CAPACITY)
+  #segments: Float64Array = new Float64Array(FIRST_CAPACITY)
   #ats: Float64Array = new Float64Array(FIRST_CAPACITY)
   #lengths: Uint32Array = new Uint32Array(FIRST_CAPACITY)
   /** A lower bound of the size of the entries' data. */
@@ -123,7 +123,7 @@ export class Places {
       return to
     }
     this.#firsts = moved(this.#firsts, new Float64Array(capacity))
-    this.#segments = moved(this.#segments, new Uint32Array(capacity))
+    this.#segments = moved(this.#segments, new Float64Array(capacity))
     this.#ats = moved(this.#ats, new Float64Array(capacity))
     this.#lengths = moved(this.#lengths, new Uint32Array(capacity))
     this.#dataBytes = moved(this.#dataBytes, new Uint32Array(capacity))

@@ -23,7 +23,7 @@ import {
   seededBytes,
   seededRandom,
 } from './check.ts'
-import type { BenchTest } from './storage-bench.ts'
+import type { Bench, BenchTest } from './storage-bench.ts'
 
 /** The membership in entries and snapshots. */
 export const MEMBERSHIP: Membership = {
@@ -147,21 +147,30 @@ async function checkReads(model: StorageModel, storage: Storage): Promise<void> 
 
 /** Model-based tests with random histories, reproducible by their seed. */
 export function historyTests(test: BenchTest): void {
-  for (const seed of [1, 2, 3, 4]) {
+  for (const seed of [1, 2, 3, 4])
     test(`any history gives the same answers as the model, history ${seed}`, async (bench) => {
-      const random = seededRandom(seed)
       const model = new StorageModel()
-      for (let sessions = 20; sessions > 0; sessions--)
-        await bench.session(async (storage, stored) => {
-          await checkAgainst(model, storage, stored)
-          for (let steps = 1 + random(12); steps > 0; steps--) {
-            await randomStep(random, model, storage)
-            await randomRead(random, model, storage)
-          }
-        })
+      await randomHistory(seededRandom(seed), model, bench)
       check(model.lastIndex > 0, 'the history should have come to something')
     })
-  }
+
+  test('indexes and terms are exact across 2^31 and 2^32, and up to 2^53', async (bench) => {
+    const random = seededRandom(6)
+    const model = new StorageModel()
+    for (const limit of [2 ** 31, 2 ** 32, 2 ** 53 - 10_000]) {
+      const jump = batchOf({
+        reset: { index: limit - 4, term: limit - 1 },
+        entries: [
+          ...entriesOf(limit - 3, limit + 3, limit - 1),
+          entryOf(limit + 3, limit + 1, 'membership'),
+        ],
+        hardState: { term: limit + 1, votedFor: 'a', commitIndex: limit + 1 },
+      })
+      model.append(jump)
+      await bench.session(async (storage) => storage.append(jump))
+      await randomHistory(random, model, bench, { sessions: 6 })
+    }
+  })
 
   test('reopening after every call gives the same results', async (bench) => {
     const random = seededRandom(5)
@@ -174,6 +183,22 @@ export function historyTests(test: BenchTest): void {
       })
     }
   })
+}
+
+async function randomHistory(
+  random: Random,
+  model: StorageModel,
+  bench: Bench,
+  { sessions = 20 } = {},
+): Promise<void> {
+  for (let left = sessions; left > 0; left--)
+    await bench.session(async (storage, stored) => {
+      await checkAgainst(model, storage, stored)
+      for (let steps = 1 + random(12); steps > 0; steps--) {
+        await randomStep(random, model, storage)
+        await randomRead(random, model, storage)
+      }
+    })
 }
 
 /** Applies a random valid operation to both. */

@@ -52,6 +52,51 @@ function contentTests(promise: Promised): void {
       checkEqual(joined(received.chunks), joined(sent), 'the snapshot')
     })
 
+  // The sizes of socket buffers, frames and flow-control windows.
+  const edges = [16_384, 65_536, 262_144, MIB].flatMap((size) => [size - 1, size, size + 1])
+  const readers = {
+    slow: { everyBytes: 1, pauseMs: 0 },
+    pausing: { everyBytes: 2 * MIB, pauseMs: 40 },
+  }
+  for (const [kind, { everyBytes, pauseMs }] of Object.entries(readers))
+    promise(
+      `a transfer to a ${kind} reader ends, whatever the size of its chunks`,
+      async ({ a, b }) => {
+        const sent = [...edges, ...edges.toReversed()].map((size, at) => seededBytes(size, at))
+        const received: Uint8Array[] = []
+        b.onSnapshot = async (_message, open) => {
+          let untilPause = 0
+          for await (const chunk of (await open(NOTHING)).chunks) {
+            received.push(chunk)
+            untilPause -= chunk.length
+            if (untilPause > 0) continue
+            untilPause = everyBytes
+            await pause(pauseMs)
+          }
+        }
+        await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
+        checkEqual(joined(received), joined(sent), 'the snapshot')
+      },
+    )
+
+  promise(
+    'a transfer resumes at offsets across 2^31 and 2^32, and up to 2^53',
+    async ({ a, b }) => {
+      const sent = seededBytes(100, 1)
+      const rest: OpenSnapshot = async (held) => ({ offset: held.bytes, chunks: each([sent]) })
+      for (const bytes of [2 ** 31 - 1, 2 ** 32 - 1, 2 ** 32 + 1, 2 ** 53 - 101]) {
+        const received = { offset: 0, chunks: [] as Uint8Array[] }
+        b.onSnapshot = async (_message, open) => {
+          const { offset, chunks } = await open({ bytes, checksum: 2 ** 32 - 1 })
+          received.offset = offset
+          for await (const chunk of chunks) received.chunks.push(chunk)
+        }
+        await settled('sending', a.transport.sendSnapshot(opening(), rest, forever()))
+        checkEqual([received.offset, joined(received.chunks)], [bytes, sent], 'the rest')
+      }
+    },
+  )
+
   promise('returned chunks are not modified', async ({ a, b }) => {
     const sent = Array.from({ length: 400 }, (_, at) => seededBytes(10_000 + at, at))
     const received = collect(b)

@@ -281,17 +281,17 @@ function everyMessage(): Message[] {
   const head = { from: 'a', to: 'b', term: most }
   const position = { term: 3, index: most - 1 }
   const entries: Entry[] = [
-    { index: 5, term: 2, type: 'no-op', data: new Uint8Array(0) },
-    { index: 6, term: 3, type: 'command', data: seededBytes(300, 6) },
-    { index: 7, term: 3, type: 'membership', data: seededBytes(40, 7) },
+    { index: 2 ** 32 - 1, term: 2, type: 'no-op', data: new Uint8Array(0) },
+    { index: 2 ** 32, term: 2 ** 31, type: 'command', data: seededBytes(300, 6) },
+    { index: 2 ** 32 + 1, term: most, type: 'membership', data: seededBytes(40, 7) },
   ]
-  const prevLog = { term: 2, index: 4 }
+  const prevLog = { term: 2, index: 2 ** 32 - 2 }
   return [
     { type: 'pre-vote', ...head, lastLog: position, address: 'here' },
     { type: 'pre-vote-reply', ...head, granted: true },
     { type: 'request-vote', ...head, lastLog: position, transfer: true, address: 'here' },
     { type: 'request-vote-reply', ...head, granted: false },
-    { type: 'append-entries', ...head, prevLog, entries, commitIndex: 4, round: 9 },
+    { type: 'append-entries', ...head, prevLog, entries, commitIndex: 2 ** 31, round: 9 },
     { type: 'append-entries', ...head, prevLog, entries: [], commitIndex: 0, round: 0 },
     {
       type: 'append-entries-reply',
