@@ -36,7 +36,7 @@ export interface FileStorageParts
 export class FileStorage implements Storage {
   readonly #location: string
   readonly #options: FileStorageParts
-  #isLoaded = false
+  #loading: Promise<unknown> | null = null
   #opened: Opened | null = null
   #disposal: Promise<void> | null = null
 
@@ -47,8 +47,13 @@ export class FileStorage implements Storage {
 
   async load(): Promise<Stored> {
     if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
-    if (this.#isLoaded) throw new TypeError('a storage is loaded only once')
-    this.#isLoaded = true
+    if (this.#loading !== null) throw new TypeError('a storage is loaded only once')
+    const loading = this.#load()
+    this.#loading = Promise.allSettled([loading])
+    return await loading
+  }
+
+  async #load(): Promise<Stored> {
     const directory = await openDirectory(this.#location, this.#options)
     try {
       this.#opened = await attempt(this.#location, () => this.#openFiles(directory))
@@ -113,12 +118,18 @@ export class FileStorage implements Storage {
     await attempt(this.#location, () => log.trim())
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     this.#disposal ??= this.#dispose()
     await this.#disposal
   }
 
   async #dispose(): Promise<void> {
+    // A load in progress takes the lock.
+    await this.#loading
     if (this.#opened === null) return
     const { directory, log, snapshots } = this.#opened
     try {

@@ -1,4 +1,5 @@
-import type { Storage } from '@coracle/raft-core'
+import type { Closable, Storage, StorageError } from '@coracle/raft-core'
+import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { SYSTEM_CALLS } from './disk.ts'
 import { FileStorage as AnyFileStorage } from './file-storage.ts'
 import type { WaitForSpace } from './full-disk.ts'
@@ -36,6 +37,8 @@ export interface FileStorageOptions {
    * half full, so appends succeed for a while after `onFull`. Default: the append that needs it fails.
    */
   readonly waitForSpace?: WaitForSpace | undefined
+  /** Receives the failures of background work, which no call waits for. Default: `process.emitWarning`. */
+  readonly onError?: ((error: StorageError) => void) | undefined
 }
 
 export interface FileStorage extends Storage {
@@ -47,15 +50,27 @@ export interface FileStorage extends Storage {
  * A storage in a directory, based on plain files. The directory is opened by `load`, which rejects with
  * a {@link StorageError} if it is in use, corrupted, or not a storage.
  */
-export function fileStorage(options: FileStorageOptions): FileStorage {
-  const { location, fsync = true, createIfMissing = true, blocking = true } = options
+export function fileStorage(options: FileStorageOptions): FileStorage & Closable {
+  checkObject('options', options)
+  checkOptional(options, {
+    fsync: 'boolean',
+    createIfMissing: 'boolean',
+    blocking: 'boolean',
+    onError: 'function',
+  })
+  const { location, waitForSpace } = options
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
+  if (waitForSpace !== undefined) {
+    checkMethods('waitForSpace', waitForSpace, ['onFull'])
+    checkMethods('waitForSpace.signal', waitForSpace.signal, ['addEventListener'])
+  }
   return new AnyFileStorage(location, {
-    fsync,
-    createIfMissing,
-    blocking,
-    waitForSpace: options.waitForSpace,
+    fsync: options.fsync ?? true,
+    createIfMissing: options.createIfMissing ?? true,
+    blocking: options.blocking ?? true,
+    waitForSpace,
+    onError: options.onError ?? undefined,
     calls: SYSTEM_CALLS,
     sizes: SEGMENT_SIZES,
   })

@@ -2,6 +2,7 @@ import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
+import { checkBytes } from '@coracle/raft-core/checks'
 import { attempt, corruption } from './errors.ts'
 import { BackgroundSync, readFully, syncDirectory, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
@@ -72,7 +73,10 @@ export class SnapshotFiles {
     this.#unfinished ??= await attempt(location, () => Draft.create(this.#parts, this.#nextFile++))
     const draft = this.#unfinished
     const name = snapshotName(draft.number)
-    for await (const chunk of chunks) await attempt(location, () => draft.add(chunk), name)
+    for await (const chunk of chunks) {
+      checkBytes('a chunk', chunk)
+      await attempt(location, () => draft.add(chunk), name)
+    }
     await attempt(location, () => draft.finish(), name)
     this.#unfinished = null
     const old = this.#newest

@@ -1,4 +1,5 @@
-import type { AsyncStorage } from '@coracle/raft-core'
+import type { AsyncStorage, Closable } from '@coracle/raft-core'
+import { checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { ClassicLevel } from 'classic-level'
 import { LevelStorage } from './level-storage.ts'
 
@@ -39,13 +40,15 @@ export interface LevelDbStorage extends AsyncStorage {
  * A storage in a directory, based on LevelDB. The directory is opened by `load`, which rejects with
  * a {@link StorageError} if it is in use, corrupted, or not a storage.
  */
-export function levelStorage(options: LevelStorageOptions): LevelDbStorage {
-  const { location, fsync = true, createIfMissing = true } = options
+export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Closable {
+  checkObject('options', options)
+  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean' })
+  const { location } = options
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
   return new LevelStorage(location, {
-    fsync,
-    createIfMissing,
+    fsync: options.fsync ?? true,
+    createIfMissing: options.createIfMissing ?? true,
     createEngine: (path) =>
       new ClassicLevel(path, {
         keyEncoding: 'view',

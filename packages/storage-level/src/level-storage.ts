@@ -44,6 +44,7 @@ interface Opened {
 export class LevelStorage implements Storage {
   readonly #location: string
   readonly #options: DirectoryOptions
+  #loading: Promise<unknown> = Promise.resolve()
   #opened: Opened | null = null
   #outline: LogOutline = new LogOutline()
   #disposal: Promise<void> | null = null
@@ -56,6 +57,12 @@ export class LevelStorage implements Storage {
   async load(): Promise<Stored> {
     if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
     if (this.#opened !== null) throw new TypeError('a storage can be loaded only once')
+    const loading = this.#load()
+    this.#loading = Promise.allSettled([this.#loading, loading])
+    return await loading
+  }
+
+  async #load(): Promise<Stored> {
     const database = await openDirectory(this.#location, this.#options)
     try {
       return await this.#loadFrom(database)
@@ -152,12 +159,18 @@ export class LevelStorage implements Storage {
     await database.rewrite()
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     this.#disposal ??= this.#dispose()
     await this.#disposal
   }
 
   async #dispose(): Promise<void> {
+    // A load in progress takes the lock.
+    await this.#loading
     const opened = this.#opened
     if (opened === null) return
     await opened.collector.stop()

@@ -1,4 +1,5 @@
 import type { SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
+import { checkBytes } from '@coracle/raft-core/checks'
 import {
   type Reader,
   readSnapshotMeta,
@@ -90,7 +91,10 @@ export class LevelSnapshots {
     if (after === 0) this.dropUnfinished()
     const draft = this.#unfinished ?? new Draft(this.#database, this.#nextGeneration++)
     this.#unfinished = draft
-    for await (const chunk of chunks) await draft.add(chunk)
+    for await (const chunk of chunks) {
+      checkBytes('a chunk', chunk)
+      await draft.add(chunk)
+    }
     const stored = { meta, ...(await draft.finish()) }
     this.#unfinished = null
     await this.#writes.write((batch) =>

@@ -1,4 +1,5 @@
 export {
+  type ClosableMemoryDisk,
   memoryDisk,
   type MemoryDisk,
   type MemoryDiskOptions,

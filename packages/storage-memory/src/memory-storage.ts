@@ -1,11 +1,12 @@
 import {
   type AppendBatch,
   type AsyncStorage,
+  type Closable,
   type Entry,
   type HardState,
   INITIAL_HARD_STATE,
-  LogOutline,
   type LogIndex,
+  LogOutline,
   type Owner,
   type Position,
   RaftError,
@@ -13,6 +14,7 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
+import { checkBytes, checkObject, checkOptional } from '@coracle/raft-core/checks'
 
 /**
  * A simulated disk in memory. Its content survives the storages that are opened on it, one at a
@@ -31,6 +33,11 @@ export interface MemoryDisk {
   crash(): void
 }
 
+/** A {@link MemoryDisk} whose storages have `close`. */
+export interface ClosableMemoryDisk extends MemoryDisk {
+  open(): AsyncStorage & Closable
+}
+
 export interface MemoryDiskOptions {
   /**
    * Simulates fsync: awaited before a write takes effect. A crash meanwhile loses the write; a
@@ -40,12 +47,14 @@ export interface MemoryDiskOptions {
 }
 
 /** A storage for a node that may lose all data when it is disposed. */
-export function memoryStorage(): AsyncStorage {
+export function memoryStorage(): AsyncStorage & Closable {
   return memoryDisk().open()
 }
 
 /** A disk in memory, for tests that reopen a storage or crash it. */
-export function memoryDisk(options: MemoryDiskOptions = {}): MemoryDisk {
+export function memoryDisk(options: MemoryDiskOptions = {}): ClosableMemoryDisk {
+  checkObject('options', options)
+  checkOptional(options, { sync: 'function' })
   const content = new Content()
   let current: MemoryStorage | null = null
   return {
@@ -170,7 +179,10 @@ class MemoryStorage implements AsyncStorage {
       throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes are kept`)
     const kept = after === 0 ? [] : this.#unfinished
     this.#unfinished = kept
-    for await (const chunk of chunks) kept.push(chunk)
+    for await (const chunk of chunks) {
+      checkBytes('a chunk', chunk)
+      kept.push(chunk)
+    }
     this.#unfinished = []
     await this.#synced()
     this.#content.snapshot = { meta, chunks: kept }
@@ -189,7 +201,11 @@ class MemoryStorage implements AsyncStorage {
     return { meta, bytes: bytesIn(chunks), chunks: stream(chunks) }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     if (this.state !== 'open') return
     this.#applyCompaction()
     this.state = 'disposed'

@@ -3,6 +3,7 @@
  * stream from each for receiving.
  */
 import {
+  type Closable,
   type InstallSnapshot,
   type Message,
   type NodeId,
@@ -11,6 +12,7 @@ import {
   RaftError,
   type TransportHandlers,
 } from '@coracle/raft-core'
+import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import type { NetworkTransport } from '@coracle/raft-core/transport'
 import { status } from '@grpc/grpc-js'
@@ -30,8 +32,11 @@ import { sendSnapshot } from './snapshot-sender.ts'
 
 export type GrpcTransport = NetworkTransport<TlsMaterial>
 
-/** Creates a transport, which listens after `start`. Throws a RangeError for an invalid option. */
-export function grpcTransport(options: GrpcTransportOptions): GrpcTransport {
+/**
+ * Creates a transport, which listens after `start`. Throws a TypeError or RangeError for an invalid
+ * option.
+ */
+export function grpcTransport(options: GrpcTransportOptions): GrpcTransport & Closable {
   return new Grpc(resolveOptions(options))
 }
 
@@ -59,6 +64,7 @@ class Grpc implements GrpcTransport {
   async start(handlers: TransportHandlers): Promise<void> {
     this.#stopped.signal.throwIfAborted()
     if (this.#listener !== null) throw new TypeError('a transport can be started only once')
+    checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
     const listener = new Listener(this.#options, {
       onMessages: (peer, call) => this.#receiveMessages(peer, call),
       onSnapshot: (peer, call) => this.#receiveSnapshot(peer, call),
@@ -79,6 +85,7 @@ class Grpc implements GrpcTransport {
   renewTls(tls: TlsMaterial): void {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
+    checkObject('tls', tls)
     createSecureContext({ ...tls, ...tls.whenCalling })
     this.#listener?.setSecureContext(tls)
     this.#options.tls = tls
@@ -110,6 +117,10 @@ class Grpc implements GrpcTransport {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     this.#disposal ??= this.#dispose()
     return this.#disposal
   }

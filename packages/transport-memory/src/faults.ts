@@ -3,6 +3,7 @@
  * default.
  */
 import type { Environment, Message, NodeId } from '@coracle/raft-core'
+import { wrongType } from '@coracle/raft-core/checks'
 
 /**
  * An interceptor of messages: returns the message, another one to replace it, or null to drop it.
@@ -87,7 +88,10 @@ export class Faults {
     let current: Message | null = message
     for (const rule of this.#rules) {
       if (current === null) return null
-      current = rule(current)
+      const result: Message | null = rule(current)
+      if (typeof result !== 'object')
+        throw wrongType('the result of an interceptor', 'a message or null', result)
+      current = result
     }
     return current
   }

@@ -1,5 +1,6 @@
 /** The in-process network that connects memory transports. */
 import {
+  type Closable,
   type Environment,
   type Message,
   type NodeId,
@@ -7,6 +8,15 @@ import {
   systemEnvironment,
   type Transport,
 } from '@coracle/raft-core'
+import {
+  checkArray,
+  checkFunction,
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkString,
+  wrongType,
+} from '@coracle/raft-core/checks'
 import { type Delay, Faults, type Rule } from './faults.ts'
 import { type NetworkAccess, MemoryTransport, type Stream } from './transport.ts'
 
@@ -57,15 +67,22 @@ export interface MemoryNetwork {
   intercept(rule: Rule): () => void
 }
 
+/** A {@link MemoryNetwork} whose transports have `close`. */
+export interface ClosableMemoryNetwork extends MemoryNetwork {
+  transport(id: NodeId): Transport & Closable
+}
+
 /** Creates a network, initially without faults. */
-export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
+export function memoryNetwork(options: MemoryNetworkOptions = {}): ClosableMemoryNetwork {
+  checkObject('options', options)
   const maxQueuedMessages = options.maxQueuedMessages ?? 100_000
-  if (!Number.isSafeInteger(maxQueuedMessages) || maxQueuedMessages < 1)
-    throw new RangeError(`maxQueuedMessages must be a whole number of at least 1`)
+  checkInteger('maxQueuedMessages', maxQueuedMessages, 1)
+  if (options.environment)
+    checkMethods('environment', options.environment, ['now', 'random', 'schedule', 'every'])
   return new Network(options.environment ?? systemEnvironment(), maxQueuedMessages)
 }
 
-class Network implements MemoryNetwork, NetworkAccess {
+class Network implements ClosableMemoryNetwork, NetworkAccess {
   readonly environment: Environment
   readonly maxQueuedMessages: number
   readonly faults: Faults
@@ -80,11 +97,13 @@ class Network implements MemoryNetwork, NetworkAccess {
     })
   }
 
-  transport(id: NodeId): Transport {
+  transport(id: NodeId): Transport & Closable {
+    checkString('id', id)
     return new MemoryTransport(id, this)
   }
 
   cut(a: NodeId, b: NodeId, options: { readonly oneWay?: boolean } = {}): void {
+    checkGroup([a, b])
     this.faults.cut(a, b)
     if (options.oneWay !== true) this.faults.cut(b, a)
     // A snapshot transfer needs both directions, because the receiver acknowledges it.
@@ -95,6 +114,7 @@ class Network implements MemoryNetwork, NetworkAccess {
   }
 
   partition(...groups: readonly (readonly NodeId[])[]): void {
+    for (const group of groups) checkGroup(group)
     for (const group of groups)
       for (const other of groups)
         if (group !== other) for (const a of group) for (const b of other) this.cut(a, b)
@@ -102,6 +122,7 @@ class Network implements MemoryNetwork, NetworkAccess {
 
   heal(a?: NodeId, b?: NodeId): void {
     if (a === undefined || b === undefined) return this.faults.mendAll()
+    checkGroup([a, b])
     this.faults.mend(a, b)
     this.faults.mend(b, a)
   }
@@ -111,10 +132,15 @@ class Network implements MemoryNetwork, NetworkAccess {
   }
 
   delay(delay: number | Delay): void {
-    this.faults.delay(typeof delay === 'number' ? { minMs: delay, maxMs: delay } : delay)
+    const { minMs, maxMs } =
+      typeof delay === 'number' ? { minMs: delay, maxMs: delay } : { ...delay }
+    if (typeof minMs !== 'number' || typeof maxMs !== 'number')
+      throw wrongType('delay', 'a number or { minMs, maxMs }', delay)
+    this.faults.delay({ minMs, maxMs })
   }
 
   intercept(rule: Rule): () => void {
+    checkFunction('rule', rule)
     return this.faults.intercept(rule)
   }
 
@@ -156,4 +182,10 @@ class Network implements MemoryNetwork, NetworkAccess {
     for (const stream of this.#streams)
       if (which(stream)) stream.broken.abort(new RaftError('UNAVAILABLE', why))
   }
+}
+
+/** With nodes in place of their ids, a test would pass without its fault. */
+function checkGroup(ids: readonly NodeId[]): void {
+  checkArray('a group', ids)
+  for (const id of ids) checkString('the id of a node', id)
 }

@@ -10,6 +10,7 @@ import {
   type Transport,
   type TransportHandlers,
 } from '@coracle/raft-core'
+import { checkMethods } from '@coracle/raft-core/checks'
 import type { Faults } from './faults.ts'
 import { readUntilAborted, untilAborted } from './snapshot.ts'
 
@@ -52,6 +53,7 @@ export class MemoryTransport implements Transport {
   async start(handlers: TransportHandlers): Promise<void> {
     if (this.#disposed) throw new RaftError('STOPPED', 'the transport was disposed')
     if (this.#started) throw new TypeError('a transport can be started only once')
+    checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
     this.#network.join(this.#id, this)
     this.#started = true
     this.#handlers = handlers
@@ -88,6 +90,10 @@ export class MemoryTransport implements Transport {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     this.#disposed = true
     this.#handlers = null
     this.#inbox = []

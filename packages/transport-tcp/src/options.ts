@@ -1,3 +1,4 @@
+import { checkOptional } from '@coracle/raft-core/checks'
 import {
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
@@ -65,9 +66,12 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
   readonly onHttp: ((socket: Socket) => void) | null
 }
 
-/** Adds the defaults. Throws a RangeError that names the invalid option. */
+/** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: TcpTransportOptions): Resolved {
+  const shared = resolveNetworkOptions(options)
+  checkOptional(options, { onHttp: 'function' })
+  checkOptional(shared.tls ?? {}, { checkCaller: 'function', explain: 'function' })
   const { onHttp = null } = options
   const numbers = resolveNumbers(options, OWN_NUMBERS)
-  return { ...resolveNetworkOptions(options), ...numbers, onHttp }
+  return { ...shared, ...numbers, onHttp }
 }

@@ -3,6 +3,7 @@
  * connection from each for receiving.
  */
 import {
+  type Closable,
   type InstallSnapshot,
   type Message,
   type NodeId,
@@ -11,6 +12,7 @@ import {
   RaftError,
   type TransportHandlers,
 } from '@coracle/raft-core'
+import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { decodeMessage } from '@coracle/raft-core/codec'
 import type { NetworkTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
@@ -31,8 +33,11 @@ import { sendSnapshot } from './snapshot-sender.ts'
 
 export type TcpTransport = NetworkTransport<TlsMaterial>
 
-/** Creates a transport, which listens after `start`. Throws a RangeError for an invalid option. */
-export function tcpTransport(options: TcpTransportOptions): TcpTransport {
+/**
+ * Creates a transport, which listens after `start`. Throws a TypeError or RangeError for an invalid
+ * option.
+ */
+export function tcpTransport(options: TcpTransportOptions): TcpTransport & Closable {
   return new Tcp(resolveOptions(options))
 }
 
@@ -57,6 +62,7 @@ class Tcp implements TcpTransport {
   async start(handlers: TransportHandlers): Promise<void> {
     this.#stopped.signal.throwIfAborted()
     if (this.#listener !== null) throw new TypeError('a transport can be started only once')
+    checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
     const listener = new Listener(this.#options, (peer, purpose, connection) =>
       this.#accepted(peer, purpose, connection),
     )
@@ -76,6 +82,7 @@ class Tcp implements TcpTransport {
   renewTls(tls: TlsMaterial): void {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
+    checkObject('tls', tls)
     createSecureContext({ ...tls, ...tls.whenCalling })
     this.#listener?.setSecureContext(tls)
     this.#options.tls = tls
@@ -107,6 +114,10 @@ class Tcp implements TcpTransport {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     this.#disposal ??= this.#dispose()
     return this.#disposal
   }

@@ -1,6 +1,7 @@
 /**
  * The primitives of all binary formats: little-endian and bounds-checked, for Node and browsers.
  */
+import { checkBytes, checkString } from '../checks.ts'
 
 /**
  * Invalid input of a decoder: truncated, corrupted, or of an unknown version. Decoders throw no
@@ -28,6 +29,7 @@ export class Reader {
    * use.
    */
   constructor(bytes: Uint8Array) {
+    checkBytes('the input of a decoder', bytes)
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
@@ -113,7 +115,7 @@ export class Reader {
 
 /**
  * Writes values in sequence into a growing buffer. Throws a RangeError for a value that does not
- * fit its field.
+ * fit its field, and a TypeError for anything else in place of bytes or text.
  */
 export class Writer {
   #bytes: Uint8Array
@@ -157,12 +159,14 @@ export class Writer {
 
   /** The bytes without a length: the reader must know it. */
   raw(value: Uint8Array): void {
+    checkBytes('a field of bytes', value)
     const at = this.#reserve(value.byteLength)
     this.#bytes.set(value, at)
   }
 
   /** A u32 length, then the bytes. */
   bytes(value: Uint8Array): void {
+    checkBytes('a field of bytes', value)
     this.u32(value.byteLength)
     this.raw(value)
   }
@@ -172,6 +176,7 @@ export class Writer {
    * encoding.
    */
   string(value: string): void {
+    checkString('a field of text', value)
     if (isAscii(value)) {
       this.u32(value.length)
       this.#ascii(value)
@@ -182,6 +187,7 @@ export class Writer {
 
   /** A u8 length, then UTF-8 of at most 255 bytes, such as a node's id. */
   shortString(value: string): void {
+    checkString('a field of text', value)
     if (isAscii(value)) {
       this.u8(value.length)
       this.#ascii(value)

@@ -1,3 +1,5 @@
+import { checkBytes } from '../checks.ts'
+
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
 type Crc32 = (bytes: Uint8Array, continued: number) => number
@@ -17,6 +19,7 @@ const MIN_NATIVE_BYTES = 32
  * To compute the checksum of two parts, continue from the first: `crc32(b, crc32(a))`.
  */
 export function crc32(bytes: Uint8Array, continued: number = 0): number {
+  checkBytes('bytes', bytes)
   if (native !== undefined && bytes.length >= MIN_NATIVE_BYTES) return native(bytes, continued)
   let crc = ~continued
   for (const byte of bytes) crc = (TABLE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8)

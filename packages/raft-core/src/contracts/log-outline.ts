@@ -1,3 +1,4 @@
+import { checkArray, checkBytes, checkInteger, checkObject, checkString } from '../checks.ts'
 import { RaftError } from '../errors.ts'
 import {
   type Entry,
@@ -58,9 +59,12 @@ export class LogOutline {
   }
 
   /**
-   * Throws a RangeError if the entries of a batch are not consecutive or leave a gap after the log.
+   * Throws a RangeError if the entries of a batch are not consecutive or leave a gap after the log,
+   * and a TypeError if the batch is malformed.
    */
-  checkBatch({ reset, entries }: AppendBatch): void {
+  checkBatch(batch: AppendBatch): void {
+    checkTypes(batch)
+    const { reset, entries } = batch
     const first = entries[0]
     if (first === undefined) return
     const least = (reset ?? this.#compacted).index + 1
@@ -76,6 +80,8 @@ export class LogOutline {
 
   /** Throws the error of `entries(from, to)` if the range is invalid or compacted. */
   checkRange(from: LogIndex, to: LogIndex): void {
+    checkInteger('from', from)
+    checkInteger('to', to)
     if (from <= this.#compacted.index)
       throw new RaftError(
         'COMPACTED',
@@ -87,6 +93,7 @@ export class LogOutline {
 
   /** Throws a RangeError if `position` is after the last entry. */
   checkCompaction(position: Position): void {
+    checkPosition('position', position)
     if (position.index > this.#lastIndex)
       throw new RangeError(
         `cannot compact up to ${position.index}: the log ends at ${this.#lastIndex}`,
@@ -132,4 +139,25 @@ export class LogOutline {
     while ((this.#termRuns.at(-1)?.from ?? 0) >= index) this.#termRuns.pop()
     while ((this.#memberships.at(-1)?.index ?? 0) >= index) this.#memberships.pop()
   }
+}
+
+function checkTypes(batch: AppendBatch): void {
+  checkObject('batch', batch)
+  const { reset, entries, hardState } = batch
+  if (reset !== null) checkPosition('reset', reset)
+  checkArray('entries', entries)
+  for (const entry of entries) {
+    checkInteger('the index of an entry', entry?.index)
+    checkInteger('the term of an entry', entry.term)
+    checkBytes('the data of an entry', entry.data)
+  }
+  if (hardState === null) return
+  checkInteger('hardState.term', hardState?.term)
+  checkInteger('hardState.commitIndex', hardState.commitIndex)
+  if (hardState.votedFor !== null) checkString('hardState.votedFor', hardState.votedFor)
+}
+
+function checkPosition(name: string, position: Position): void {
+  checkInteger(`${name}.index`, position?.index)
+  checkInteger(`${name}.term`, position.term)
 }

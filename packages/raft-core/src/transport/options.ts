@@ -1,4 +1,5 @@
 /** The shared options of network transports, with their defaults. */
+import { checkObject, checkOptional, checkString } from '../checks.ts'
 import type { NodeId } from '../types.ts'
 import type { TransportEvent } from './event.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
@@ -75,12 +76,19 @@ const NUMBERS = {
 /** The limit of timers in milliseconds and of lengths in 32 bits. */
 const MOST = 0x7f_ff_ff_ff
 
-/** Adds the defaults. Throws a RangeError that names the invalid option. */
+/** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveNetworkOptions<Tls extends object>(
   options: NetworkTransportOptions<Tls>,
 ): ResolvedNetworkOptions<Tls> {
+  checkObject('options', options)
   checkNames(options)
-  const { id, cluster, tls = null, mixed = null, trace = (): void => {} } = options
+  checkOptional(options, { trace: 'function' })
+  const { id, cluster, tls = null, mixed = null } = options
+  const trace = options.trace ?? ((): void => {})
+  if (tls !== null) checkObject('tls', tls)
+  // Anything else would listen without TLS.
+  if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')
+    throw new TypeError("mixed must be { listen: 'plain' } or { listen: 'tls' }")
   const listen = placesToListen(options.listen, { tls, mixed })
   const numbers = resolveNumbers(options, NUMBERS)
   if (numbers.maxReconnectMs < numbers.minReconnectMs)
@@ -106,6 +114,7 @@ export function resolveNumbers<Name extends string>(
 /** Names must not be empty, and must fit the length field of the handshake. */
 function checkNames(names: { readonly id: NodeId; readonly cluster: string }): void {
   for (const name of ['id', 'cluster'] as const) {
+    checkString(name, names[name])
     const bytes = new TextEncoder().encode(names[name]).byteLength
     if (bytes < 1 || bytes > 255)
       throw new RangeError(`${name} must have 1 to 255 bytes, not ${bytes}`)

@@ -1,4 +1,5 @@
 /** The endpoints where a node listens and those of its peers, with or without TLS. */
+import { checkOptional, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. With port 0 the system chooses one: see `address()`. */
@@ -23,9 +24,19 @@ export function placesToListen(
   listen: Listening | readonly Listening[],
   security: Security,
 ): readonly ListeningPlace[] {
-  const places = [listen].flat().map((place) => ({ ...place, secure: isSecure(place, security) }))
+  const given = [listen].flat()
+  for (const place of given) checkPlace(place)
+  const places = given.map((place) => ({ ...place, secure: isSecure(place, security) }))
   if (places.length === 0) throw new RangeError('listen must contain at least one endpoint')
   return places
+}
+
+/** Node takes a port in a string too, as environment variables have it. */
+function checkPlace(place: Listening): void {
+  const { host, port, path } = Object(place) as Record<string, unknown>
+  if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')
+    throw wrongType('listen', '{ host, port } or { path }', place)
+  checkOptional({ host, secure: place.secure }, { host: 'string', secure: 'boolean' })
 }
 
 function isSecure({ secure }: Listening, { tls, mixed }: Security): boolean {

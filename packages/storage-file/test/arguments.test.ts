@@ -1,0 +1,44 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
+import { beforeEach, expect, test } from 'vitest'
+import { fileStorage } from '../src/index.ts'
+
+let location: string
+beforeEach(async () => {
+  location = await mkdtemp(join(tmpdir(), 'storage-file-'))
+  return () => rm(location, { recursive: true })
+})
+
+test('malformed options are refused by name', () => {
+  expect(() => fileStorage(location as never)).toThrow('options must be an object, not string')
+  expect(() => fileStorage({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
+})
+
+test('anything but bytes is refused, and the storage works on', async () => {
+  await using storage = fileStorage({ location })
+  await storage.load()
+  const append = async (data: unknown): Promise<void> =>
+    storage.append({
+      reset: null,
+      hardState: null,
+      entries: [{ index: 1, term: 1, type: 'command', data: data as never }],
+    })
+  await expect(append(new ArrayBuffer(1))).rejects.toThrow('must be a Uint8Array')
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  await expect(storage.writeSnapshot(meta, Readable.from(['text']))).rejects.toThrow(
+    'must be a Uint8Array',
+  )
+  await append(Uint8Array.of(7))
+  const [entry] = await storage.entries(1, 2, { maxBytes: 1 })
+  expect(entry?.data[0]).toBe(7)
+})
+
+test('a storage that is closed while it loads gives its directory back', async () => {
+  const first = fileStorage({ location })
+  await Promise.all([first.load(), first.close(), first.close()])
+  await using second = fileStorage({ location })
+  expect((await second.load()).lastIndex).toBe(0)
+})
