@@ -24,7 +24,7 @@ export interface ListenOptions {
   readonly tls: TlsOptions | undefined
   readonly limits: GrpcLimits
   readonly admit: ((socket: Socket) => boolean) | undefined
-  readonly checkClient: ((socket: TLSSocket) => void) | undefined
+  readonly checkClient: ((socket: TLSSocket) => unknown) | undefined
   readonly onRefused: GrpcServerOptions['onRefused']
   /** Receives every connection that is ready to use: with TLS after its handshake. */
   readonly onConnection: (socket: Socket) => void
@@ -85,12 +85,13 @@ function secureServer(options: ListenOptions): TlsServer {
   // A failed handshake only affects its own client.
   server.on('tlsClientError', refuse)
   return server.on('secureConnection', (socket) => {
-    try {
-      checkClient?.(socket)
-    } catch (error) {
-      return refuse(error instanceof Error ? error : new Error(String(error)), socket)
-    }
-    onConnection(socket)
+    if (!checkClient) return onConnection(socket)
+    // An error closes the socket, and would be thrown without a listener.
+    socket.on('error', () => {})
+    new Promise((resolve) => resolve(checkClient(socket))).then(
+      () => socket.destroyed || onConnection(socket),
+      (error: unknown) => refuse(error instanceof Error ? error : new Error(String(error)), socket),
+    )
   })
 }
 

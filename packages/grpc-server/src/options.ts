@@ -2,6 +2,8 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
+import { types } from 'node:util'
+import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
 import type { HttpHandler } from './http1/http-exchange.ts'
@@ -28,7 +30,8 @@ export interface GrpcServerOptions {
    */
   readonly admit?: (socket: Socket) => boolean
   /**
-   * Authorizes a TLS client after its handshake; throws to reject it. Default: all are accepted.
+   * Authorizes a TLS client after its handshake; throws to reject it. A promise that it returns is
+   * awaited. Default: all are accepted.
    */
   readonly checkClient?: (socket: TLSSocket) => void
   /**
@@ -142,6 +145,26 @@ const RANGES: Partial<Record<keyof GrpcLimits, readonly [least: number, most: nu
   secureKeepaliveMinTimeMs: [0, Number.MAX_SAFE_INTEGER],
   maxIdleMs: [0, Number.MAX_SAFE_INTEGER],
   shutdownTimeoutMs: [0, 0x7fff_ffff],
+}
+
+/** Throws a TypeError that names the option, which would otherwise fail at the first connection. */
+export function checkOptions(options: GrpcServerOptions): void {
+  if (!isObject(options?.services))
+    throw new TypeError('services must be an object of handlers by path')
+  if (!Array.isArray(options.listen ?? []))
+    throw new TypeError("listen must be an array of addresses, such as ['127.0.0.1:50051']")
+  for (const name of ['tls', 'limits', 'deadlineStatus'] as const)
+    if (options[name] !== undefined && !isObject(options[name]))
+      throw new TypeError(`${name} must be an object`)
+  for (const name of ['admit', 'checkClient', 'onRefused', 'onHttp1', 'onHttp2'] as const)
+    if (options[name] !== undefined && options[name] !== null) checkFunction(name, options[name])
+  // Its promise is not false, so it would admit everybody.
+  if (types.isAsyncFunction(options.admit)) throw new TypeError('admit must not be async')
+  if (options.deadlineStatus !== undefined) checkStatus('deadlineStatus', options.deadlineStatus)
+}
+
+function isObject(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** Applies the defaults. Throws a RangeError that names the invalid limit. */

@@ -7,7 +7,7 @@ import { routesOf } from './grpc/routes.ts'
 import { Connection, type ConnectionContext, type Identity } from './http2/connection.ts'
 import { detectProtocol } from './http2/preface.ts'
 import { type Listener, listen } from './listener.ts'
-import { type GrpcServerOptions, resolveLimits } from './options.ts'
+import { checkOptions, type GrpcServerOptions, resolveLimits } from './options.ts'
 
 export interface GrpcServer extends AsyncDisposable {
   /** The bound addresses: `host:port` with the actual port; Unix sockets as given. */
@@ -22,17 +22,20 @@ export interface GrpcServer extends AsyncDisposable {
 }
 
 /**
- * Serves until disposed. Rejects if it cannot listen on one of the addresses, and then listens on
+ * Serves until closed or disposed. Rejects if it cannot listen on one of the addresses, and then listens on
  * none; throws a RangeError or TypeError for an invalid option. Disposal is a graceful shutdown,
  * and idempotent: the server accepts no more connections and calls, lets running calls finish, and
  * aborts them after `shutdownTimeoutMs`.
  */
-export async function grpcServer(options: GrpcServerOptions): Promise<GrpcServer> {
+export async function grpcServer(
+  options: GrpcServerOptions,
+): Promise<GrpcServer & { close(): Promise<void> }> {
+  checkOptions(options)
   const server = new Server(options)
   try {
     await server.listen(options.listen ?? [])
   } catch (error) {
-    await server[Symbol.asyncDispose]()
+    await server.close()
     throw error
   }
   return server
@@ -55,7 +58,7 @@ class Server implements GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     const limits = resolveLimits(options.limits)
-    this.#options = options
+    this.#options = { ...options }
     this.#context = {
       routes: routesOf(options.services),
       onHttp2: options.onHttp2,
@@ -98,6 +101,7 @@ class Server implements GrpcServer {
   }
 
   accept(socket: Socket): void {
+    if (typeof socket?.write !== 'function') throw new TypeError('accept takes a socket')
     this.#track(socket)
     if (this.#stopped !== null) {
       socket.destroy()
@@ -145,6 +149,10 @@ class Server implements GrpcServer {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
     return (this.#stopped ??= this.#stop())
   }
 

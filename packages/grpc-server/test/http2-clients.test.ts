@@ -582,6 +582,18 @@ describe('TLS', () => {
     }
   })
 
+  test('an asynchronous checkClient rejects a client too', async () => {
+    const refused: string[] = []
+    const checkClient = (): unknown => Promise.reject(new Error('not now'))
+    const { server } = await startServer(
+      {},
+      { tls: identity, checkClient, onRefused: ({ message }) => refused.push(message) },
+    )
+    const client = session(server, { ca: identity.cert })
+    await until(() => client.destroyed)
+    expect(refused).toEqual(['not now'])
+  })
+
   test('rejected clients are reported with their address and certificate', async () => {
     const refused: (readonly [string, string | undefined, string | undefined])[] = []
     const { server } = await startServer(

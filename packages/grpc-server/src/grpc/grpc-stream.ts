@@ -3,6 +3,7 @@ import type { Http2Stream, StreamConnection } from '../http2/http2-stream.ts'
 import { ReceiveWindow } from '../http2/receive-window.ts'
 import type { RequestHead } from '../http2/request-head.ts'
 import { SendQueue } from '../http2/send-queue.ts'
+import { checkFunction, checkMessage, checkStatus } from './arguments.ts'
 import type { DuplexCall, Handler, Receiver } from './call.ts'
 import {
   isCompressed,
@@ -126,19 +127,20 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   }
 
   #answer(answer: OutgoingMessage | Promise<OutgoingMessage>): void {
-    if (!(answer instanceof Promise)) return this.#respond(answer)
+    if (!isPromise(answer)) return this.#respond(answer)
     answer.then(
-      (message) => this.#respond(message),
+      (message) => this.#run(() => this.#respond(message)),
       (error: unknown) => this.#fail(error),
     )
   }
 
   #failOnRejection(done: void | Promise<void>): void {
-    if (done !== undefined) done.catch((error: unknown) => this.#fail(error))
+    if (isPromise(done)) done.then(undefined, (error: unknown) => this.#fail(error))
   }
 
   #respond(message: OutgoingMessage): void {
     if (this.isClosed || this.#end !== undefined) return
+    checkMessage(message)
     if (this.#connection.sendUnary(this, message)) return
     this.write(message)
     this.end()
@@ -232,6 +234,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   }
 
   receive(receiver: Receiver): void {
+    if (typeof receiver?.message !== 'function' || typeof receiver.end !== 'function')
+      throw new TypeError('a receiver must have the methods message and end')
     this.#receiver = receiver
   }
 
@@ -272,6 +276,8 @@ export class GrpcStream implements DuplexCall, Http2Stream {
 
   write(message: OutgoingMessage, onSent?: () => void): boolean {
     if (this.isClosed || this.cancelled || this.#end !== undefined) return true
+    checkMessage(message)
+    if (onSent !== undefined) checkFunction('onSent', onSent)
     if (this.#connection.sendMessage(this, message)) {
       onSent?.()
       return true
@@ -285,11 +291,13 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   }
 
   onRoom(listener: () => void): void {
+    checkFunction('listener', listener)
     this.#onRoom = listener
   }
 
   end(status?: Status): void {
     if (this.isClosed || this.cancelled || this.#end !== undefined) return
+    if (status !== undefined && status !== null) checkStatus('status', status)
     this.#end = status ?? null
     if (this.queuedBytes === 0) this.#connection.sendTrailers(this, this.#end)
   }
@@ -346,4 +354,9 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   #notify(listeners: (() => void)[] | null): void {
     for (const listener of listeners ?? []) this.#run(listener)
   }
+}
+
+/** Also one of a library, or of another realm. */
+function isPromise(value: unknown): value is Promise<unknown> {
+  return typeof value === 'object' && value !== null && 'then' in value
 }

@@ -8,14 +8,20 @@ export interface Routes {
   refusal(path: string): Status
 }
 
-/** Throws a TypeError for a path that is not of the form `/service/method`. */
+const KINDS: readonly Handler['kind'][] = ['unary', 'server-stream', 'duplex']
+
+/** Throws a TypeError for a malformed handler, and for a path other than `/service/method`. */
 export function routesOf(services: Readonly<Record<string, Handler>>): Routes {
   const handlers = new Map(Object.entries(services))
   const known = new Set<string>()
-  for (const path of handlers.keys()) {
+  for (const [path, handler] of handlers) {
     const [, service] = /^\/([^/]+)\/[^/]+$/.exec(path) ?? []
     if (service === undefined)
       throw new TypeError(`invalid gRPC path, expected /service/method: ${path}`)
+    if (!KINDS.includes(handler?.kind) || typeof handler.handle !== 'function')
+      throw new TypeError(
+        `the handler of ${path} must be { kind, handle }, of kind ${KINDS.join(', ')}`,
+      )
     known.add(service)
   }
   return {
