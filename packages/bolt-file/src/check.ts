@@ -7,8 +7,8 @@ import { type BoltBucket, type BoltFileOptions, fileOf } from './reader.ts'
  * Reads the whole file, and checks that each page belongs to one bucket or is free, as bbolt's own
  * check does. Rejects with a {@link BoltFileError} at the first damage.
  */
-export async function checkBolt(source: BoltSource, { sizeBytes }: BoltFileOptions): Promise<void> {
-  const meta = await findMeta(source, sizeBytes)
+export async function checkBolt(source: BoltSource, options: BoltFileOptions): Promise<void> {
+  const meta = await findMeta(source, options?.sizeBytes)
   const used = new PageSet(meta.highWater)
   const use = ({ id, bytes, offset }: Page): void => {
     for (let page = id; page < id + bytes.length / meta.pageSize; page++)

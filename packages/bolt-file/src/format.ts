@@ -1,4 +1,5 @@
 /** The layout of a bbolt file, for both directions. Numbers are little-endian. */
+import { checkBytes } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 
 /** Before each page: `id` u64, `flags` u16, `count` u16, `overflow` u32. */
@@ -81,6 +82,7 @@ export function writeMeta(bytes: Uint8Array, meta: Meta): void {
 
 /** Whether a file that starts with these bytes is a bbolt database, perhaps a damaged one. */
 export function isBoltFile(start: Uint8Array): boolean {
+  checkBytes('start', start)
   const end = PAGE_HEADER_BYTES + META_BYTES
   return start.length >= end && viewOf(start).getUint32(PAGE_HEADER_BYTES, true) === MAGIC
 }

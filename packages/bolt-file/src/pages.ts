@@ -1,4 +1,5 @@
 /** Reads the pages of a file, and checks what their headers say before it is used. */
+import { checkSize } from './arguments.ts'
 import { BoltFileError } from './error.ts'
 import {
   META_BYTES,
@@ -30,8 +31,8 @@ export interface Page {
 }
 
 /** bbolt accepts any power of two in this range, and writes the page size of the operating system. */
-const MIN_PAGE_BYTES = 1 << 10
-const MAX_PAGE_BYTES = 1 << 25
+export const MIN_PAGE_BYTES: number = 1 << 10
+export const MAX_PAGE_BYTES: number = 1 << 25
 /** A page with a value of etcd has a few megabytes at most. */
 const MAX_BYTES_AT_ONCE = 1 << 28
 /** While pages are read in their order in the file, ever more of them are read at once. */
@@ -93,6 +94,9 @@ export class Pages {
 
 /** The newer one of the two meta pages, if a power loss has not torn it. */
 export async function findMeta(source: BoltSource, sizeBytes: number): Promise<Meta> {
+  if (typeof source?.read !== 'function')
+    throw new TypeError('source must be an open file, such as a FileHandle of node:fs/promises')
+  checkSize('sizeBytes', sizeBytes)
   const metaAt = async (offset: number): Promise<Meta | null> => {
     if (offset + PAGE_HEADER_BYTES + META_BYTES > sizeBytes) return null
     const start = offset + PAGE_HEADER_BYTES

@@ -48,11 +48,8 @@ const MAX_DEPTH = 48
  * Opens a database for reading. The file must not change meanwhile. This and all reads reject
  * with a {@link BoltFileError} if the file is damaged.
  */
-export async function openBolt(
-  source: BoltSource,
-  { sizeBytes }: BoltFileOptions,
-): Promise<BoltFile> {
-  return fileOf(new Pages(source, await findMeta(source, sizeBytes)))
+export async function openBolt(source: BoltSource, options: BoltFileOptions): Promise<BoltFile> {
+  return fileOf(new Pages(source, await findMeta(source, options?.sizeBytes)))
 }
 
 export function fileOf(pages: Pages): BoltFile {

@@ -1,3 +1,4 @@
+import { checkBytes, checkSize } from './arguments.ts'
 import {
   BRANCH_PAGE,
   BUCKET_BYTES,
@@ -14,6 +15,7 @@ import {
   writePageHeader,
 } from './format.ts'
 import { type FullPage, Layout } from './layout.ts'
+import { MAX_PAGE_BYTES, MIN_PAGE_BYTES } from './pages.ts'
 
 /** The size of a file, which {@link boltWriter} needs before it writes. */
 export interface BoltSize {
@@ -38,7 +40,7 @@ export interface BoltMeter {
  */
 export interface BoltWriter {
   startBucket(name: Uint8Array): void
-  /** Key and value must not change afterwards. */
+  /** Copies key and value. Throws a TypeError before the first bucket, and after `finish`. */
   add(key: Uint8Array, value: Uint8Array): void
   /** Throws if the content was not the measured one. */
   finish(): void
@@ -47,11 +49,13 @@ export interface BoltWriter {
 }
 
 export interface BoltWriterOptions {
-  /** In bytes, a power of two. Default 4096, which every system reads. */
+  /** In bytes, a power of two from 1 KiB to 32 MiB. Default 4096, which every system reads. */
   readonly pageSize?: number
 }
 
 export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMeter {
+  checkPageSize(pageSize)
+  const stage = new Stage()
   const layout = new Layout(pageSize, () => {})
   const nameSizes: number[] = []
   const endBucket = (): void => {
@@ -59,11 +63,19 @@ export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMete
   }
   return {
     startBucket(nameBytes) {
+      checkSize('nameBytes', nameBytes)
+      stage.enter('bucket')
       endBucket()
       nameSizes.push(nameBytes)
     },
-    add: (keyBytes, valueBytes) => layout.add(keyBytes, valueBytes),
+    add(keyBytes, valueBytes) {
+      checkSize('keyBytes', keyBytes)
+      checkSize('valueBytes', valueBytes)
+      stage.checkInBucket()
+      layout.add(keyBytes, valueBytes)
+    },
     finish() {
+      stage.enter('finished')
       endBucket()
       for (const nameBytes of nameSizes) layout.add(nameBytes, BUCKET_BYTES)
       const root = layout.endTree()
@@ -75,7 +87,24 @@ export function boltMeter({ pageSize = 4096 }: BoltWriterOptions = {}): BoltMete
 }
 
 export function boltWriter(size: BoltSize): BoltWriter {
-  return new Writer(size)
+  if (!Number.isSafeInteger(size?.pages))
+    throw new TypeError('size must be the result of meter.finish()')
+  checkPageSize(size.pageSize)
+  return new Writer({ ...size })
+}
+
+/** The order of calls, of a meter and of a writer. */
+class Stage {
+  #stage: 'empty' | 'bucket' | 'finished' = 'empty'
+
+  enter(next: 'bucket' | 'finished'): void {
+    if (this.#stage === 'finished') throw new TypeError('the file is finished')
+    this.#stage = next
+  }
+
+  checkInBucket(): void {
+    if (this.#stage !== 'bucket') throw new TypeError('add belongs between startBucket and finish')
+  }
 }
 
 /** The value of a branch's element is the number of a page. */
@@ -86,7 +115,29 @@ interface Element {
 
 const BUFFER_BYTES = 64 << 10
 
+/** Hands out parts of larger buffers: a buffer for each would cost more than filling it. */
+class Arena {
+  #buffer = new Uint8Array(0)
+  #used = 0
+
+  take(length: number): Uint8Array {
+    if (this.#used + length > this.#buffer.length) {
+      this.#buffer = new Uint8Array(Math.max(length, BUFFER_BYTES))
+      this.#used = 0
+    }
+    this.#used += length
+    return this.#buffer.subarray(this.#used - length, this.#used)
+  }
+
+  copy(bytes: Uint8Array): Uint8Array {
+    const copy = this.take(bytes.length)
+    copy.set(bytes)
+    return copy
+  }
+}
+
 class Writer implements BoltWriter {
+  readonly #stage = new Stage()
   readonly #size: BoltSize
   readonly #layout: Layout
   /** For each level, the elements whose page is not full. */
@@ -95,8 +146,8 @@ class Writer implements BoltWriter {
   readonly #buckets: { readonly name: Uint8Array; root: number }[] = []
   #lastKey: Uint8Array | null = null
   #pages: Uint8Array[] = []
-  /** Memory for the next pages: a buffer for each would cost more than filling it. */
-  #unused = new Uint8Array(0)
+  readonly #pageMemory = new Arena()
+  readonly #elementMemory = new Arena()
 
   constructor(size: BoltSize) {
     this.#size = size
@@ -105,19 +156,23 @@ class Writer implements BoltWriter {
   }
 
   startBucket(name: Uint8Array): void {
-    this.#endBucket()
     checkKey(name, this.#buckets.at(-1)?.name ?? null)
-    this.#buckets.push({ name, root: 0 })
+    this.#stage.enter('bucket')
+    this.#endBucket()
+    this.#buckets.push({ name: new Uint8Array(name), root: 0 })
     this.#lastKey = null
   }
 
   add(key: Uint8Array, value: Uint8Array): void {
+    this.#stage.checkInBucket()
     checkKey(key, this.#lastKey)
-    this.#lastKey = key
-    this.#add(key, value)
+    checkBytes('a value', value)
+    this.#lastKey = this.#elementMemory.copy(key)
+    this.#add(this.#lastKey, this.#elementMemory.copy(value))
   }
 
   finish(): void {
+    this.#stage.enter('finished')
     this.#endBucket()
     this.#elementFlags = BUCKET_ELEMENT
     for (const { name, root } of this.#buckets) {
@@ -201,10 +256,7 @@ class Writer implements BoltWriter {
 
   #newPage(page: Omit<FullPage, 'level'> & { readonly flags: number }): Uint8Array {
     const { id, flags, count, pages } = page
-    const length = pages * this.#size.pageSize
-    if (this.#unused.length < length) this.#unused = new Uint8Array(Math.max(length, BUFFER_BYTES))
-    const bytes = this.#unused.subarray(0, length)
-    this.#unused = this.#unused.subarray(length)
+    const bytes = this.#pageMemory.take(pages * this.#size.pageSize)
     writePageHeader(viewOf(bytes), { id, flags, count, overflow: pages - 1 })
     this.#pages.push(bytes)
     return bytes
@@ -212,7 +264,14 @@ class Writer implements BoltWriter {
 }
 
 function checkKey(key: Uint8Array, last: Uint8Array | null): void {
+  checkBytes('a key or name', key)
   if (key.length === 0 || key.length > MAX_KEY_BYTES)
     throw new RangeError(`a key must have 1 to ${MAX_KEY_BYTES} bytes: ${key.length}`)
   if (last !== null && compareKeys(last, key) >= 0) throw new RangeError('keys must ascend')
+}
+
+function checkPageSize(bytes: number): void {
+  checkSize('pageSize', bytes)
+  if (bytes < MIN_PAGE_BYTES || bytes > MAX_PAGE_BYTES || (bytes & (bytes - 1)) !== 0)
+    throw new RangeError(`pageSize must be a power of two from 1 KiB to 32 MiB, not ${bytes}`)
 }

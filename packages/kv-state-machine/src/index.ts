@@ -16,9 +16,9 @@ export {
   decodeCommand,
   encodeCommand,
   identityOf,
-  MAX_TXN_DEPTH,
   ownCommand,
 } from './commands/command-codec.ts'
+export { MAX_TXN_DEPTH } from './commands/arguments.ts'
 export { crc32c } from './bytes/crc32c.ts'
 export { encodeSnapshot } from './snapshot/snapshot-codec.ts'
 export type { KvChange, KvContents } from './snapshot/contents.ts'

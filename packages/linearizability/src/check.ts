@@ -1,3 +1,4 @@
+import { checkHistory, checkModel } from './arguments.ts'
 import { explain } from './explanation.ts'
 import { findCounterexample } from './counterexample.ts'
 import type { Model } from './model.ts'
@@ -56,7 +57,8 @@ export function checkLinearizability<State, Input, Output>(
   const maxSteps = options.maxSteps ?? DEFAULT_MAX_STEPS
   if (!Number.isSafeInteger(maxSteps) || maxSteps < 1)
     throw new RangeError(`maxSteps must be a whole number of at least 1, not ${maxSteps}`)
-  for (const operation of history) checkTimes(operation)
+  checkModel(model)
+  checkHistory(history)
   let unknown: string | null = null
   for (const [object, operations] of byObject(model, history)) {
     const outcome = search(model, operations, { initial: [model.initial], maxSteps })
@@ -76,11 +78,6 @@ export function checkLinearizability<State, Input, Output>(
     }
   }
   return unknown === null ? { linearizable: true } : { linearizable: 'unknown', object: unknown }
-}
-
-function checkTimes({ calledAt, returnedAt }: Operation<unknown, unknown>): void {
-  if (!Number.isFinite(calledAt) || !(returnedAt >= calledAt))
-    throw new RangeError(`an operation cannot be called at ${calledAt} and return at ${returnedAt}`)
 }
 
 function byObject<State, Input, Output>(

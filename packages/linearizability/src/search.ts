@@ -80,6 +80,8 @@ function explore<State, Input, Output>(
     if (steps > from.maxSteps) return 'gave up'
     const { input, output } = operations[event.operation] as Operation<Input, Output>
     const next = model.step(state, input, output)
+    if (next !== null && !('state' in Object(next)))
+      throw new TypeError('the step of a model must return { state } or null')
     const nextId = next === null ? stateId : model.identify(next.state)
     // An operation of unknown outcome that changes nothing need not be linearized.
     const isRedundant = event.return === null && nextId === stateId

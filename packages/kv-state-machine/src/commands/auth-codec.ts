@@ -1,4 +1,5 @@
 import { CodecError, type Reader, type Writer } from '@coracle/raft-core/codec'
+import { requireOneOf } from './arguments.ts'
 import type { KeyInterval } from './types.ts'
 import type { AuthRequest, AuthRole, AuthUser, Permission, PermissionType } from './auth-types.ts'
 
@@ -25,7 +26,7 @@ const LEAST_NAME_BYTES = 4
 const LEAST_TOKEN_BYTES = 16
 
 export function writeAuthRequest(writer: Writer, request: AuthRequest): void {
-  writer.u8(REQUESTS.indexOf(request.type))
+  writer.u8(requireOneOf('request.type', request.type, REQUESTS))
   switch (request.type) {
     case 'enable':
     case 'disable':
@@ -138,7 +139,7 @@ export function readRole(reader: Reader): AuthRole {
 }
 
 function writePermission(writer: Writer, permission: Permission): void {
-  writer.u8(TYPES.indexOf(permission.type))
+  writer.u8(requireOneOf('permission.type', permission.type, TYPES))
   writeInterval(writer, permission)
 }
 

@@ -1,4 +1,4 @@
-import { MAX_TXN_DEPTH } from './command-codec.ts'
+import { MAX_TXN_DEPTH } from './arguments.ts'
 import { boundsOf, type Key, keyOf } from '../engine/key.ts'
 import type {
   DeleteRangeRequest,

@@ -1,4 +1,19 @@
+import { checkArray, checkBytes, checkObject } from '@coracle/raft-core/checks'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import {
+  MAX_TXN_DEPTH,
+  OPERATIONS,
+  OPERATORS,
+  requireInterval,
+  requireLease,
+  requireNumber,
+  requireOneOf,
+  requirePut,
+  requireTxn,
+  SORT_ORDERS,
+  SORT_TARGETS,
+  TARGETS,
+} from './arguments.ts'
 import { readAuthRequest, writeAuthRequest } from './auth-codec.ts'
 import type { Identity } from './auth-types.ts'
 import { BytePool } from '../bytes/byte-pool.ts'
@@ -6,7 +21,6 @@ import type {
   Alarm,
   AlarmType,
   Compare,
-  CompareOperator,
   CompareTarget,
   DeleteRangeRequest,
   KvCommand,
@@ -18,8 +32,6 @@ import type {
   Operation,
   PutRequest,
   RangeRequest,
-  SortOrder,
-  SortTarget,
   TxnRequest,
 } from './types.ts'
 
@@ -29,12 +41,6 @@ const FORMAT = 1
 const ATTRIBUTED = 2
 /** The first byte of a command proposed by a member itself; an encoded command follows. */
 const OWN = 3
-
-/**
- * The maximum nesting depth of transactions, the outermost included. etcd's limit of 128
- * operations, of which every level uses at least one, allows 129 levels.
- */
-export const MAX_TXN_DEPTH = 256
 
 const COMMANDS = [
   'put',
@@ -53,12 +59,7 @@ const COMMANDS = [
   'auth',
 ] as const
 const PUT = COMMANDS.indexOf('put')
-const OPERATIONS = ['range', 'put', 'delete-range', 'txn'] as const
-const SORT_TARGETS: readonly SortTarget[] = ['key', 'version', 'create', 'mod', 'value']
-const SORT_ORDERS: readonly SortOrder[] = ['none', 'ascend', 'descend']
-const OPERATORS: readonly CompareOperator[] = ['equal', 'greater', 'less', 'not-equal']
 const ALARM_TYPES: readonly AlarmType[] = ['no-space', 'corrupt']
-const TARGETS = ['version', 'create', 'mod', 'value', 'lease'] as const
 
 const PREV_KV = 1
 const IGNORE_VALUE = 2
@@ -70,21 +71,25 @@ const COUNT_ONLY = 2
 
 /**
  * Encodes a command for the log. Throws a RangeError if a number is not a safe integer, or if
- * transactions are nested deeper than {@link MAX_TXN_DEPTH}.
+ * transactions are nested deeper than {@link MAX_TXN_DEPTH}; a TypeError if it is malformed.
  */
 export function encodeCommand(command: KvCommand): Uint8Array {
-  if (command.type === 'put') return encodePut(command.request)
+  if (command?.type === 'put') return encodePut(command.request)
   const writer = new Writer(128)
   writer.u8(FORMAT)
-  writer.u8(COMMANDS.indexOf(command.type))
+  writer.u8(requireOneOf('the type of a command', command?.type, COMMANDS))
+  checkObject('request', command.request)
   switch (command.type) {
     case 'delete-range':
+      requireInterval(command.request)
       writeDeleteRange(writer, command.request)
       break
     case 'txn':
-      writeTxn(writer, command.request, 1)
+      requireTxn(command.request)
+      writeTxn(writer, command.request)
       break
     case 'compact':
+      requireNumber('revision', command.request.revision)
       writeInteger(writer, command.request.revision)
       break
     case 'publish-member':
@@ -109,7 +114,7 @@ export function encodeCommand(command: KvCommand): Uint8Array {
       writeStrings(writer, command.request.ids)
       break
     case 'alarm':
-      writer.boolean(command.request.action === 'raise')
+      writer.u8(requireOneOf('action', command.request.action, ['clear', 'raise']))
       writeAlarm(writer, command.request.alarm)
       break
     case 'downgrade':
@@ -124,6 +129,7 @@ export function encodeCommand(command: KvCommand): Uint8Array {
 
 /** Adds the identity of the user to an encoded command. */
 export function attributeCommand(command: Uint8Array, { user, revision }: Identity): Uint8Array {
+  checkBytes('command', command)
   const writer = new Writer(command.byteLength + user.length + 16)
   writer.u8(ATTRIBUTED)
   writer.string(user)
@@ -134,6 +140,7 @@ export function attributeCommand(command: Uint8Array, { user, revision }: Identi
 
 /** Marks an encoded command as proposed by a member itself, which is always authorized. */
 export function ownCommand(command: Uint8Array): Uint8Array {
+  checkBytes('command', command)
   const bytes = new Uint8Array(1 + command.byteLength)
   bytes[0] = OWN
   bytes.set(command, 1)
@@ -210,6 +217,7 @@ const pool = new BytePool()
 
 /** Like {@link writePut}, but faster: this is the path of every plain put. */
 function encodePut(request: PutRequest): Uint8Array {
+  requirePut(request)
   const { key, value, lease } = request
   const leaseBytes = lease === 0n ? 0 : 8
   const bytes = pool.take(3 + leaseBytes + 4 + key.byteLength + 4 + value.byteLength)
@@ -311,15 +319,12 @@ function readRange(reader: Reader): RangeRequest {
   }
 }
 
-function writeTxn(writer: Writer, request: TxnRequest, depth: number): void {
-  if (depth > MAX_TXN_DEPTH) {
-    throw new RangeError(`transactions are nested deeper than ${MAX_TXN_DEPTH}`)
-  }
+function writeTxn(writer: Writer, request: TxnRequest): void {
   writer.u32(request.compare.length)
   for (const compare of request.compare) writeCompare(writer, compare)
   for (const branch of [request.success, request.failure]) {
     writer.u32(branch.length)
-    for (const operation of branch) writeOperation(writer, operation, depth)
+    for (const operation of branch) writeOperation(writer, operation)
   }
 }
 
@@ -332,7 +337,7 @@ function readTxn(reader: Reader, depth: number): TxnRequest {
   return { compare, success, failure }
 }
 
-function writeOperation(writer: Writer, operation: Operation, depth: number): void {
+function writeOperation(writer: Writer, operation: Operation): void {
   writer.u8(OPERATIONS.indexOf(operation.type))
   switch (operation.type) {
     case 'range':
@@ -342,7 +347,7 @@ function writeOperation(writer: Writer, operation: Operation, depth: number): vo
     case 'delete-range':
       return writeDeleteRange(writer, operation.request)
     case 'txn':
-      return writeTxn(writer, operation.request, depth + 1)
+      return writeTxn(writer, operation.request)
   }
 }
 
@@ -412,6 +417,7 @@ export function readMember(reader: Reader): MemberAttributes {
 }
 
 export function writeStrings(writer: Writer, strings: readonly string[]): void {
+  checkArray('a list of strings', strings)
   writer.u32(strings.length)
   for (const each of strings) writer.string(each)
 }
@@ -422,7 +428,7 @@ export function readStrings(reader: Reader): readonly string[] {
 
 export function writeAlarm(writer: Writer, { memberId, type }: Alarm): void {
   writer.string(memberId)
-  writer.u8(ALARM_TYPES.indexOf(type))
+  writer.u8(requireOneOf('the type of an alarm', type, ALARM_TYPES))
 }
 
 export function readAlarm(reader: Reader): Alarm {
@@ -492,6 +498,7 @@ export function readInteger(reader: Reader): number {
 
 /** 64 bits in two halves. */
 export function writeLease(writer: Writer, lease: bigint): void {
+  requireLease(lease)
   const bits = BigInt.asUintN(64, lease)
   writer.u32(Number(bits >> 32n))
   writer.u32(Number(bits & 0xff_ff_ff_ffn))

@@ -1,3 +1,4 @@
+import { checkInput } from '../arguments.ts'
 import type { Model } from '../model.ts'
 
 /** A request to a key-value store. A key that was never set has no value. */
@@ -16,6 +17,14 @@ export type KeyValueInput =
 /** The previous value of the key, or null if it had none. */
 export type KeyValueOutput = string | null
 
+const FIELDS = {
+  get: ['key'],
+  put: ['key', 'value'],
+  append: ['key', 'value'],
+  delete: ['key'],
+  'compare-and-set': ['key', 'from', 'to'],
+}
+
 /**
  * A key-value store, of which each key is an independent object. Every operation returns the previous value;
  * record the output as undefined if the store under test does not return it.
@@ -23,7 +32,10 @@ export type KeyValueOutput = string | null
 export function keyValue(): Model<string | null, KeyValueInput, KeyValueOutput> {
   return {
     initial: null,
-    objectOf: ({ key }) => key,
+    objectOf(input) {
+      checkInput(input, FIELDS)
+      return input.key
+    },
     step(state, input, output) {
       return output === undefined || output === state ? { state: after(state, input) } : null
     },

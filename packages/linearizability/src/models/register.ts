@@ -1,3 +1,4 @@
+import { checkInput } from '../arguments.ts'
 import type { Model } from '../model.ts'
 
 /** A request to a register, which holds one value; `null` is a value, too. */
@@ -9,6 +10,8 @@ export type RegisterInput =
 /** The value for a read; null for a write; for a compare-and-set, whether it succeeded. */
 export type RegisterOutput = string | null | boolean
 
+const FIELDS = { read: [], write: ['value'], 'compare-and-set': ['from', 'to'] }
+
 /** A single register with an initial value. */
 export function register(
   initial: string | null = null,
@@ -16,6 +19,7 @@ export function register(
   return {
     initial,
     step(state, input, output) {
+      checkInput(input, FIELDS)
       switch (input.type) {
         case 'read':
           return output === undefined || output === state ? { state } : null
