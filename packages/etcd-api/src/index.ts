@@ -9,7 +9,17 @@ export {
   etcdServer,
   type RunningEtcdServer,
 } from './server.ts'
-export { startServer, type StartServerOptions } from './embedded/start-server.ts'
+export {
+  type EmbeddedServer,
+  startServer,
+  type StartServerOptions,
+} from './embedded/start-server.ts'
+export {
+  type ClusterMember,
+  type EmbeddedCluster,
+  startCluster,
+  type StartClusterOptions,
+} from './embedded/start-cluster.ts'
 export type { InProcessClient } from './embedded/client.ts'
 export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
 export type * from './embedded/released-types.ts'

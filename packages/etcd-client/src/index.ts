@@ -17,7 +17,7 @@ export { ClientError, type Outcome } from './call/client-error.ts'
 export type { CallOptions, ClientEvent, ClientOptions, User } from './call/options.ts'
 export type { DuplexStream, RawCalls } from './call/raw.ts'
 export type { EtcdClient } from './client.ts'
-export type { Bytes, Keys } from './kv/keys.ts'
+export { type Bytes, type Interval, intervalOf, type Keys } from './kv/keys.ts'
 export type {
   CompactOptions,
   DeleteOptions,

@@ -33,7 +33,7 @@ export function bytesOf(name: string, value: unknown): Uint8Array {
   return typeof value === 'string' ? Buffer.from(value) : value
 }
 
-/** The interval shares no bytes with `keys`, since watches and pages keep it. */
+/** The keys as the fields of a raw request. They share no bytes with the argument. */
 export function intervalOf(keys: Keys): Interval {
   if (isBytes(keys)) return { key: Buffer.from(keys), range_end: NONE }
   if (typeof keys !== 'object' || keys === null || !('prefix' in keys || 'from' in keys))

@@ -29,14 +29,13 @@ const VALID_FOR = 0.95
 
 export async function keptLease(caller: Caller, ttl: number, options: CallOptions): Promise<Lease> {
   using attempts = caller.begin(options)
-  const granted = await grant(attempts, ttl)
-  // A grant that waited for an election has used up the time for the first keep-alive.
-  while (
-    caller.environment.now() - attempts.sentAt >
-    granted.ttl * 1_000 * (VALID_FOR - ANSWER_WITHIN)
-  )
-    await renew(attempts, granted)
-  return keepAlive(caller, granted, attempts.sentAt, options.metadata)
+  for (;;) {
+    const granted = await grant(attempts, ttl)
+    const used = (caller.environment.now() - attempts.sentAt) / (granted.ttl * 1_000)
+    // A grant that waited for an election leaves no time for a keep-alive. It expires unused.
+    if (used + ANSWER_WITHIN <= VALID_FOR)
+      return keepAlive(caller, granted, attempts.sentAt, options.metadata)
+  }
 }
 
 function keepAlive(

@@ -1,0 +1,88 @@
+/** The clients of embedded members. They fail over, outlive restarts, and share a clock that a test moves. */
+import type { ClientOptions } from '@coracle/etcd-client'
+import { type Carrier, type Connection, NotSentError } from '@coracle/etcd-client/carrier'
+import type { Environment } from '@coracle/raft-core'
+import { stopped } from '../protocol/errors.ts'
+import { type InProcessClient, inProcessClient } from './client.ts'
+import type { Member } from './member.ts'
+import { MovableClock } from './movable-clock.ts'
+
+/** What an endpoint is to a client on the network. */
+export interface Seat {
+  readonly name: string
+  /** Null while it is stopped. */
+  readonly member: Member | null
+}
+
+export class Clients {
+  readonly #clock: MovableClock
+  readonly #ended = new AbortController()
+  readonly #keepAlives = new Set<Promise<unknown>>()
+
+  constructor(environment: Environment) {
+    this.#clock = new MovableClock(environment)
+  }
+
+  connect(seats: readonly Seat[], options: ClientOptions = {}): InProcessClient {
+    return inProcessClient(this.#carrier(seats), { ...options, environment: this.#clock })
+  }
+
+  /** Resolves when the keep-alives that fell due have been answered, and their leases know it. */
+  async advance(ms: number): Promise<void> {
+    this.#clock.advance(ms)
+    await Promise.allSettled(this.#keepAlives)
+    await new Promise<void>((resolve) => this.#clock.schedule(resolve))
+  }
+
+  end(): void {
+    this.#ended.abort(stopped)
+  }
+
+  #carrier(seats: readonly Seat[]): Carrier {
+    const endpoint = seats.map(({ name }) => name).join(', ')
+    let turn = 0
+    let current: { seat: Seat; member: Member; connection: Connection } | null = null
+    const choose = (): typeof current => {
+      for (let tried = 0; tried < seats.length; tried++) {
+        const seat = seats[turn++ % seats.length] as Seat
+        const { member } = seat
+        if (member === null) continue
+        const connection = this.#connection(seat.name, member, () => {
+          if (current?.connection === connection) current = null
+        })
+        return { seat, member, connection }
+      }
+      return null
+    }
+    return {
+      endpoint,
+      ended: this.#ended.signal,
+      ready() {
+        if (current === null || current.seat.member !== current.member) current = choose()
+        return current?.connection ?? null
+      },
+      connect: () => Promise.reject(new NotSentError(`cannot connect to ${endpoint} (stopped)`)),
+      async close() {},
+    }
+  }
+
+  #connection(endpoint: string, { server }: Member, abandon: () => void): Connection {
+    const direct = server.carrier.ready() as Connection
+    return {
+      endpoint,
+      abandon,
+      open: (method, metadata) => direct.open(method, metadata),
+      call: (method, request, metadata) => {
+        const call = direct.call(method, request, metadata)
+        if (method.route === '/etcdserverpb.Lease/LeaseKeepAlive') this.#track(call.response)
+        return call
+      },
+    }
+  }
+
+  #track(keepAlive: Promise<unknown>): void {
+    const forget = (): boolean => this.#keepAlives.delete(keepAlive)
+    this.#keepAlives.add(keepAlive)
+    keepAlive.then(forget, forget)
+  }
+}

@@ -1,0 +1,121 @@
+/** What a test does to an embedded server or cluster. All of it goes through the log, so members agree. */
+import type { ClientOptions } from '@coracle/etcd-client'
+import {
+  attributeCommand,
+  encodeCommand,
+  type KvCommand,
+  type Lease,
+} from '@coracle/kv-state-machine'
+import { checkInteger } from '@coracle/raft-core/checks'
+import { kvError } from '../protocol/errors.ts'
+import type { InProcessClient } from './client.ts'
+import type { Clients, Seat } from './clients.ts'
+import type { Member } from './member.ts'
+
+export interface Controls {
+  /** A client in the same process. */
+  readonly client: InProcessClient
+  /** Another one, for example with a user, or to be closed as if its process had died. */
+  connect(options?: ClientOptions): InProcessClient
+  /**
+   * Deletes all keys, leases, users, roles and alarms, and turns authentication off. Clients stay
+   * connected, watches see the deletions, and the revision goes on counting.
+   */
+  reset(): Promise<void>
+  /**
+   * Lets this many milliseconds pass at once, for leases and for the clients in this process, as if
+   * those had been paused. When it resolves, the leases whose TTL has passed are gone with their keys. A
+   * lease that such a client keeps alive survives steps of up to half its TTL.
+   */
+  advanceTime(ms: number): Promise<void>
+}
+
+export function controls(
+  clients: Clients,
+  seats: readonly Seat[],
+  findLeader: () => Promise<Member>,
+): Controls {
+  const ages = new LeaseAges()
+  const upToDate = async (): Promise<Member> => {
+    const leader = await findLeader()
+    await leader.node.read()
+    return leader
+  }
+  return {
+    client: clients.connect(seats),
+    connect: (options) => clients.connect(seats, options),
+    reset: async () => await reset(await upToDate()),
+    async advanceTime(ms) {
+      checkInteger('ms', ms)
+      const leader = await upToDate()
+      await execute(leader, ages.advance(leader.stateMachine.leases(), ms))
+      await clients.advance(ms)
+    },
+  }
+}
+
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
+
+async function reset(member: Member): Promise<void> {
+  const { stateMachine } = member
+  await execute(
+    member,
+    stateMachine.alarms().map((alarm) => ({ type: 'alarm', request: { action: 'clear', alarm } })),
+  )
+  if (stateMachine.auth.enabled)
+    await execute(member, [{ type: 'auth', request: { type: 'disable' } }])
+  const { auth } = stateMachine
+  await execute(member, [
+    { type: 'delete-range', request: { ...ALL_KEYS, prevKv: false } },
+    ...stateMachine.leases().map(({ id }) => revocation(id)),
+    ...auth
+      .userNames()
+      .map((user): KvCommand => ({ type: 'auth', request: { type: 'user-delete', user } })),
+    ...auth
+      .roleNames()
+      .map((role): KvCommand => ({ type: 'auth', request: { type: 'role-delete', role } })),
+  ])
+}
+
+/** The time that was skipped since the last renewal of each lease. */
+class LeaseAges {
+  #ages = new Map<bigint, { readonly renewal: number; readonly ageMs: number }>()
+
+  /** Revocations for the leases that expire, and checkpoints that shorten the others. */
+  advance(leases: readonly Lease[], ms: number): KvCommand[] {
+    const known = this.#ages
+    this.#ages = new Map()
+    return leases.map(({ id, ttl, renewal }) => {
+      const before = known.get(id)
+      const ageMs = (before?.renewal === renewal ? before.ageMs : 0) + ms
+      this.#ages.set(id, { renewal, ageMs })
+      const remainingTtl = Math.ceil(ttl - ageMs / 1_000)
+      if (remainingTtl <= 0) return revocation(id)
+      return { type: 'lease-checkpoint', request: { checkpoints: [{ id, renewal, remainingTtl }] } }
+    })
+  }
+}
+
+function revocation(id: bigint): KvCommand {
+  return { type: 'lease-revoke', request: { id, renewal: 0 } }
+}
+
+const COMMANDS_AT_ONCE = 500
+
+/** Applies the commands in the name of root. */
+async function execute(
+  { node, stateMachine }: Member,
+  commands: readonly KvCommand[],
+): Promise<void> {
+  const apply = async (command: KvCommand): Promise<void> => {
+    const { enabled, revision } = stateMachine.auth
+    const bytes = encodeCommand(command)
+    const { result } = await node.propose(
+      enabled ? attributeCommand(bytes, { user: 'root', revision }) : bytes,
+    )
+    // A lease may have expired by itself meanwhile.
+    if (result.type === 'failure' && result.code !== 'LEASE_NOT_FOUND') throw kvError(result.code)
+  }
+  for (let at = 0; at < commands.length; at += COMMANDS_AT_ONCE)
+    await Promise.all(commands.slice(at, at + COMMANDS_AT_ONCE).map(apply))
+}

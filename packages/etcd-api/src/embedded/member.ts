@@ -1,0 +1,86 @@
+/** A member in this process: a node, its state machine and etcd's services. */
+import {
+  encodeCommand,
+  type KvResult,
+  type KvStateMachine,
+  kvStateMachine,
+} from '@coracle/kv-state-machine'
+import { type RaftNode, startNode, type StartOptions, systemEnvironment } from '@coracle/raft-core'
+import { checkArray, checkObject, checkString } from '@coracle/raft-core/checks'
+import { etcdMetrics } from '../metrics/etcd-metrics.ts'
+import { nodeIdOf } from '../protocol/ids.ts'
+import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server.ts'
+
+export interface Member {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
+  readonly server: RunningEtcdServer
+  /** Stops the server and the node. Storage and transport are the caller's. */
+  close(): Promise<void>
+}
+
+type NodeParts = Pick<StartOptions<KvResult>, 'membership' | 'storage' | 'transport' | 'tickMs'>
+type ServerParts = Omit<EtcdServerOptions, 'node' | 'stateMachine' | 'metrics'>
+
+/** What users may say of the server of an embedded member. */
+export interface EmbeddedOptions extends Pick<
+  EtcdServerOptions,
+  'environment' | 'limits' | 'auth' | 'corsOrigins' | 'hostWhitelist' | 'jsonGateway'
+> {
+  /** Addresses for other clients: `127.0.0.1:0` for any free port. Default: none. */
+  readonly listen?: readonly string[]
+}
+
+export const CLUSTER_TOKEN = 'etcd-cluster'
+export const ELECTION_TICKS = 10
+
+export function checkEmbedded(options: EmbeddedOptions): void {
+  checkObject('options', options)
+  const { listen = [] } = options
+  checkArray('listen', listen)
+  for (const address of listen) checkString('an address of listen', address)
+}
+
+/** Resolves without waiting for a leader. */
+export async function startMember(parts: NodeParts, options: ServerParts): Promise<Member> {
+  const { environment = systemEnvironment() } = options
+  const metrics = etcdMetrics(options)
+  const stateMachine = kvStateMachine()
+  const node = await startNode<KvResult>({
+    ...parts,
+    id: nodeIdOf(options.member.id),
+    storage: metrics.measureStorage(parts.storage),
+    stateMachine: stateMachine.cooperative(environment),
+    trace: metrics.trace,
+    heartbeatTicks: 1,
+    electionTicks: ELECTION_TICKS,
+    copyCommands: false,
+    environment,
+  })
+  try {
+    const server = await serveEtcd({ ...options, node, stateMachine, metrics })
+    const close = async (): Promise<void> => {
+      try {
+        await server.close()
+      } finally {
+        await node.close()
+      }
+    }
+    return { node, stateMachine, server, close }
+  } catch (error) {
+    await node.close()
+    throw error
+  }
+}
+
+export function clientUrlsOf({ server }: Member): readonly string[] {
+  return server.addresses.map((address) =>
+    address.startsWith('unix') ? address : `http://${address}`,
+  )
+}
+
+/** Publishes name and client URLs for the member list. Resolves when a leader has committed them. */
+export async function publish(member: Member, name: string): Promise<void> {
+  const request = { id: member.node.id, name, clientUrls: clientUrlsOf(member) }
+  await member.node.propose(encodeCommand({ type: 'publish-member', request }))
+}

@@ -1,0 +1,63 @@
+import type { Environment } from '@coracle/raft-core'
+
+interface Timer {
+  readonly intervalMs: number
+  readonly beat: () => void
+  dueAt: number
+  stop: () => void
+}
+
+/** Time that passes by itself, and jumps on request. */
+export class MovableClock implements Environment {
+  readonly #base: Environment
+  readonly #timers = new Set<Timer>()
+  #aheadMs = 0
+
+  constructor(base: Environment) {
+    this.#base = base
+  }
+
+  now(): number {
+    return this.#base.now() + this.#aheadMs
+  }
+
+  random(): number {
+    return this.#base.random()
+  }
+
+  schedule(turn: () => void): void {
+    this.#base.schedule(turn)
+  }
+
+  every(intervalMs: number, beat: () => void): () => void {
+    const timer: Timer = { intervalMs, beat, dueAt: 0, stop() {} }
+    this.#timers.add(timer)
+    this.#arm(timer, intervalMs)
+    return () => {
+      timer.stop()
+      this.#timers.delete(timer)
+    }
+  }
+
+  /** Each timer that falls due fires once, as after a pause of the process. */
+  advance(ms: number): void {
+    this.#aheadMs += ms
+    for (const timer of [...this.#timers].sort((a, b) => a.dueAt - b.dueAt)) {
+      if (!this.#timers.has(timer)) continue
+      const remainingMs = timer.dueAt - this.now()
+      if (remainingMs > 0) this.#arm(timer, remainingMs)
+      else this.#fire(timer)
+    }
+  }
+
+  #arm(timer: Timer, delayMs: number): void {
+    timer.stop()
+    timer.dueAt = this.now() + delayMs
+    timer.stop = this.#base.every(delayMs, () => this.#fire(timer))
+  }
+
+  #fire(timer: Timer): void {
+    this.#arm(timer, timer.intervalMs)
+    timer.beat()
+  }
+}
