@@ -149,6 +149,18 @@ export const following: EtcdError = refusal(
   UNAVAILABLE,
   'etcdserver: the cluster follows another one, and accepts writes when the migration ends',
 )
+export const leasesMoved: EtcdError = refusal(
+  UNAVAILABLE,
+  'etcdserver: the leases have moved to another cluster, renew them there',
+)
+export const migrationConflict: EtcdError = refusal(
+  Code.ABORTED,
+  'etcdserver: the migration is in another phase or at another revision',
+)
+export const invalidMigration: EtcdError = refusal(
+  INVALID,
+  'etcdserver: invalid phase, lease or order of revisions in a migration request',
+)
 /**
  * Ends a watch whose permission may have changed. The client reopens it, and is authenticated and
  * authorized anew.

@@ -51,6 +51,18 @@ export type {
   RangeReading,
   TxnReading,
 } from './machine/cooperative-state-machine.ts'
+export {
+  encodeMigrationCommand,
+  type MigrationReplay,
+  type MigrationTransition,
+} from './migration/migration-codec.ts'
+export {
+  isLeaseHeld,
+  type Migration,
+  MIGRATION_RECORDS,
+  migrationOf,
+  type MigrationPhase,
+} from './migration/migration-state.ts'
 export type { LeaseObserver } from './lease/lease-commands.ts'
 export type * from './commands/types.ts'
 export type * from './watch/watch.ts'

@@ -101,7 +101,12 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     RoleGrantPermission: root,
     RoleRevokePermission: root,
   },
-  'coracle.Migration': { Follow: root },
+  'coracle.Migration': {
+    Follow: root,
+    State: root,
+    Transition: root,
+    Replay: eachMessage((access) => access.root()),
+  },
   'v3lockpb.Lock': { Lock: delegated, Unlock: delegated },
   'v3electionpb.Election': {
     Campaign: delegated,

@@ -1,23 +1,41 @@
-/**
- * A cluster that follows another one rejects writes of clients until they move, and lets no lease expire. Only
- * the program that copies the writes sends metadata that permits them.
- */
-import type { KvStateMachine } from '@coracle/kv-state-machine'
+/** What a migration forbids: at the cluster that follows another one, and at the one that clients leave. */
+import { type KvStateMachine, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
+import { freezeOf } from '../protocol/freeze.ts'
 import type { Call } from './call.ts'
 
-/**
- * The state is replicated as the attributes of a member that does not exist, which earlier releases ignore.
- * Not a member id: those consist of hexadecimal digits.
- */
-export const FOLLOWING = 'following'
+/** The metadata by which `coracle migrate` identifies itself. */
 const PERMIT = 'coracle-migration'
 
-export function isFollowing(stateMachine: KvStateMachine): boolean {
-  return stateMachine.member(FOLLOWING) !== null
+/** Throws an EtcdError if the cluster follows another one, unless `coracle migrate` calls. */
+export function checkWritable(stateMachine: KvStateMachine, call: Call): void {
+  const isFollowing = stateMachine.member(MIGRATION_RECORDS.following) !== null
+  if (isFollowing && call.metadata(PERMIT) === undefined) throw errors.following
 }
 
-/** Throws an EtcdError if the cluster follows another one, unless the copying program calls. */
-export function checkWritable(stateMachine: KvStateMachine, call: Call): void {
-  if (isFollowing(stateMachine) && call.metadata(PERMIT) === undefined) throw errors.following
+/** Throws an EtcdError if the leases were copied to a cluster that cannot keep them from expiring. */
+export function checkRenewable(stateMachine: KvStateMachine): void {
+  for (const { type, memberId } of stateMachine.alarms())
+    if (type === 'corrupt' && freezeOf(BigInt(`0x${memberId}`))?.attempt === 0)
+      throw errors.leasesMoved
+}
+
+/** Whether the history must stay equal to that of another cluster. */
+export function isCopy(stateMachine: KvStateMachine): boolean {
+  const { phase } = migrationOf(stateMachine)
+  return phase === 'copied' || phase === 'following'
+}
+
+/** What an operator must know of an unfinished migration into this cluster; null if there is none. */
+export function describeMigration(stateMachine: KvStateMachine): string | null {
+  switch (migrationOf(stateMachine).phase) {
+    case 'following':
+      return 'unfinished migration: the cluster follows another one, and rejects writes until `coracle migrate --switch`'
+    case 'switched':
+      return 'unfinished migration: copied leases do not expire until the old cluster is stopped and `coracle migrate --finish` has run'
+    case 'none':
+    case 'copied':
+    case 'finished':
+      return null
+  }
 }

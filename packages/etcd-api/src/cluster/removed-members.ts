@@ -2,10 +2,11 @@
  * Removes the published attributes and the alarms of removed members: the members themselves can no
  * longer do it. The leader retries until it succeeds, whichever leader removed the member.
  */
-import { encodeCommand } from '@coracle/kv-state-machine'
+import { encodeCommand, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
 import type { NodeId } from '@coracle/raft-core'
 import type { ServiceContext } from '../call/context.ts'
-import { FOLLOWING } from '../call/following.ts'
+
+const NOT_MEMBERS: ReadonlySet<string> = new Set(Object.values(MIGRATION_RECORDS))
 
 /** Checks once per election timeout for data of former members. */
 export function removeMemberData(context: ServiceContext): Disposable {
@@ -40,7 +41,7 @@ function formerMembers({ options: { node, stateMachine } }: ServiceContext): rea
   const gone = new Set(membership.removed.map(({ id }) => id))
   // An alarm about an id that was never a member must be cleared manually.
   return [
-    ...published.filter((id) => !present.has(id) && id !== FOLLOWING),
+    ...published.filter((id) => !present.has(id) && !NOT_MEMBERS.has(id)),
     ...alarmed.filter((id) => gone.has(id) && !published.includes(id)),
   ]
 }

@@ -47,6 +47,9 @@ const PATHS: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.Auth/RoleRevokePermission': ['/auth/role/revoke'],
   // An extension, like the service.
   '/coracle.Migration/Follow': ['/migration/follow'],
+  '/coracle.Migration/State': ['/migration/state'],
+  '/coracle.Migration/Transition': ['/migration/transition'],
+  '/coracle.Migration/Replay': ['/migration/replay'],
   '/v3lockpb.Lock/Lock': ['/lock/lock'],
   '/v3lockpb.Lock/Unlock': ['/lock/unlock'],
   '/v3electionpb.Election/Campaign': ['/election/campaign'],

@@ -9,12 +9,13 @@
  */
 import {
   encodeCommand,
+  isLeaseHeld,
   type KvCommand,
   type KvResult,
   type LeaseCheckpoint,
+  migrationOf,
 } from '@coracle/kv-state-machine'
 import type { Term } from '@coracle/raft-core'
-import { isFollowing } from '../call/following.ts'
 import type { ResolvedOptions } from '../call/settings.ts'
 import { type DueQueue, dueQueue } from './due-queue.ts'
 import type { LeaseDeadlines, TimedLease } from './lease-deadlines.ts'
@@ -69,6 +70,7 @@ class LeaderExpiry implements LeaseExpiry {
   /** The term in which this member leads and for which the queue is filled; null if it does not lead. */
   #term: Term | null = null
   #lastCheck: number
+  #wasMigrating = false
   #running: Promise<void> | null = null
   #isClosed = false
 
@@ -101,9 +103,12 @@ class LeaderExpiry implements LeaseExpiry {
     this.#lastCheck = now
     const { node, stateMachine } = this.#options
     const { role, term } = node.status()
-    // Clients renew their leases at the followed cluster.
-    if (role !== 'leader' || isFollowing(stateMachine)) return this.#stopLeading()
-    if (term !== this.#term || wasPaused) this.#startLeading(term)
+    if (role !== 'leader') return this.#stopLeading()
+    // A migration that finishes renews the leases that it held. One that is dropped does not.
+    const isMigrating = migrationOf(stateMachine).phase !== 'none'
+    const isDropped = this.#wasMigrating && !isMigrating
+    this.#wasMigrating = isMigrating
+    if (term !== this.#term || wasPaused || isDropped) this.#startLeading(term)
     if (this.#running !== null) return
     const work = this.#takeDue(now)
     if (work.expired.length === 0 && work.checkpoints.length === 0) return
@@ -138,12 +143,16 @@ class LeaderExpiry implements LeaseExpiry {
 
   #schedule(id: bigint): void {
     const timed = this.#deadlines.get(id)
-    if (timed === null) return this.#unschedule(id)
+    if (timed === null || this.#isHeld(timed)) return this.#unschedule(id)
     const now = this.#options.environment.now()
     const interval = Math.min((timed.deadline - now) / 2, MAX_CHECKPOINT_MS)
     const checkpointAt = interval < MIN_CHECKPOINT_MS ? Infinity : now + interval
     this.#schedules.set(id, { renewal: timed.lease.renewal, checkpointAt })
     this.#queue.set(id, Math.min(checkpointAt, timed.deadline))
+  }
+
+  #isHeld({ lease }: TimedLease): boolean {
+    return isLeaseHeld(migrationOf(this.#options.stateMachine), lease)
   }
 
   #unschedule(id: bigint): void {
@@ -162,7 +171,8 @@ class LeaderExpiry implements LeaseExpiry {
       const schedule = this.#schedules.get(id)
       if (timed === null || schedule === undefined) continue
       const { lease, deadline } = timed
-      if (deadline <= now) expired.push(timed)
+      if (this.#isHeld(timed)) this.#unschedule(id)
+      else if (deadline <= now) expired.push(timed)
       else {
         const isCheckpointDue = schedule.renewal === lease.renewal && schedule.checkpointAt <= now
         const remainingTtl = Math.ceil((deadline - now) / 1_000)

@@ -1,12 +1,12 @@
 /** etcdserverpb.Lease: grant, revocation, keep-alive and remaining time of leases. */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { encodeCommand } from '@coracle/kv-state-machine'
+import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine'
 import type { Permit } from '../auth/authorization.ts'
 import { respondInOrder } from '../call/respond-in-order.ts'
 import type { Call, Cancellable, DuplexCall } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
-import { checkWritable } from '../call/following.ts'
+import { checkRenewable, checkWritable } from '../call/following.ts'
 import { duplex, type Method, unary } from '../call/method.ts'
 import { outcome } from '../call/outcome.ts'
 import { quota } from '../maintenance/quota.ts'
@@ -108,7 +108,10 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
     ID,
   }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
     const header = context.header(context.options.stateMachine.revision)
-    return { header, ID, TTL: await batches.renew(toBigInt(ID)) }
+    const TTL = await batches.renew(toBigInt(ID))
+    // Only now has this member applied every alarm that precedes the renewal.
+    checkRenewable(context.options.stateMachine)
+    return { header, ID, TTL }
   }
   return (call: KeepAliveCall, permit: Permit<wire.LeaseKeepAliveRequest>): void => {
     respondInOrder(call, (request) => {
@@ -141,6 +144,7 @@ function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
 
 /** In whole seconds, without the grace period after a leader change, which clients must not rely on. */
 function remainingSeconds(context: ServiceContext, { lease, deadline }: TimedLease): number {
+  if (isLeaseHeld(migrationOf(context.options.stateMachine), lease)) return lease.ttl
   const remaining = Math.trunc((deadline - context.options.environment.now()) / 1_000)
   return Math.min(Math.max(remaining, 0), lease.ttl)
 }

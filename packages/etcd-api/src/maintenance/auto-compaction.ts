@@ -5,6 +5,7 @@
  */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../call/context.ts'
+import { isCopy } from '../call/following.ts'
 
 /** The history to retain: a period, or a number of revisions. */
 export type AutoCompaction =
@@ -34,7 +35,7 @@ export function autoCompactor(context: ServiceContext, policy: AutoCompaction): 
     const revision = target.next(environment.now(), stateMachine.revision)
     const { leader } = context.leadership
     if (leader === null || leader !== context.options.node.status().id || isRunning) return
-    if (revision <= Math.max(stateMachine.compactRevision, 0)) return
+    if (revision <= Math.max(stateMachine.compactRevision, 0) || isCopy(stateMachine)) return
     // If it fails, the next check compacts as much and more.
     compact(revision).catch(() => {})
   }

@@ -14,6 +14,7 @@ import type { CooperativeKvStateMachine } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
+import { describeMigration } from '../call/following.ts'
 import { type Method, serverStream, unary } from '../call/method.ts'
 import { succeeded } from '../call/outcome.ts'
 import { yieldToEventLoop } from '../call/sleep.ts'
@@ -56,6 +57,7 @@ function statusOf(context: ServiceContext): Init<StatusResponse> {
   context.leadership.observe(status)
   const noLeader = status.leader === null ? [errors.noLeader.message] : []
   const diskFull = isDiskFull() ? ['no space left on the disk of this member'] : []
+  const migration = describeMigration(stateMachine) ?? []
   const { downgradeTarget } = stateMachine
   return {
     header: context.header(stateMachine.revision),
@@ -65,7 +67,9 @@ function statusOf(context: ServiceContext): Init<StatusResponse> {
     raftIndex: status.commitIndex,
     raftTerm: status.term,
     raftAppliedIndex: status.appliedIndex,
-    errors: [...noLeader, ...diskFull, ...stateMachine.alarms().map(describeAlarm)],
+    errors: [...noLeader, ...diskFull, ...stateMachine.alarms().map(describeAlarm)].concat(
+      migration,
+    ),
     dbSizeInUse: stateMachine.sizeInUse,
     isLearner: context.leadership.learner,
     storageVersion: ETCD_STORAGE_VERSION,

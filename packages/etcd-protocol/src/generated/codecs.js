@@ -13038,6 +13038,548 @@ export const coracle = ($root.coracle = (() => {
     return FollowResponse
   })()
 
+  coracle.MigrationStateRequest = (function () {
+    const MigrationStateRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    MigrationStateRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    MigrationStateRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.MigrationStateRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        reader.skipType(tag & 7, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return MigrationStateRequest
+  })()
+
+  coracle.MigrationState = (function () {
+    const MigrationState = function (properties) {
+      this.source_urls = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    MigrationState.prototype.header = null
+    MigrationState.prototype.phase = ''
+    MigrationState.prototype.epoch = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    MigrationState.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    MigrationState.prototype.source = ''
+    MigrationState.prototype.source_urls = $util.emptyArray
+
+    MigrationState.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.header != null && $Object.hasOwnProperty.call(message, 'header'))
+        $root.etcdserverpb.ResponseHeader.encode(
+          message.header,
+          writer.uint32(10).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (
+        message.phase != null &&
+        $Object.hasOwnProperty.call(message, 'phase') &&
+        message.phase !== ''
+      )
+        writer.uint32(18).string(message.phase)
+      if (
+        message.epoch != null &&
+        $Object.hasOwnProperty.call(message, 'epoch') &&
+        (typeof message.epoch === 'object'
+          ? message.epoch.low || message.epoch.high
+          : message.epoch !== 0)
+      )
+        writer.uint32(24).int64(message.epoch)
+      if (
+        message.revision != null &&
+        $Object.hasOwnProperty.call(message, 'revision') &&
+        (typeof message.revision === 'object'
+          ? message.revision.low || message.revision.high
+          : message.revision !== 0)
+      )
+        writer.uint32(32).int64(message.revision)
+      if (
+        message.source != null &&
+        $Object.hasOwnProperty.call(message, 'source') &&
+        message.source !== ''
+      )
+        writer.uint32(42).string(message.source)
+      if (message.source_urls != null && message.source_urls.length)
+        for (let i = 0; i < message.source_urls.length; ++i)
+          writer.uint32(50).string(message.source_urls[i])
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    MigrationState.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.MigrationState()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            message.header = $root.etcdserverpb.ResponseHeader.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.header,
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.phase = value
+            else delete message.phase
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.epoch = value
+            else delete message.epoch
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revision = value
+            else delete message.revision
+            continue
+          }
+          case 5: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.source = value
+            else delete message.source
+            continue
+          }
+          case 6: {
+            if (wireType !== 2) break
+            if (!(message.source_urls && message.source_urls.length)) message.source_urls = []
+            message.source_urls.push(reader.stringVerify())
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return MigrationState
+  })()
+
+  coracle.TransitionRequest = (function () {
+    const TransitionRequest = function (properties) {
+      this.source_urls = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    TransitionRequest.prototype.phase = ''
+    TransitionRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    TransitionRequest.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    TransitionRequest.prototype.source = ''
+    TransitionRequest.prototype.source_urls = $util.emptyArray
+
+    TransitionRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.phase != null &&
+        $Object.hasOwnProperty.call(message, 'phase') &&
+        message.phase !== ''
+      )
+        writer.uint32(10).string(message.phase)
+      if (
+        message.epoch != null &&
+        $Object.hasOwnProperty.call(message, 'epoch') &&
+        (typeof message.epoch === 'object'
+          ? message.epoch.low || message.epoch.high
+          : message.epoch !== 0)
+      )
+        writer.uint32(16).int64(message.epoch)
+      if (
+        message.revision != null &&
+        $Object.hasOwnProperty.call(message, 'revision') &&
+        (typeof message.revision === 'object'
+          ? message.revision.low || message.revision.high
+          : message.revision !== 0)
+      )
+        writer.uint32(24).int64(message.revision)
+      if (
+        message.source != null &&
+        $Object.hasOwnProperty.call(message, 'source') &&
+        message.source !== ''
+      )
+        writer.uint32(34).string(message.source)
+      if (message.source_urls != null && message.source_urls.length)
+        for (let i = 0; i < message.source_urls.length; ++i)
+          writer.uint32(42).string(message.source_urls[i])
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    TransitionRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.TransitionRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.phase = value
+            else delete message.phase
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.epoch = value
+            else delete message.epoch
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revision = value
+            else delete message.revision
+            continue
+          }
+          case 4: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.source = value
+            else delete message.source
+            continue
+          }
+          case 5: {
+            if (wireType !== 2) break
+            if (!(message.source_urls && message.source_urls.length)) message.source_urls = []
+            message.source_urls.push(reader.stringVerify())
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return TransitionRequest
+  })()
+
+  coracle.ReplayRequest = (function () {
+    const ReplayRequest = function (properties) {
+      this.granted = []
+      this.events = []
+      this.ended = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ReplayRequest.prototype.granted = $util.emptyArray
+    ReplayRequest.prototype.events = $util.emptyArray
+    ReplayRequest.prototype.ended = $util.emptyArray
+    ReplayRequest.prototype.fragment = false
+
+    ReplayRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.granted != null && message.granted.length)
+        for (let i = 0; i < message.granted.length; ++i)
+          $root.etcdserverpb.LeaseGrantRequest.encode(
+            message.granted[i],
+            writer.uint32(10).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.events != null && message.events.length)
+        for (let i = 0; i < message.events.length; ++i)
+          $root.mvccpb.Event.encode(
+            message.events[i],
+            writer.uint32(18).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.ended != null && message.ended.length)
+        for (let i = 0; i < message.ended.length; ++i)
+          $root.etcdserverpb.LeaseRevokeRequest.encode(
+            message.ended[i],
+            writer.uint32(26).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (
+        message.fragment != null &&
+        $Object.hasOwnProperty.call(message, 'fragment') &&
+        message.fragment !== false
+      )
+        writer.uint32(32).bool(message.fragment)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ReplayRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ReplayRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if (!(message.granted && message.granted.length)) message.granted = []
+            message.granted.push(
+              $root.etcdserverpb.LeaseGrantRequest.decode(
+                reader,
+                reader.size(),
+                $undefined,
+                _depth + 1,
+              ),
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if (!(message.events && message.events.length)) message.events = []
+            message.events.push(
+              $root.mvccpb.Event.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 3: {
+            if (wireType !== 2) break
+            if (!(message.ended && message.ended.length)) message.ended = []
+            message.ended.push(
+              $root.etcdserverpb.LeaseRevokeRequest.decode(
+                reader,
+                reader.size(),
+                $undefined,
+                _depth + 1,
+              ),
+            )
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if ((value = reader.bool())) message.fragment = value
+            else delete message.fragment
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ReplayRequest
+  })()
+
+  coracle.ReplayResponse = (function () {
+    const ReplayResponse = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ReplayResponse.prototype.header = null
+
+    ReplayResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.header != null && $Object.hasOwnProperty.call(message, 'header'))
+        $root.etcdserverpb.ResponseHeader.encode(
+          message.header,
+          writer.uint32(10).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ReplayResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ReplayResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            message.header = $root.etcdserverpb.ResponseHeader.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.header,
+            )
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ReplayResponse
+  })()
+
   return coracle
 })())
 
@@ -13185,4 +13727,9 @@ export const codecs = {
   'grpc.reflection.v1alpha.ErrorResponse': grpc.reflection.v1alpha.ErrorResponse,
   'coracle.FollowRequest': coracle.FollowRequest,
   'coracle.FollowResponse': coracle.FollowResponse,
+  'coracle.MigrationStateRequest': coracle.MigrationStateRequest,
+  'coracle.MigrationState': coracle.MigrationState,
+  'coracle.TransitionRequest': coracle.TransitionRequest,
+  'coracle.ReplayRequest': coracle.ReplayRequest,
+  'coracle.ReplayResponse': coracle.ReplayResponse,
 }

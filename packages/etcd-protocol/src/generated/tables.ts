@@ -435,6 +435,30 @@ export const METHODS: readonly MethodSchema[] = [
     requestStream: false,
     responseStream: false,
   },
+  {
+    service: 'coracle.Migration',
+    method: 'State',
+    requestType: 'coracle.MigrationStateRequest',
+    responseType: 'coracle.MigrationState',
+    requestStream: false,
+    responseStream: false,
+  },
+  {
+    service: 'coracle.Migration',
+    method: 'Transition',
+    requestType: 'coracle.TransitionRequest',
+    responseType: 'coracle.MigrationState',
+    requestStream: false,
+    responseStream: false,
+  },
+  {
+    service: 'coracle.Migration',
+    method: 'Replay',
+    requestType: 'coracle.ReplayRequest',
+    responseType: 'coracle.ReplayResponse',
+    requestStream: true,
+    responseStream: true,
+  },
 ]
 
 /** The fields of each message, by its full name. */
@@ -1048,6 +1072,29 @@ export const MESSAGES: Readonly<Record<string, readonly FieldSchema[]>> = {
   ],
   'coracle.FollowRequest': [{ name: 'following', number: 1, type: 'bool' }],
   'coracle.FollowResponse': [{ name: 'header', number: 1, type: 'etcdserverpb.ResponseHeader' }],
+  'coracle.MigrationStateRequest': [],
+  'coracle.MigrationState': [
+    { name: 'header', number: 1, type: 'etcdserverpb.ResponseHeader' },
+    { name: 'phase', number: 2, type: 'string' },
+    { name: 'epoch', number: 3, type: 'int64' },
+    { name: 'revision', number: 4, type: 'int64' },
+    { name: 'source', number: 5, type: 'string' },
+    { name: 'source_urls', number: 6, type: 'string', repeated: true },
+  ],
+  'coracle.TransitionRequest': [
+    { name: 'phase', number: 1, type: 'string' },
+    { name: 'epoch', number: 2, type: 'int64' },
+    { name: 'revision', number: 3, type: 'int64' },
+    { name: 'source', number: 4, type: 'string' },
+    { name: 'source_urls', number: 5, type: 'string', repeated: true },
+  ],
+  'coracle.ReplayRequest': [
+    { name: 'granted', number: 1, type: 'etcdserverpb.LeaseGrantRequest', repeated: true },
+    { name: 'events', number: 2, type: 'mvccpb.Event', repeated: true },
+    { name: 'ended', number: 3, type: 'etcdserverpb.LeaseRevokeRequest', repeated: true },
+    { name: 'fragment', number: 4, type: 'bool' },
+  ],
+  'coracle.ReplayResponse': [{ name: 'header', number: 1, type: 'etcdserverpb.ResponseHeader' }],
 }
 
 /** The numbers of each enum by their names, by its full name. */
@@ -1351,14 +1398,22 @@ export const FILES: readonly FileSchema[] = [
   },
   {
     name: 'coracle.proto',
-    dependencies: ['etcdserverpb.proto'],
+    dependencies: ['etcdserverpb.proto', 'mvccpb.proto'],
     symbols: [
       'coracle.Migration',
       'coracle.Migration.Follow',
+      'coracle.Migration.State',
+      'coracle.Migration.Transition',
+      'coracle.Migration.Replay',
       'coracle.FollowRequest',
       'coracle.FollowResponse',
+      'coracle.MigrationStateRequest',
+      'coracle.MigrationState',
+      'coracle.TransitionRequest',
+      'coracle.ReplayRequest',
+      'coracle.ReplayResponse',
     ],
     base64:
-      'Cg1jb3JhY2xlLnByb3RvEgdjb3JhY2xlGhJldGNkc2VydmVycGIucHJvdG8iLQoNRm9sbG93UmVxdWVzdBIcCglmb2xsb3dpbmcYASABKAhSCWZvbGxvd2luZyJGCg5Gb2xsb3dSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlcjJGCglNaWdyYXRpb24SOQoGRm9sbG93EhYuY29yYWNsZS5Gb2xsb3dSZXF1ZXN0GhcuY29yYWNsZS5Gb2xsb3dSZXNwb25zZWIGcHJvdG8z',
+      'Cg1jb3JhY2xlLnByb3RvEgdjb3JhY2xlGhJldGNkc2VydmVycGIucHJvdG8aDG12Y2NwYi5wcm90byItCg1Gb2xsb3dSZXF1ZXN0EhwKCWZvbGxvd2luZxgBIAEoCFIJZm9sbG93aW5nIkYKDkZvbGxvd1Jlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIhcKFU1pZ3JhdGlvblN0YXRlUmVxdWVzdCLHAQoOTWlncmF0aW9uU3RhdGUSNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISFAoFcGhhc2UYAiABKAlSBXBoYXNlEhQKBWVwb2NoGAMgASgDUgVlcG9jaBIaCghyZXZpc2lvbhgEIAEoA1IIcmV2aXNpb24SFgoGc291cmNlGAUgASgJUgZzb3VyY2USHwoLc291cmNlX3VybHMYBiADKAlSCnNvdXJjZVVybHMilAEKEVRyYW5zaXRpb25SZXF1ZXN0EhQKBXBoYXNlGAEgASgJUgVwaGFzZRIUCgVlcG9jaBgCIAEoA1IFZXBvY2gSGgoIcmV2aXNpb24YAyABKANSCHJldmlzaW9uEhYKBnNvdXJjZRgEIAEoCVIGc291cmNlEh8KC3NvdXJjZV91cmxzGAUgAygJUgpzb3VyY2VVcmxzIsUBCg1SZXBsYXlSZXF1ZXN0EjkKB2dyYW50ZWQYASADKAsyHy5ldGNkc2VydmVycGIuTGVhc2VHcmFudFJlcXVlc3RSB2dyYW50ZWQSJQoGZXZlbnRzGAIgAygLMg0ubXZjY3BiLkV2ZW50UgZldmVudHMSNgoFZW5kZWQYAyADKAsyIC5ldGNkc2VydmVycGIuTGVhc2VSZXZva2VSZXF1ZXN0UgVlbmRlZBIaCghmcmFnbWVudBgEIAEoCFIIZnJhZ21lbnQiRgoOUmVwbGF5UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIyigIKCU1pZ3JhdGlvbhI5CgZGb2xsb3cSFi5jb3JhY2xlLkZvbGxvd1JlcXVlc3QaFy5jb3JhY2xlLkZvbGxvd1Jlc3BvbnNlEkAKBVN0YXRlEh4uY29yYWNsZS5NaWdyYXRpb25TdGF0ZVJlcXVlc3QaFy5jb3JhY2xlLk1pZ3JhdGlvblN0YXRlEkEKClRyYW5zaXRpb24SGi5jb3JhY2xlLlRyYW5zaXRpb25SZXF1ZXN0GhcuY29yYWNsZS5NaWdyYXRpb25TdGF0ZRI9CgZSZXBsYXkSFi5jb3JhY2xlLlJlcGxheVJlcXVlc3QaFy5jb3JhY2xlLlJlcGxheVJlc3BvbnNlKAEwAWIGcHJvdG8z',
   },
 ]

@@ -767,6 +767,47 @@ export interface FollowResponse {
   readonly header: ResponseHeader | null
 }
 
+export interface MigrationStateRequest {}
+
+export interface MigrationState {
+  readonly header: ResponseHeader | null
+  /** none, copied, following, switched or finished. */
+  readonly phase: string
+  /** The number of transitions so far. */
+  readonly epoch: Int64
+  /** The revision at the last transition. */
+  readonly revision: Int64
+  /** The cluster ID of the source in hexadecimal, and the client URLs of its members. */
+  readonly source: string
+  readonly source_urls: readonly string[]
+}
+
+export interface TransitionRequest {
+  /** following, switched or finished. */
+  readonly phase: string
+  /** The current epoch. */
+  readonly epoch: Int64
+  /** The current revision, or 0 for any. */
+  readonly revision: Int64
+  readonly source: string
+  readonly source_urls: readonly string[]
+}
+
+export interface ReplayRequest {
+  /** Leases to create before the events, or whose TTL is corrected. */
+  readonly granted: readonly LeaseGrantRequest[]
+  /** All events of consecutive revisions, as a watch of all keys delivers them. */
+  readonly events: readonly Event[]
+  /** Leases to remove after the events, unless they have keys. */
+  readonly ended: readonly LeaseRevokeRequest[]
+  /** The batch continues in the next message. */
+  readonly fragment: boolean
+}
+
+export interface ReplayResponse {
+  readonly header: ResponseHeader | null
+}
+
 /** Every message, by its full name. */
 export interface Messages {
   readonly 'mvccpb.KeyValue': KeyValue
@@ -907,6 +948,11 @@ export interface Messages {
   readonly 'grpc.reflection.v1alpha.ErrorResponse': ErrorResponse
   readonly 'coracle.FollowRequest': FollowRequest
   readonly 'coracle.FollowResponse': FollowResponse
+  readonly 'coracle.MigrationStateRequest': MigrationStateRequest
+  readonly 'coracle.MigrationState': MigrationState
+  readonly 'coracle.TransitionRequest': TransitionRequest
+  readonly 'coracle.ReplayRequest': ReplayRequest
+  readonly 'coracle.ReplayResponse': ReplayResponse
 }
 
 /** Every method, by its path. */
@@ -1079,4 +1125,7 @@ export interface Methods {
     response: ServerReflectionResponse
   }
   readonly 'coracle.Migration/Follow': { request: FollowRequest; response: FollowResponse }
+  readonly 'coracle.Migration/State': { request: MigrationStateRequest; response: MigrationState }
+  readonly 'coracle.Migration/Transition': { request: TransitionRequest; response: MigrationState }
+  readonly 'coracle.Migration/Replay': { request: ReplayRequest; response: ReplayResponse }
 }

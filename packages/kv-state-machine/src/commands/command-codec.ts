@@ -41,6 +41,8 @@ const FORMAT = 1
 const ATTRIBUTED = 2
 /** The first byte of a command proposed by a member itself; an encoded command follows. */
 const OWN = 3
+/** The first byte of a command of a migration, which has a codec of its own. */
+export const MIGRATION = 4
 
 const COMMANDS = [
   'put',
@@ -435,12 +437,12 @@ export function readAlarm(reader: Reader): Alarm {
   return { memberId: reader.string(), type: pick(ALARM_TYPES, reader.u8()) }
 }
 
-function writeLeaseGrant(writer: Writer, { id, ttl }: LeaseGrantRequest): void {
+export function writeLeaseGrant(writer: Writer, { id, ttl }: LeaseGrantRequest): void {
   writeLease(writer, id)
   writer.u64(ttl)
 }
 
-function readLeaseGrant(reader: Reader): LeaseGrantRequest {
+export function readLeaseGrant(reader: Reader): LeaseGrantRequest {
   const id = readLease(reader)
   const ttl = reader.u64()
   if (id === 0n || ttl === 0) throw new CodecError('a lease with id 0 or time to live 0')
@@ -510,7 +512,7 @@ export function readLease(reader: Reader): bigint {
 }
 
 /** Every item takes at least two bytes, which bounds a valid count. */
-function list<T>(reader: Reader, readItem: () => T): T[] {
+export function list<T>(reader: Reader, readItem: () => T): T[] {
   return Array.from({ length: reader.count(2) }, readItem)
 }
 
@@ -520,7 +522,7 @@ function readFlags(reader: Reader, known: number): number {
   return flags
 }
 
-function pick<T>(values: readonly T[], index: number): T {
+export function pick<T>(values: readonly T[], index: number): T {
   const value = values[index]
   if (value === undefined) throw new CodecError(`unknown kind ${index}`)
   return value

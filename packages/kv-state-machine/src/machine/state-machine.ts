@@ -14,7 +14,7 @@ import {
   forgetMembers,
   setDowngrade,
 } from '../cluster/cluster-state.ts'
-import { decodeCommand, identityOf } from '../commands/command-codec.ts'
+import { decodeCommand, identityOf, MIGRATION } from '../commands/command-codec.ts'
 import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
 import type { KvContents } from '../snapshot/contents.ts'
 import { type KvState, readSnapshot } from '../snapshot/snapshot-codec.ts'
@@ -63,6 +63,7 @@ import type {
   TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
+import { applyMigration, type MigratingMachine } from '../migration/migration-commands.ts'
 import { WatchHub } from '../watch/watch-hub.ts'
 import type { WatchCounts, WatchStream, WatchStreamOptions } from '../watch/watch.ts'
 import { type WorkObserver, WorkObservers } from './work-observers.ts'
@@ -165,6 +166,7 @@ export class KvMachine implements KvStateMachine {
 
   /** Applies the command, or returns the task that does. */
   #apply(command: Command): KvResult | Task<KvResult> {
+    if (command.data[0] === MIGRATION) return applyMigration(this.#migrating(command), command.data)
     const decoded = tryDecode(command.data)
     if (decoded === null) return failure('UNKNOWN_COMMAND')
     this.#notifyApplied = this.#workObservers.begin(decoded)
@@ -181,6 +183,18 @@ export class KvMachine implements KvStateMachine {
     return mayBeLarge(this.#store, decoded)
       ? this.#completeTask(this.#isolate(outcome))
       : this.#complete(finish(outcome))
+  }
+
+  #migrating(command: Command): MigratingMachine {
+    return {
+      store: this.#store,
+      leaseObserver: this.#leaseObservers,
+      cluster: () => this.#cluster,
+      setCluster: (cluster) => {
+        this.#cluster = cluster
+      },
+      apply: (data) => this.#apply({ ...command, data }),
+    }
   }
 
   *#completeTask(task: Task<KvResult>): Task<KvResult> {

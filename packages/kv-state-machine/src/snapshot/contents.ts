@@ -22,6 +22,8 @@ export interface KvContents {
   readonly compactRevision: number
   readonly auth: AuthState
   readonly alarms: readonly Alarm[]
+  /** The phase of a migration in which a cluster with these contents begins. Default: none. */
+  readonly migration?: 'copied' | 'following' | undefined
   /** Ordered by id. */
   leases(): MaybePromise<readonly Lease[]>
   /**

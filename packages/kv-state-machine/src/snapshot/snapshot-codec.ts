@@ -17,6 +17,7 @@ import {
   writeLease,
   writeMember,
 } from '../commands/command-codec.ts'
+import { NO_MIGRATION, withMigration } from '../migration/migration-state.ts'
 import { crc32c } from '../bytes/crc32c.ts'
 
 /**
@@ -71,7 +72,12 @@ export async function* encodeSnapshot(
   loadAuth(contents.auth)
   const leases = await contents.leases()
   const renewals = leases.reduce((most, { renewal }) => Math.max(most, renewal), 0)
-  const cluster = { ...EMPTY_CLUSTER, alarms: contents.alarms.toSorted(byMember) }
+  const { migration: phase, revision } = contents
+  const start =
+    phase === undefined
+      ? EMPTY_CLUSTER
+      : withMigration(EMPTY_CLUSTER, { ...NO_MIGRATION, phase, revision, copiedRenewal: renewals })
+  const cluster = { ...start, alarms: contents.alarms.toSorted(byMember) }
   const checked = { ...contents, leases: () => leases, changes: () => checkedChanges(contents) }
   yield* writeSnapshot(checked, { cluster, renewals }, synchronous)
 }

@@ -99,17 +99,20 @@ export class Leases {
     this.#before = null
   }
 
-  grant(id: bigint, ttl: number): Lease {
-    this.#renewals += 1
-    return this.#set({ id, ttl, remainingTtl: ttl, renewal: this.#renewals })
+  /** A number above that of every grant and renewal so far. */
+  nextRenewal(): number {
+    return ++this.#renewals
+  }
+
+  grant(id: bigint, ttl: number, renewal: number = this.nextRenewal()): Lease {
+    return this.#set({ id, ttl, remainingTtl: ttl, renewal })
   }
 
   /** Restarts the time to live. Returns null if the lease does not exist. */
   renew(id: bigint): Lease | null {
     const lease = this.#leases.get(id)
     if (lease === undefined) return null
-    this.#renewals += 1
-    return this.#set({ ...lease, remainingTtl: lease.ttl, renewal: this.#renewals })
+    return this.#set({ ...lease, remainingTtl: lease.ttl, renewal: this.nextRenewal() })
   }
 
   /** Ignores a checkpoint that does not reduce the remaining time. */

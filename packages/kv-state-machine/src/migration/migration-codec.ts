@@ -1,0 +1,168 @@
+/** The commands of a migration, and their encoding in the log. */
+import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
+import { crc32c } from '../bytes/crc32c.ts'
+import {
+  encodeCommand,
+  list,
+  MIGRATION,
+  ownCommand,
+  pick,
+  readLease,
+  readLeaseGrant,
+  readStrings,
+  writeLease,
+  writeLeaseGrant,
+  writeStrings,
+} from '../commands/command-codec.ts'
+import type { LeaseGrantRequest, Operation } from '../commands/types.ts'
+
+/** Enters a phase, unless the migration has another epoch or the store another revision. */
+export interface MigrationTransition {
+  readonly type: 'transition'
+  readonly phase: 'following' | 'switched' | 'finished'
+  readonly epoch: number
+  /** 0: any. */
+  readonly revision: number
+  readonly source: string
+  readonly sourceUrls: readonly string[]
+}
+
+/** Changes of the source. They take effect in the order of the fields. */
+export interface MigrationReplay {
+  readonly type: 'replay'
+  /** Leases to create, or whose time to live is corrected. */
+  readonly granted: readonly LeaseGrantRequest[]
+  /** The revision that the store must have if there are `revisions`. */
+  readonly after: number
+  /** The puts and deletions of each of the next revisions. */
+  readonly revisions: readonly (readonly Operation[])[]
+  /** Leases to remove. One with keys stays. */
+  readonly ended: readonly bigint[]
+}
+
+/** A replay whose revisions are encoded transactions. */
+export interface LoggedReplay extends Omit<MigrationReplay, 'revisions'> {
+  readonly revisions: readonly Uint8Array[]
+}
+
+/** A piece of an encoded command. */
+export interface Part {
+  readonly type: 'part'
+  /** Of the whole command: tells its parts from those of another. */
+  readonly checksum: number
+  readonly index: number
+  readonly count: number
+  readonly bytes: Uint8Array
+}
+
+export type LoggedCommand = MigrationTransition | LoggedReplay | Part
+
+const TYPES = ['transition', 'replay', 'part'] as const
+const PHASES = ['following', 'switched', 'finished'] as const
+const PART_HEADER_BYTES = 18
+
+/**
+ * Encodes a command as log entries of at most `maxBytes`, to be proposed one after the other. It takes
+ * effect with the last one, without a permission check. The result of each is a failure, or that of a
+ * transaction that tells whether the conditions held. Throws a RangeError if `maxBytes` is below 19.
+ */
+export function encodeMigrationCommand(
+  command: MigrationTransition | MigrationReplay,
+  maxBytes: number,
+): readonly Uint8Array[] {
+  const partBytes = maxBytes - PART_HEADER_BYTES
+  if (!(partBytes >= 1))
+    throw new RangeError(`maxBytes must exceed ${PART_HEADER_BYTES}: ${maxBytes}`)
+  const whole = encode(
+    command.type === 'replay'
+      ? { ...command, revisions: command.revisions.map(encodeRevision) }
+      : command,
+  )
+  if (whole.length <= maxBytes) return [whole]
+  const checksum = crc32c(whole)
+  const count = Math.ceil(whole.length / partBytes)
+  return Array.from({ length: count }, (_, index) => {
+    const bytes = whole.subarray(index * partBytes, (index + 1) * partBytes)
+    return encode({ type: 'part', checksum, index, count, bytes })
+  })
+}
+
+/** Null unless the bytes are exactly one command of a migration. */
+export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand | null {
+  if (bytes[0] !== MIGRATION) return null
+  try {
+    const reader = new Reader(bytes.subarray(1))
+    const command = read(reader)
+    reader.end()
+    return command
+  } catch (error) {
+    if (error instanceof CodecError) return null
+    throw error
+  }
+}
+
+function encodeRevision(success: readonly Operation[]): Uint8Array {
+  return ownCommand(encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } }))
+}
+
+function encode(command: LoggedCommand): Uint8Array {
+  const writer = new Writer(128)
+  writer.u8(MIGRATION)
+  writer.u8(TYPES.indexOf(command.type))
+  switch (command.type) {
+    case 'transition':
+      writer.u8(PHASES.indexOf(command.phase))
+      writer.u64(command.epoch)
+      writer.u64(command.revision)
+      writer.string(command.source)
+      writeStrings(writer, command.sourceUrls)
+      break
+    case 'replay':
+      writer.u32(command.granted.length)
+      for (const lease of command.granted) writeLeaseGrant(writer, lease)
+      writer.u64(command.after)
+      writer.u32(command.revisions.length)
+      for (const revision of command.revisions) writer.bytes(revision)
+      writer.u32(command.ended.length)
+      for (const id of command.ended) writeLease(writer, id)
+      break
+    case 'part':
+      writer.u32(command.checksum)
+      writer.u32(command.index)
+      writer.u32(command.count)
+      writer.bytes(command.bytes)
+      break
+  }
+  return writer.finish()
+}
+
+function read(reader: Reader): LoggedCommand {
+  const type = pick(TYPES, reader.u8())
+  switch (type) {
+    case 'transition':
+      return {
+        type,
+        phase: pick(PHASES, reader.u8()),
+        epoch: reader.u64(),
+        revision: reader.u64(),
+        source: reader.string(),
+        sourceUrls: readStrings(reader),
+      }
+    case 'replay':
+      return {
+        type,
+        granted: list(reader, () => readLeaseGrant(reader)),
+        after: reader.u64(),
+        revisions: list(reader, () => reader.bytes()),
+        ended: list(reader, () => readLease(reader)),
+      }
+    case 'part':
+      return {
+        type,
+        checksum: reader.u32(),
+        index: reader.u32(),
+        count: reader.u32(),
+        bytes: reader.bytes(),
+      }
+  }
+}

@@ -1,0 +1,153 @@
+/** Applies the commands of a migration. Each has conditions, so a repeated one changes no key. */
+import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
+import { failure } from '../commands/failure.ts'
+import type { KvResult, LeaseGrantRequest } from '../commands/types.ts'
+import { inOrder } from '../engine/index/leases.ts'
+import { keyOf } from '../engine/key.ts'
+import type { Store } from '../engine/mvcc/store.ts'
+import { type LeaseObserver, renewLeases } from '../lease/lease-commands.ts'
+import { forEach, type Task } from '../tasks/task.ts'
+import {
+  decodeMigrationCommand,
+  type LoggedReplay,
+  type MigrationTransition,
+  type Part,
+} from './migration-codec.ts'
+import {
+  isLeaseHeld,
+  type Migration,
+  MIGRATION_RECORDS,
+  migrationOf,
+  withMigration,
+} from './migration-state.ts'
+
+/** The state machine, as a migration uses it. */
+export interface MigratingMachine {
+  readonly store: Store
+  readonly leaseObserver: LeaseObserver
+  cluster(): ClusterState
+  setCluster(cluster: ClusterState): void
+  /** Applies an encoded command as if it were an entry of its own. */
+  apply(command: Uint8Array): KvResult | Task<KvResult>
+}
+
+export function* applyMigration(machine: MigratingMachine, bytes: Uint8Array): Task<KvResult> {
+  const command = decodeMigrationCommand(bytes)
+  if (command === null) return failure('UNKNOWN_COMMAND')
+  const migration = migrationOf({
+    revision: machine.store.revision,
+    member: (id) => machine.cluster().members.get(id) ?? null,
+  })
+  switch (command.type) {
+    case 'transition':
+      return yield* transition(machine, migration, command)
+    case 'replay':
+      return yield* replay(machine, migration, command)
+    case 'part':
+      return yield* addPart(machine, command)
+  }
+}
+
+function* transition(
+  machine: MigratingMachine,
+  before: Migration,
+  { phase, epoch, revision, source, sourceUrls }: MigrationTransition,
+): Task<KvResult> {
+  const { store, leaseObserver } = machine
+  const isCurrent = epoch === before.epoch && (revision === 0 || revision === store.revision)
+  if (!isCurrent) return resultOf(store, false)
+  const copiedRenewal = store.leases.nextRenewal()
+  const after = {
+    phase,
+    epoch: epoch + 1,
+    revision: store.revision,
+    source,
+    sourceUrls,
+    copiedRenewal,
+  }
+  machine.setCluster(withMigration(machine.cluster(), after))
+  // The source may have renewed a lease in its last moment.
+  if (phase === 'finished')
+    yield* forEach(yield* inOrder([...store.leases.all()]), (lease) => {
+      if (isLeaseHeld(before, lease)) renewLeases(store, { ids: [lease.id] }, leaseObserver)
+    })
+  return resultOf(store, true)
+}
+
+/** Leases without keys are in no revision, so the last of them arrive after the switch. */
+function* replay(
+  machine: MigratingMachine,
+  migration: Migration,
+  { granted, after, revisions, ended }: LoggedReplay,
+): Task<KvResult> {
+  const { store } = machine
+  const isDue =
+    revisions.length === 0
+      ? migration.phase === 'following' || migration.phase === 'switched'
+      : migration.phase === 'following' && after === store.revision
+  if (!isDue) return resultOf(store, false)
+  yield* forEach(granted, (lease) => copyLease(machine, migration, lease))
+  for (const [at, revision] of revisions.entries()) {
+    const outcome = machine.apply(revision)
+    const result = 'type' in outcome ? outcome : yield* outcome
+    if (result.type === 'failure') return result
+    // A deletion of keys that this store lacks makes no revision.
+    if (store.revision !== after + at + 1) return resultOf(store, false)
+    yield
+  }
+  yield* forEach(ended, (id) => removeLease(machine, migration, id))
+  return resultOf(store, true)
+}
+
+function copyLease(
+  { store, leaseObserver }: MigratingMachine,
+  migration: Migration,
+  { id, ttl }: LeaseGrantRequest,
+): void {
+  const known = store.leases.get(id)
+  if (known !== null && !isLeaseHeld(migration, known)) return
+  const renewal =
+    migration.phase === 'switched' ? migration.copiedRenewal : store.leases.nextRenewal()
+  leaseObserver.renewed(store.leases.grant(id, ttl, renewal))
+}
+
+function removeLease(
+  { store, leaseObserver }: MigratingMachine,
+  migration: Migration,
+  id: bigint,
+): void {
+  const lease = store.leases.get(id)
+  if (lease === null || !isLeaseHeld(migration, lease) || store.leases.keysOf(id).size > 0) return
+  store.leases.remove(id)
+  leaseObserver.ended(id)
+}
+
+/** Parts wait in the replicated state, one character per byte, since a snapshot may fall between two. */
+function* addPart(machine: MigratingMachine, part: Part): Task<KvResult> {
+  const id = MIGRATION_RECORDS.parts
+  const name = `${part.checksum} ${part.count}`
+  const waiting = machine.cluster().members.get(id)
+  const earlier = part.index > 0 && waiting?.name === name ? waiting.clientUrls : []
+  if (part.index !== earlier.length) return resultOf(machine.store, false)
+  const parts = [...earlier, keyOf(part.bytes)]
+  if (parts.length < part.count) {
+    machine.setCluster(publishMember(machine.cluster(), { id, name, clientUrls: parts }))
+    return resultOf(machine.store, true)
+  }
+  machine.setCluster(forgetMembers(machine.cluster(), { ids: [id] }))
+  return yield* applyMigration(machine, yield* joined(parts))
+}
+
+function* joined(parts: readonly string[]): Task<Uint8Array> {
+  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let end = 0
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at++) bytes[end++] = part.charCodeAt(at)
+    yield
+  }
+  return bytes
+}
+
+function resultOf({ revision }: Store, succeeded: boolean): KvResult {
+  return { type: 'txn', succeeded, results: [], revision }
+}
