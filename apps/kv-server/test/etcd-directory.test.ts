@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { writesAfter } from '../src/migration/etcd-log.ts'
+import { entriesAfter } from '../src/migration/directory/etcd-log.ts'
 import { freePorts } from '../src/processes/index.ts'
 import { etcdctl, isInstalled } from './etcdctl.ts'
 import { builtProgram, createCluster, type TestMember } from './members.ts'
@@ -18,11 +18,11 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** Written by etcd 3.4.23: puts at the indexes 5 to 9 and 12, among other entries. */
-test("writes in etcd's log after an index are counted", async () => {
+test("writes in etcd's log after an index are found", async () => {
   const log = gunzipSync(await readFile(new URL('etcd-3.4-log.wal.gz', import.meta.url)))
   await writeFile(join(directory, '0000000000000000-0000000000000000.wal'), log)
-  const counts = [0, 5, 9, 11, 12, 99].map((index) => writesAfter(index, directory))
-  expect(await Promise.all(counts)).toEqual([6, 5, 1, 1, 0, 0])
+  const puts = (await entriesAfter(5, directory)).filter(({ type }) => type === 'put')
+  expect(puts.map(({ index }) => index)).toEqual([6, 7, 8, 9, 12])
 })
 
 function migrate(dataDir: string): { status: number | null; stderr: string } {

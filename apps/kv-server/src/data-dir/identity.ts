@@ -4,9 +4,11 @@ import { chmod, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
+import { quoted } from '../command-line/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import type { Log } from '../log/log.ts'
+import { hasNewEtcdData } from './etcd-data.ts'
 import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
 import { durableDirectory, newNameOf, replaceFile } from './durable.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
@@ -65,6 +67,8 @@ const STATE = 'state'
 /** Generated self-signed certificates. */
 const FIXTURES = 'fixtures'
 const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, newNameOf(name)])
+/** The names in a data directory that make up a member. */
+export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
 const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
 /** Hidden files, and the directory that ext4 creates at the root of a volume. */
 const IGNORED = /^(?:\.|lost\+found$)/
@@ -98,6 +102,17 @@ export async function contentOf(dataDir: string): Promise<readonly string[]> {
   return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
 }
 
+/** The names that no member has made. */
+export function foreignAmong(names: readonly string[]): readonly string[] {
+  return names.filter((name) => name !== FIXTURES && !MEMBER_FILES.includes(name))
+}
+
+/** The ways out of a directory with these names, among them data of both etcd and Coracle. */
+export function howToChooseData(dataDir: string, names: readonly string[]): string {
+  const own = names.filter((name) => MEMBER_FILES.includes(name)).join(', ')
+  return `To serve etcd's data, move ${own} out of the directory, and run \`coracle migrate --data-dir ${quoted(dataDir)}\`. To serve Coracle's, move ${ETCD_MEMBER} out of it`
+}
+
 /**
  * Creates the directory if it does not exist, and checks that it belongs to this member. Resolves with the
  * identity, or null if the member has not started there yet.
@@ -108,13 +123,17 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
     await durableDirectory(dataDir)
     const names = await contentOf(dataDir)
     const isInUse = names.includes(FILE)
-    const foreign = names.filter((name) => ![...OWN, STORAGE, STATE, FIXTURES].includes(name))
+    const foreign = foreignAmong(names)
     // `migrate` keeps the files of etcd.
     const others = names.includes(RESTORED_FILE)
       ? foreign.filter((name) => name !== ETCD_MEMBER)
       : foreign
     const reason = isInUse ? null : await reasonAgainst(dataDir, others)
     if (reason !== null) throw new DirectoryError(`data directory ${dataDir} ${reason}`)
+    if (await hasNewEtcdData(dataDir, log))
+      throw new DirectoryError(
+        `data directory ${dataDir} contains data of etcd that was written after Coracle's data was created. ${howToChooseData(dataDir, names)}`,
+      )
     if (foreign.length > 0)
       log.warn({ 'data-dir': dataDir, files: foreign }, 'found other files in the data directory')
     await restrictAccess(dataDir, log)

@@ -6,18 +6,17 @@ import { Command, type CommanderError } from 'commander'
 import { refusalOf, UsageError } from '../command-line/usage.ts'
 import { codeOf, reasonOf } from '../discovery/endpoints.ts'
 import { explain } from '../log/explain.ts'
-import { addMemberFlags, type MemberFlags } from '../snapshots/member-flags.ts'
+import { addMemberFlags } from '../snapshots/member-flags.ts'
 import { type AccessFlags, accessOf } from './access.ts'
-import { copyCluster } from './copy.ts'
+import { copyCluster } from './directory/copy.ts'
 import { moveClients, release } from './move.ts'
-import { takeOverDirectory } from './take-over.ts'
+import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
 
 const OK = 0
 const FAILED = 1
 
-interface Flags extends MemberFlags, AccessFlags {
+interface Flags extends TakeOverFlags, AccessFlags {
   readonly switch: boolean
-  readonly skipLogCheck: boolean
 }
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
@@ -52,7 +51,7 @@ async function run(flags: Flags): Promise<void> {
       throw new UsageError(
         'migrate needs --data-dir, the directory of a stopped etcd, or --from, the endpoints of a running one; see --help',
       )
-    return takeOverDirectory(flags, { skipLogCheck: flags.skipLogCheck })
+    return takeOverDirectory(flags)
   }
   const from = await accessOf(flags, 'from')
   if (flags.to === undefined) return copyCluster(from, flags)
@@ -80,6 +79,8 @@ function commandLine(): Command {
     .option('--dest-cert <file>', 'client certificate for the new cluster')
     .option('--dest-key <file>', 'key of the client certificate')
     .option('--switch', 'move clients as soon as the new cluster has caught up', false)
+    .option('--wal-dir <path>', 'the log of a stopped etcd, if it ran with this flag')
+    .option('--force-new-cluster', 'take the directory of one member of several', false)
     .option('--skip-log-check', 'take a database that may lack the last writes', false)
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {} })

@@ -13,6 +13,7 @@ export interface MemberFlags {
   readonly initialClusterToken: string
   readonly initialAdvertisePeerUrls?: string
   readonly storage: StorageSettings['storage']
+  readonly follow?: boolean
 }
 
 /** With the names and defaults of etcdutl. */
@@ -30,6 +31,10 @@ export function addMemberFlags(command: Command): Command {
       CLUSTER_FLAGS['initial-cluster-token'].default,
     )
     .option('--initial-advertise-peer-urls <urls>', 'peer URLs of the member')
+    .option(
+      '--follow',
+      'for a live move: reject writes and keep leases until `coracle migrate` switches',
+    )
     .addOption(
       new Option('--storage <kind>', 'storage of the data directory: log files, or LevelDB')
         .choices(['file', 'level'])
@@ -37,7 +42,10 @@ export function addMemberFlags(command: Command): Command {
     )
 }
 
-export interface NewMember extends Pick<RestoreOptions, 'dataDir' | 'beginning' | 'storage'> {
+export interface NewMember extends Pick<
+  RestoreOptions,
+  'dataDir' | 'beginning' | 'storage' | 'migration'
+> {
   /** Describes the member in messages. */
   readonly text: string
 }
@@ -54,13 +62,15 @@ export function newMemberOf(flags: MemberFlags): NewMember {
   }
   const { member, clusterId } = beginningOf(beginning)
   const dataDir = dataDirOf({ name, 'data-dir': flags.dataDir })
+  const migration = flags.follow === true ? 'following' : undefined
   if ((initialCluster ?? initialAdvertisePeerUrls) === undefined)
     return {
       dataDir,
       storage,
+      migration,
       beginning: null,
       text: 'initial members by the flags of the first start',
     }
   const text = `member ${member.nodeId} of cluster ${clusterId.toString(16)}`
-  return { dataDir, storage, beginning, text }
+  return { dataDir, storage, migration, beginning, text }
 }

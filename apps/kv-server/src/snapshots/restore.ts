@@ -22,6 +22,8 @@ export interface RestoreOptions {
   readonly bumpRevision: number
   readonly skipHashCheck: boolean
   readonly storage: StorageSettings['storage']
+  /** The phase of a migration in which the cluster begins. Default: none. */
+  readonly migration?: KvContents['migration']
   /** Files that may be in the directory, and stay there. Default: none. */
   readonly besides?: readonly string[]
 }
@@ -85,9 +87,13 @@ async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise
 }
 
 /** The first state of the new cluster. Alarms are about members of the old one. */
-function startOf(saved: KvContents, { bumpRevision }: RestoreOptions): KvContents {
-  const contents = { ...saved, alarms: [] }
+function startOf(saved: KvContents, { bumpRevision, migration }: RestoreOptions): KvContents {
+  const contents = { ...saved, alarms: [], migration }
   if (bumpRevision === 0) return contents
+  if (migration !== undefined)
+    throw new SnapshotError(
+      '--follow needs the revisions of the old cluster: leave out --bump-revision',
+    )
   const revision = contents.revision + bumpRevision
   if (!Number.isSafeInteger(revision))
     throw new SnapshotError(`--bump-revision=${bumpRevision} exceeds the largest revision`)

@@ -20,6 +20,7 @@ import { DirectoryError } from '../data-dir/identity.ts'
 import { askingOf, type ClientApiParts, requestTimeoutMs, serveClients } from '../listen/clients.ts'
 import type { Log } from '../log/log.ts'
 import { logEvents } from '../log/raft-events.ts'
+import { remindOfMigration } from '../migration/reminder.ts'
 import { foundersOf } from '../peers/addresses.ts'
 import { compareWith, type Comparison, differing } from '../peers/corruption.ts'
 
@@ -181,6 +182,7 @@ class Member implements Server {
     this.#log = parts.log
     this.#electionMs = config.electionMs
     this.ready = this.#publish(config)
+    remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
     const asking = (): ReturnType<typeof askingOf> => askingOf(config, parts.security)
     if (config.corruptCheckMs > 0) this.#scheduleCorruptionChecks(asking, config.corruptCheckMs)
   }

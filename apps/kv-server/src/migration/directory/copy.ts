@@ -1,10 +1,10 @@
 /** Creates the data directory of a member from the data of a running cluster. */
 import { open, rm } from 'node:fs/promises'
 import { toSafeInteger } from '@coracle/etcd-api/protocol'
-import { type MemberFlags, newMemberOf } from '../snapshots/member-flags.ts'
-import { restoreSnapshot } from '../snapshots/restore.ts'
-import { progressBar } from '../status-line.ts'
-import { type Access, connect } from './cluster.ts'
+import { type MemberFlags, newMemberOf } from '../../snapshots/member-flags.ts'
+import { restoreSnapshot } from '../../snapshots/restore.ts'
+import { progressBar } from '../../status-line.ts'
+import { type Access, connect } from '../cluster.ts'
 
 /** Takes a snapshot of a running cluster, and restores it. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
