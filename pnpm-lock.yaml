@@ -190,6 +190,12 @@ importers:
 
   apps/chaos:
     dependencies:
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../../packages/etcd-protocol
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../../packages/linearizability

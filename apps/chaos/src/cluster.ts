@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type MemberClient, memberClient } from '@coracle/server/client'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import {
-  addressOf,
+  clientUrlOf,
   type ClusterPlan,
   describeExit,
   flagsOf,
@@ -15,14 +15,17 @@ import {
   startMember,
   takenPort,
 } from '@coracle/server/processes'
+import { type Backup, restore, save } from './backups.ts'
 import { type Links, newLinks } from './links.ts'
 import type { Report } from './report.ts'
 
 /** One member, over all the processes of its run. */
 export interface Member {
   readonly name: string
-  readonly address: string
-  readonly client: MemberClient
+  /** For clients, without and with TLS. */
+  readonly urls: Readonly<Record<'plain' | 'secure', string>>
+  /** Calls this member only. */
+  readonly client: EtcdClient
   readonly dataDir: string
   /** The URL for the other members. */
   readonly peerUrl: string
@@ -41,18 +44,49 @@ export interface Cluster extends AsyncDisposable {
   readonly members: readonly Member[]
   readonly links: Links
   readonly directory: string
+  /** The revision of the empty cluster. */
+  readonly firstRevision: number
+  /** The client of a random member, with or without TLS. */
+  anyClient(): EtcdClient
   /** Writes the last log lines of each member next to its data, and keeps both after disposal. */
   keep(): Promise<void>
 }
 
 /** Small numbers, so that logs are compacted and returning members receive snapshots. */
 const FLAGS = ['--snapshot-count=2000', '--snapshot-catchup-entries=500']
+/** Revisions pass 2^32 within the first seconds of load. */
+const BUMP = 2 ** 32 - 500
 const STOP_TIMEOUT_MS = 60_000
 const KEPT_LINES = 2_000
 
 export function memberProgram(): string {
   const server = new URL(import.meta.resolve('@coracle/server/processes'))
   return fileURLToPath(new URL('main.js', server))
+}
+
+/** A client that gives up soon. Members sign their own certificates. */
+export function connect(endpoints: readonly string[]): EtcdClient {
+  const tls = { rejectUnauthorized: false }
+  return etcdClient({ endpoints, tls, timeoutMs: 3_000, waitForReady: false })
+}
+
+/** Runs a cluster of one member for the duration of `use`: an empty one, or that of a backup. */
+export async function withSingleMember<Result>(
+  { dataDir, backup }: { readonly dataDir: string; readonly backup?: Backup },
+  use: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const [clientPort = 0, peerPort = 0] = await stablePorts(2)
+  const plan = { name: 'single', clientPort, peerPort, dataDir }
+  const flags = flagsOf({ members: [plan], flags: [] }, plan)
+  if (backup !== undefined) await restore(backup, flags)
+  try {
+    await using member = startMember({ program: memberProgram(), flags })
+    await member.ready
+    await using client = connect([clientUrlOf(plan)])
+    return await use(client)
+  } finally {
+    await rm(dataDir, { recursive: true, force: true })
+  }
 }
 
 export interface ClusterOptions {
@@ -82,6 +116,12 @@ export async function startCluster(
     const flags = i % 2 === 1 ? ['--storage=level'] : []
     return new RealMember({ cluster: plan, plan: each, program, flags, listenPort, report })
   })
+  const file = join(directory, 'empty.db')
+  await withSingleMember({ dataDir: join(directory, 'empty') }, (client) =>
+    save(client, { program: memberProgram(), file }),
+  )
+  await Promise.all(members.map((member) => member.restoreBumped(file)))
+  const clients = members.flatMap(({ client, urls }) => [client, connect([urls.secure])])
   for (const { name, port, listenPort } of members) await links.forward(name, port, listenPort)
   for (const member of members) member.start()
   let isKept = false
@@ -89,6 +129,8 @@ export async function startCluster(
     members,
     links,
     directory,
+    firstRevision: 1 + BUMP,
+    anyClient: () => clients[Math.floor(Math.random() * clients.length)] as EtcdClient,
     async keep() {
       isKept = true
       for (const { name, log } of members)
@@ -96,7 +138,7 @@ export async function startCluster(
     },
     async [Symbol.asyncDispose]() {
       for (const member of members) await member.kill()
-      for (const { client } of members) client[Symbol.dispose]()
+      for (const client of clients) await client.close()
       await links[Symbol.asyncDispose]()
       if (!isKept) await rm(directory, { recursive: true, force: true })
     },
@@ -109,7 +151,7 @@ export async function startCluster(
  */
 export async function stablePorts(count: number): Promise<readonly number[]> {
   for (;;) {
-    const first = 15_000 + Math.floor(Math.random() * 15_000)
+    const first = 15_000 + Math.floor(Math.random() * 5_000)
     const ports = Array.from({ length: count }, (_, i) => first + i)
     if ((await takenPort(ports)) === null) return ports
   }
@@ -126,8 +168,8 @@ interface RealMemberOptions {
 
 class RealMember implements Member {
   readonly name: string
-  readonly address: string
-  readonly client: MemberClient
+  readonly urls: Member['urls']
+  readonly client: EtcdClient
   readonly dataDir: string
   readonly port: number
   readonly listenPort: number
@@ -141,19 +183,29 @@ class RealMember implements Member {
 
   constructor({ cluster, plan, program, flags, listenPort, report }: RealMemberOptions) {
     this.name = plan.name
-    this.address = addressOf(plan)
-    this.client = memberClient(this.address)
+    const plain = clientUrlOf(plan)
+    this.urls = { plain, secure: plain.replace('http', 'https') }
+    this.client = connect([plain])
     this.dataDir = plan.dataDir
     this.port = plan.peerPort
     this.listenPort = listenPort
-    const listen = `--listen-peer-urls=http://127.0.0.1:${listenPort}`
-    this.#flags = [...flagsOf(cluster, plan), listen, ...flags]
+    const listen = [
+      `--listen-peer-urls=http://127.0.0.1:${listenPort}`,
+      `--listen-client-urls=${plain},${this.urls.secure}`,
+      '--auto-tls',
+    ]
+    this.#flags = [...flagsOf(cluster, plan), ...listen, ...flags]
     this.#program = program
     this.#report = report
   }
 
   get peerUrl(): string {
     return `http://127.0.0.1:${this.port}`
+  }
+
+  restoreBumped(file: string): Promise<void> {
+    const bump = [`--bump-revision=${BUMP}`, '--mark-compacted']
+    return restore({ program: this.#program, file }, [...this.#flags, ...bump])
   }
 
   start(flags: readonly string[] = []): void {

@@ -1,18 +1,19 @@
 /** Fault injection. The promise of a fault resolves when the fault is over. */
-import { execFile } from 'node:child_process'
-import { rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import { addressOf, flagsOf, startMember } from '@coracle/server/processes'
-import { type Answer, call, callStream, toBase64, fromBase64 } from './json-client.ts'
-import { type Cluster, type Member, memberProgram, stablePorts } from './cluster.ts'
+import type { Members } from '@coracle/etcd-client'
+import { save } from './backups.ts'
+import { type Cluster, type Member, memberProgram, withSingleMember } from './cluster.ts'
+import type { History } from './load/history.ts'
+import { expectEqual, list } from './load/listing.ts'
 import { type Random, randomFrom } from './random.ts'
 import type { Report } from './report.ts'
 import { until } from './until.ts'
 
 export interface FaultContext {
   readonly cluster: Cluster
+  readonly history: History
   readonly random: Random
   readonly report: Report
 }
@@ -155,24 +156,22 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
   const member = random.pick(cluster.members)
   const others = cluster.members.filter((each) => each !== member)
   const { client, name, peerUrl } = member
-  const { id } = await until(`${name} returns its id`, () => client.status())
-  const ID = BigInt(`0x${id}`).toString()
+  const { memberId } = await until(`${name} returns its id`, () => client.status())
   report.log(`${name} lost its disk`)
   await member.kill()
   await rm(member.dataDir, { recursive: true })
-  const membersNow = async (): Promise<Answer> =>
-    call(random.pick(others).address, 'cluster/member/list')
+  const elsewhere = (): Members => random.pick(others).client.members
   // A change without an answer may have happened, so the member list decides.
   await until(`${name} is removed`, async () => {
-    const { members = [] } = await membersNow()
-    if (members.every((each) => each.ID !== ID)) return true
-    await call(random.pick(others).address, 'cluster/member/remove', { ID })
+    const { members } = await elsewhere().list()
+    if (members.every(({ id }) => id !== memberId)) return true
+    await elsewhere().remove(memberId)
     return false
   })
   await until(`${name} is added again`, async () => {
-    const { members = [] } = await membersNow()
-    if (members.some(({ peerURLs }) => peerURLs.includes(peerUrl))) return true
-    await call(random.pick(others).address, 'cluster/member/add', { peerURLs: [peerUrl] })
+    const { members } = await elsewhere().list()
+    if (members.some(({ peerUrls }) => peerUrls.includes(peerUrl))) return true
+    await elsewhere().add([peerUrl])
     return false
   })
   member.start(['--initial-cluster-state=existing'])
@@ -180,59 +179,26 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
 }
 
 /** A snapshot is restored as a separate cluster, which must have all data of its revision. */
-async function restoreElsewhere({ cluster, random, report }: FaultContext): Promise<void> {
-  const member = random.pick(cluster.members)
-  const directory = join(cluster.directory, 'restored')
-  const file = join(cluster.directory, 'backup.db')
-  const answers = await until(`${member.name} returns a snapshot`, () =>
-    callStream(member.address, 'maintenance/snapshot', {}, { timeoutMs: 30_000 }),
-  )
-  const blobs = answers.map(({ result }) => Buffer.from(result?.blob ?? '', 'base64'))
-  await writeFile(file, Buffer.concat(blobs))
-  const status = await snapshotCommand('status', file, '--write-out=json')
-  const { revision } = JSON.parse(status) as { readonly revision: number }
-  report.log(`a snapshot of ${member.name} at revision ${revision} restored elsewhere`)
-  const [clientPort = 0, peerPort = 0] = await stablePorts(2)
-  const plan = { name: 'restored', clientPort, peerPort, dataDir: directory }
-  const flags = flagsOf({ members: [plan], flags: [] }, plan)
-  await snapshotCommand(
-    'restore',
-    file,
-    ...flags.filter((flag) => !/^--(?:listen|advertise)/.test(flag)),
-  )
-  const restored = startMember({ program: memberProgram(), flags })
-  try {
-    await restored.ready
-    // At the revision of the snapshot, since leases expire in the copy, too.
-    const copy = await registersOf(addressOf(plan), revision)
-    const original = await registersOf(member.address, revision)
-    if (copy === original) report.count('snapshots restored completely')
-    else
-      report.violation(
-        'a restored snapshot is complete',
-        `at revision ${revision} the original has ${original}, and the copy has ${copy}`,
-      )
-  } finally {
-    await restored[Symbol.asyncDispose]()
-    await rm(directory, { recursive: true })
-    await rm(file)
-  }
-}
-
-/** Runs a command of the server's program. Resolves with its output, rejects if it fails. */
-async function snapshotCommand(...args: readonly string[]): Promise<string> {
-  const run = promisify(execFile)
-  return (await run(process.execPath, [memberProgram(), 'snapshot', ...args])).stdout
-}
-
-function registersOf(address: string, revision: number): Promise<string> {
-  const [key, end] = ['register/', 'register0'].map(toBase64)
-  return until('the registers can be read', async () => {
-    const { kvs = [] } = await call(address, 'kv/range', { key, range_end: end, revision })
-    return kvs
-      .map((each) => `${fromBase64(each.key)}=${fromBase64(each.value)}@${each.mod_revision}`)
-      .join(' ')
+export async function restoreElsewhere({
+  cluster,
+  history,
+  random,
+  report,
+}: FaultContext): Promise<void> {
+  using _ = history.pin()
+  const { name, client } = random.pick(cluster.members)
+  const backup = { program: memberProgram(), file: join(cluster.directory, 'backup.db') }
+  const revision = await until(`${name} returns a snapshot`, () => save(client, backup))
+  report.log(`a snapshot of ${name} at revision ${revision} restored elsewhere`)
+  // At the revision of the snapshot, since leases expire in the copy, too.
+  const options = { revision, timeoutMs: 60_000 }
+  const dataDir = join(cluster.directory, 'restored')
+  expectEqual('a restored snapshot is complete', {
+    expected: await list(client, '', options),
+    found: await withSingleMember({ dataDir, backup }, (copy) => list(copy, '', options)),
   })
+  await rm(backup.file)
+  report.count('snapshots restored completely')
 }
 
 function namesOf(members: readonly Member[]): string {

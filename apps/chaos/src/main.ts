@@ -6,7 +6,8 @@ import { run, type RunOptions } from './run.ts'
 import { newReport, type Report, Violation } from './report.ts'
 
 const USAGE = `Starts a cluster of real processes under load, and injects faults: members are killed, paused, partitioned
-and replaced. Checks linearizability, leases, locks and watches. Exits with code 1 if an invariant is violated.
+and replaced. Checks linearizability, values of up to 1.5 MB, leases, locks, watches and backups; and at the end, that
+every call finishes and that disk space, descriptors and memory are given back. Exits with code 1 if an invariant is violated.
 
   pnpm chaos --minutes 60
 

@@ -1,15 +1,20 @@
 /** A run: constant load, one fault after the other, and checks of the whole cluster after each. */
 import { setTimeout } from 'node:timers/promises'
-import { type ClusterOptions, startCluster } from './cluster.ts'
-import { type FaultContext, injectFaults } from './faults.ts'
-import { keepLeases, type Leases, OVERDUE_MS } from './leases.ts'
-import { contendForLock } from './locks.ts'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
+import { type FaultContext, injectFaults, restoreElsewhere } from './faults.ts'
+import { catchUp, catchUpRepeatedly } from './load/catch-up.ts'
+import { History } from './load/history.ts'
+import { keepLeases, type Leases, OVERDUE_MS } from './load/leases.ts'
+import { contendForLock } from './load/locks.ts'
+import { KINDS, rewriteObjects } from './load/objects.ts'
+import { REGISTERS, useRegisters } from './load/registers.ts'
+import { newWatchChecker, type WatchChecker } from './load/watch-checker.ts'
+import { watchRegisters } from './load/watchers.ts'
 import { randomFrom } from './random.ts'
-import { useRegisters } from './registers.ts'
-import type { Report } from './report.ts'
-import { WaitTimeout, until } from './until.ts'
-import { compactNowAndThen, watchRegisters } from './watchers.ts'
-import { newWatchChecker } from './watch-checker.ts'
+import { type Report, Violation } from './report.ts'
+import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'
+import { finishes, until, WaitTimeout } from './until.ts'
 
 export interface RunOptions extends ClusterOptions {
   readonly seconds: number
@@ -22,43 +27,60 @@ export interface RunOptions extends ClusterOptions {
 
 /** Resolves when time is up or an invariant is violated, which the report contains. */
 export async function run(options: RunOptions, report: Report): Promise<void> {
-  const { seconds, seed, only, interruption } = options
   await using cluster = await startCluster(options, report)
-  const context = { cluster, report, random: randomFrom(seed) }
-  const endsAt = performance.now() + seconds * 1_000
-  const fail = (error: unknown): void => {
-    // A timeout after the faults have ended is a violation.
-    const rule = error instanceof WaitTimeout ? 'recovery after faults' : 'no unexpected error'
-    report.violation(rule, error instanceof Error ? (error.stack ?? error.message) : String(error))
-  }
-  const load = new AbortController()
-  const signal = AbortSignal.any([load.signal, report.signal])
+  const history = new History(cluster.firstRevision)
+  const context = { cluster, history, report, random: randomFrom(options.seed) }
   try {
     await settle(context)
-    const checker = newWatchChecker(report)
-    const leases = keepLeases(cluster, report, signal)
-    const work = Promise.all([
-      useRegisters(cluster, checker, report, signal),
-      watchRegisters(cluster, checker, report, signal),
-      compactNowAndThen(cluster, checker, report, signal),
-      contendForLock(cluster, report, signal),
-      leases.done,
-    ]).catch(fail)
-    while (performance.now() < endsAt && !interruption.aborted && !report.signal.aborted) {
-      await injectFaults(context, only)
-      await settle(context)
-      await expectSame(context)
-      await expectNoneOverdue(leases, report, OVERDUE_MS)
-    }
-    load.abort()
-    await work
-    if (!report.signal.aborted) await expectAllEnd(leases)
+    const levels = new Map<Member, Resources>()
+    for (const member of cluster.members)
+      levels.set(member, await until('resources are measured', () => resourcesOf(member)))
+    await loadUnderFaults(context, options)
+    await expectCatchUpEverywhere(context)
+    await restoreElsewhere(context)
+    await expectGivenBack(cluster, levels, report)
   } catch (error) {
-    fail(error)
+    fail(report, error)
   }
   if (!report.signal.aborted) return
   await cluster.keep()
   report.log(`data and logs of the members are kept in ${cluster.directory}`)
+}
+
+async function loadUnderFaults(context: FaultContext, options: RunOptions): Promise<void> {
+  const { cluster, history, report } = context
+  const endsAt = performance.now() + options.seconds * 1_000
+  const load = new AbortController()
+  const signal = AbortSignal.any([load.signal, report.signal])
+  const checker = newWatchChecker(report)
+  const leases = keepLeases(cluster, report, signal)
+  const work = Promise.all([
+    useRegisters(cluster, checker, report, signal),
+    watchRegisters(cluster, checker, signal),
+    rewriteObjects(cluster, report, signal),
+    catchUpRepeatedly(cluster, history, report, signal),
+    history.compactUntil(cluster, checker, report, signal),
+    contendForLock(cluster, report, signal),
+    leases.done,
+  ]).catch((error: unknown) => fail(report, error))
+  while (performance.now() < endsAt && !options.interruption.aborted) {
+    await injectFaults(context, options.only)
+    await settle(context)
+    await expectSame(context)
+    await expectWatchersCurrent(context, checker)
+    await expectNoneOverdue(leases, report, OVERDUE_MS)
+    report.signal.throwIfAborted()
+  }
+  load.abort()
+  await finishes('the load', work)
+  await expectAllEnd(leases)
+}
+
+function fail(report: Report, error: unknown): void {
+  if (error instanceof Violation) return report.violation(error.rule, error.message)
+  // A timeout after the faults have ended is a violation.
+  const rule = error instanceof WaitTimeout ? 'recovery after faults' : 'no unexpected error'
+  report.violation(rule, error instanceof Error ? (error.stack ?? error.message) : String(error))
 }
 
 /** Waits until every member serves a write and a read that returns it. */
@@ -67,14 +89,14 @@ async function settle({ cluster, report }: FaultContext): Promise<void> {
     cluster.members.map(({ name, client }) =>
       until(`${name} serves`, async () => {
         const value = `${Math.random()}`
-        await client.put(`serves/${name}`, value, { timeoutMs: 3_000 })
-        return (await client.get(`serves/${name}`, { timeoutMs: 3_000 })) === value
+        await client.put(`serves/${name}`, value)
+        return (await client.get(`serves/${name}`))?.text === value
       }),
     ),
   )
   for (const { name, client } of cluster.members) {
-    const { id } = await until(`${name} returns its id`, () => client.status())
-    cluster.links.identify(name, id)
+    const { memberId } = await until(`${name} returns its id`, () => client.status())
+    cluster.links.identify(name, memberId.toString(16))
   }
   report.log('all members serve')
   await setTimeout(500)
@@ -86,13 +108,42 @@ async function expectSame({ cluster, report }: FaultContext): Promise<void> {
   const hashes = await until('all members return their hash', async () => {
     const statuses = await Promise.all(clients.map((client) => client.status()))
     const revision = Math.min(...statuses.map((status) => status.revision))
-    const answers = await Promise.all(clients.map((client) => client.hashKv(revision)))
+    const answers = await Promise.all(
+      clients.map((client) =>
+        client.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, { timeoutMs: 30_000 }),
+      ),
+    )
     // Hashes are comparable only with the same compact revision.
-    const isOne = new Set(answers.map(({ compactRevision }) => compactRevision)).size === 1
+    const isOne = new Set(answers.map((each) => toSafeInteger(each.compact_revision))).size === 1
     return isOne && answers.map(({ hash }) => `${hash} at revision ${revision}`)
   })
   if (new Set(hashes).size === 1) report.count('consistency checks of all members')
   else report.violation('members are consistent', `their hashes are ${hashes.join(', ')}`)
+}
+
+async function expectWatchersCurrent(
+  { cluster, report }: FaultContext,
+  checker: WatchChecker,
+): Promise<void> {
+  const { revision } = await until('a marker is written', () =>
+    cluster.anyClient().put(`${REGISTERS}marker`, `${Math.random()}`),
+  )
+  await until(
+    `all watchers have revision ${revision}`,
+    async () => checker.receivedByAll >= revision || report.signal.aborted,
+  )
+}
+
+/** In a quiet cluster and on new connections, where no other traffic wakes a stream that has stalled. */
+async function expectCatchUpEverywhere({ cluster, history, report }: FaultContext): Promise<void> {
+  for (const url of cluster.members.flatMap(({ urls }) => Object.values(urls)))
+    for (const { prefix } of KINDS) {
+      await using client = connect([url])
+      await finishes(
+        `a list and a watch of ${prefix} at ${url}`,
+        catchUp(client, { prefix, history, report, pauseMs: 0 }),
+      )
+    }
 }
 
 async function expectNoneOverdue(leases: Leases, report: Report, byMs: number): Promise<void> {

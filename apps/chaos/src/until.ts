@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
+import { Violation } from './report.ts'
 
 /** A condition was not met in time. */
 export class WaitTimeout extends Error {
@@ -8,7 +9,7 @@ export class WaitTimeout extends Error {
 /** A cluster without faults must meet every condition within this time, on the slowest machine. */
 const TIMEOUT_MS = 60_000
 
-/** Polls until the result is neither null nor false. Retries after errors. */
+/** Polls until the result is neither null nor false. Retries after errors but a Violation. */
 export async function until<Answer>(
   what: string,
   poll: () => Promise<Answer | null | false>,
@@ -17,13 +18,27 @@ export async function until<Answer>(
   let why = 'the condition is false'
   for (;;) {
     try {
-      const answer = await poll()
+      const answer = await finishes(`a call that tells whether ${what}`, poll())
       if (answer !== null && answer !== false) return answer
     } catch (error) {
+      if (error instanceof Violation) throw error
       why = error instanceof Error ? error.message : String(error)
     }
     if (performance.now() > deadline)
       throw new WaitTimeout(`timeout after ${TIMEOUT_MS / 1000} s, waiting until ${what}: ${why}`)
     await setTimeout(100)
   }
+}
+
+/** Rejects with a Violation if work that no fault hinders does not end in time. */
+export async function finishes<Result>(what: string, work: Promise<Result>): Promise<Result> {
+  const finished = new AbortController()
+  const overdue = async (): Promise<never> => {
+    await setTimeout(TIMEOUT_MS, null, { signal: finished.signal })
+    throw new Violation(
+      'every call and watch finishes',
+      `${what} still runs after ${TIMEOUT_MS / 1000} s`,
+    )
+  }
+  return await Promise.race([work, overdue()]).finally(() => finished.abort())
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { newReport, type Report, Violation } from '../src/report.ts'
-import { type Subscription, newWatchChecker, type WatchChecker } from '../src/watch-checker.ts'
+import { type Subscription, newWatchChecker, type WatchChecker } from '../src/load/watch-checker.ts'
 
 function setUp(): {
   report: Report

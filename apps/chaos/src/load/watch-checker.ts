@@ -2,7 +2,7 @@
  * Checks that all watchers receive the same events: every change, once, in order. The first watcher to
  * receive a revision records it, and the others are compared with it. It must contain every acknowledged write.
  */
-import type { Report } from './report.ts'
+import type { Report } from '../report.ts'
 
 export interface WatchChecker {
   /** Adds a watcher, which must receive every change from now on. */

@@ -1,12 +1,13 @@
 /** Clients that compete for a lock. While one certainly holds it, no other may acquire it. */
 import { setTimeout } from 'node:timers/promises'
-import { call, toBase64 } from './json-client.ts'
-import type { Cluster, Member } from './cluster.ts'
-import type { Report } from './report.ts'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import type { Cluster } from '../cluster.ts'
+import type { Report } from '../report.ts'
+import { backOff } from './back-off.ts'
 
 const CONTENDERS = 3
 const TTL_SECONDS = 5
-const NAME = toBase64('lock')
+const NAME = new TextEncoder().encode('lock')
 
 /** The holder of the lock, and until when its lease certainly lives. */
 interface Holder {
@@ -15,21 +16,21 @@ interface Holder {
 }
 
 export async function contendForLock(
-  { members }: Cluster,
+  cluster: Cluster,
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
   let holder: Holder | null = null
-  const randomAddress = (): string =>
-    (members[Math.floor(Math.random() * members.length)] as Member).address
 
   const lockOnce = async (contender: number): Promise<void> => {
     const sentAt = performance.now()
-    const { ID: lease } = await call(randomAddress(), 'lease/grant', { TTL: TTL_SECONDS })
+    const { id: lease } = await cluster.anyClient().leases.grant(TTL_SECONDS)
     const until = sentAt + TTL_SECONDS * 1_000
     try {
       const wait = { timeoutMs: TTL_SECONDS * 1_000 }
-      const { key } = await call(randomAddress(), 'lock/lock', { name: NAME, lease }, wait)
+      const { key } = await cluster
+        .anyClient()
+        .raw.call('v3lockpb.Lock/Lock', { name: NAME, lease: fromBigInt(lease) }, wait)
       const now = performance.now()
       if (holder !== null && now < holder.until) {
         const details = `contender ${contender} acquired it while contender ${holder.contender} held it`
@@ -42,14 +43,14 @@ export async function contendForLock(
       await setTimeout(Math.min(Math.random() * 200, until - now))
       // From here on another contender may acquire it.
       if (holder === mine) holder = null
-      await call(randomAddress(), 'lock/unlock', { key })
+      await cluster.anyClient().raw.call('v3lockpb.Lock/Unlock', { key })
     } finally {
-      await call(randomAddress(), 'lease/revoke', { ID: lease }).catch(() => {})
+      await cluster.anyClient().leases.revoke(lease).catch(backOff)
     }
   }
 
   const contenders = Array.from({ length: CONTENDERS }, async (_, contender) => {
-    while (!signal.aborted) await lockOnce(contender).catch(() => setTimeout(200))
+    while (!signal.aborted) await lockOnce(contender).catch(backOff)
   })
   await Promise.all(contenders)
 }

@@ -3,9 +3,10 @@
  * when the last acknowledged renewal was sent, across leader changes; and an abandoned lease expires.
  */
 import { setTimeout } from 'node:timers/promises'
-import { call, toBase64 } from './json-client.ts'
-import type { Cluster, Member } from './cluster.ts'
-import type { Report } from './report.ts'
+import { ClientError, Code } from '@coracle/etcd-client'
+import type { Cluster } from '../cluster.ts'
+import type { Report } from '../report.ts'
+import { backOff } from './back-off.ts'
 
 const CLIENTS = 4
 const TTL_SECONDS = 3
@@ -26,27 +27,24 @@ export interface Leases {
 /** A key with a lease. */
 interface Leased {
   readonly key: string
-  readonly id: string
+  readonly id: bigint
   /** The lease must not expire before. */
   livesUntil: number
   /** The lease must expire after, since no later renewal can have arrived. */
   expiresBy: number
 }
 
-export function keepLeases({ members }: Cluster, report: Report, signal: AbortSignal): Leases {
+export function keepLeases(cluster: Cluster, report: Report, signal: AbortSignal): Leases {
   const left = new Set<Leased>()
   let made = 0
-  const randomAddress = (): string =>
-    (members[Math.floor(Math.random() * members.length)] as Member).address
 
-  const grant = async (): Promise<Leased | null> => {
+  const grant = async (): Promise<Leased> => {
     const sentAt = performance.now()
-    const { ID: id } = await call(randomAddress(), 'lease/grant', { TTL: TTL_SECONDS })
-    if (id === undefined) return null
+    const { id } = await cluster.anyClient().leases.grant(TTL_SECONDS)
     const key = `leased/${made++}`
     const leased = { key, id, livesUntil: sentAt + TTL_MS, expiresBy: performance.now() + TTL_MS }
     left.add(leased)
-    await call(randomAddress(), 'kv/put', { key: toBase64(key), lease: id })
+    await cluster.anyClient().put(key, '', { lease: id })
     return leased
   }
 
@@ -54,14 +52,18 @@ export function keepLeases({ members }: Cluster, report: Report, signal: AbortSi
     const sentAt = performance.now()
     // The renewal may arrive even if it fails.
     leased.expiresBy = sentAt + 2 * TTL_MS
-    const { result } = await call(randomAddress(), 'lease/keepalive', { ID: leased.id })
-    if (Number(result?.TTL ?? 0) > 0) leased.livesUntil = sentAt + TTL_MS
-    else expectExpired(leased, 'could not be renewed')
+    try {
+      await cluster.anyClient().leases.renew(leased.id)
+      leased.livesUntil = sentAt + TTL_MS
+    } catch (error) {
+      if (!(error instanceof ClientError && error.code === Code.NOT_FOUND)) throw error
+      expectExpired(leased, 'could not be renewed')
+    }
   }
 
   const check = async (leased: Leased): Promise<void> => {
-    const { kvs = [] } = await call(randomAddress(), 'kv/range', { key: toBase64(leased.key) })
-    if (kvs.length === 0) expectExpired(leased, 'had lost its key')
+    const pair = await cluster.anyClient().get(leased.key)
+    if (pair === null) expectExpired(leased, 'had lost its key')
     else report.count('leases checked before their expiry')
   }
 
@@ -76,19 +78,18 @@ export function keepLeases({ members }: Cluster, report: Report, signal: AbortSi
 
   const useLease = async (): Promise<void> => {
     const leased = await grant()
-    if (leased === null) return
     report.count('leases granted')
     const renewals = Math.floor(Math.random() * 8)
     for (let i = 0; i < renewals && !signal.aborted; i += 1) {
       await setTimeout(TTL_MS / 4)
       // After its expiry, the lease may exist or not.
       if (performance.now() > leased.livesUntil) return
-      await (Math.random() < 0.7 ? renew : check)(leased).catch(() => {})
+      await (Math.random() < 0.7 ? renew : check)(leased).catch(backOff)
     }
   }
 
   const clients = Array.from({ length: CLIENTS }, async () => {
-    while (!signal.aborted) await useLease().catch(() => setTimeout(200))
+    while (!signal.aborted) await useLease().catch(backOff)
   })
   return {
     done: Promise.all(clients),
@@ -97,8 +98,8 @@ export function keepLeases({ members }: Cluster, report: Report, signal: AbortSi
       const late: string[] = []
       for (const leased of left) {
         if (leased.expiresBy > now) continue
-        const { kvs = [] } = await call(randomAddress(), 'kv/range', { key: toBase64(leased.key) })
-        if (kvs.length === 0) left.delete(leased)
+        const pair = await cluster.anyClient().get(leased.key)
+        if (pair === null) left.delete(leased)
         else if (leased.expiresBy + byMs < now) late.push(leased.key)
       }
       return late

@@ -3,6 +3,7 @@
  * a short time, then its history is checked: so memory does not grow with the duration.
  */
 import { setTimeout } from 'node:timers/promises'
+import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import {
   checkLinearizability,
   keyValue,
@@ -10,9 +11,8 @@ import {
   type KeyValueOutput,
   type Operation,
 } from '@coracle/linearizability'
-import { type Answer, call, toBase64, fromBase64, Rejected, wasRefused } from './json-client.ts'
-import type { Cluster, Member } from './cluster.ts'
-import type { Report } from './report.ts'
+import type { Cluster } from '../cluster.ts'
+import type { Report } from '../report.ts'
 import type { WatchChecker } from './watch-checker.ts'
 
 interface Register {
@@ -36,7 +36,7 @@ const MAX_UNKNOWN = 8
 
 /** Resolves after the signal has aborted and every history is checked. */
 export async function useRegisters(
-  { members }: Cluster,
+  cluster: Cluster,
   checker: WatchChecker,
   report: Report,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ export async function useRegisters(
   const useOne = async (client: number): Promise<void> => {
     const place = Math.floor(Math.random() * live.length)
     const register = live[place] as Register
-    const member = members[Math.floor(Math.random() * members.length)] as Member
+    const member = cluster.anyClient()
     const input = chooseInput(register, () => `${writes++}`)
     register.running += 1
     const isDone = await record({ register, member, input, client, checker, report })
@@ -83,7 +83,7 @@ function chooseInput({ key, seen }: Register, newValue: () => string): KeyValueI
 
 interface Call {
   readonly register: Register
-  readonly member: Member
+  readonly member: EtcdClient
   readonly input: KeyValueInput
   readonly client: number
   readonly checker: WatchChecker
@@ -104,77 +104,55 @@ async function record({
     const { found, wrote } = await carryOut(member, input)
     const returnedAt = performance.now()
     register.history.push({ input, calledAt, returnedAt, output: found, client })
-    if (input.type === 'get') register.seen = found ?? null
+    if (input.type === 'get') register.seen = found
     if (wrote !== null) checker.acknowledged(wrote.revision, input.key, wrote.value)
     report.count(input.type === 'get' ? 'reads' : 'writes acknowledged')
     return true
   } catch (error) {
-    if (input.type === 'get' || wasRefused(error)) return false
+    if (!(error instanceof ClientError)) throw error
+    // If such a write were applied after all, the history would not be linearizable.
+    if (error.outcome === 'not-applied') return false
     const { POSITIVE_INFINITY: returnedAt } = Number
     register.history.push({ input, calledAt, returnedAt, output: undefined, client })
     register.unknown += 1
-    report.count(error instanceof Rejected ? 'writes rejected' : 'writes of unknown outcome')
+    report.count('writes of unknown outcome')
     return false
   }
 }
 
 interface Outcome {
-  /** The previous value; undefined if the response does not contain it. */
-  readonly found: string | null | undefined
+  /** The previous value. */
+  readonly found: string | null
   readonly wrote: { readonly revision: number; readonly value: string } | null
 }
 
-async function carryOut(member: Member, input: KeyValueInput): Promise<Outcome> {
-  const key = toBase64(input.key)
+async function carryOut(member: EtcdClient, input: KeyValueInput): Promise<Outcome> {
+  const { key } = input
   switch (input.type) {
-    case 'get': {
-      // Half of the calls use gRPC, as most clients do.
-      if (Math.random() < 0.5)
-        return { found: await member.client.get(input.key, { timeoutMs: 3_000 }), wrote: null }
-      return { found: valueOf((await call(member.address, 'kv/range', { key })).kvs), wrote: null }
-    }
+    case 'get':
+      return { found: (await member.get(key))?.text ?? null, wrote: null }
     case 'put': {
       const { value } = input
-      if (Math.random() < 0.5) {
-        const revision = await member.client.put(input.key, value, { timeoutMs: 3_000 })
-        return { found: undefined, wrote: { revision, value } }
-      }
-      const body = { key, value: toBase64(value), prev_kv: true }
-      const { prev_kv: before, ...answer } = await call(member.address, 'kv/put', body)
-      const found = valueOf(before === undefined ? [] : [before])
-      return { found, wrote: { revision: revisionOf(answer), value } }
+      const { previous, revision } = await member.put(key, value, { previous: true })
+      return { found: previous?.text ?? null, wrote: { revision, value } }
     }
     case 'delete': {
-      const answer = await call(member.address, 'kv/deleterange', { key, prev_kv: true })
-      return { found: valueOf(answer.prev_kvs), wrote: null }
+      const { previous } = await member.delete(key, { previous: true })
+      return { found: previous?.[0]?.text ?? null, wrote: null }
     }
     case 'compare-and-set': {
       const { from, to: value } = input
-      const compare =
-        from === null
-          ? { key, target: 'CREATE', result: 'EQUAL', create_revision: '0' }
-          : { key, target: 'VALUE', result: 'EQUAL', value: toBase64(from) }
-      const answer = await call(member.address, 'kv/txn', {
-        compare: [compare],
-        success: [{ request_put: { key, value: toBase64(value) } }],
-        failure: [{ request_range: { key } }],
+      const { succeeded, revision, results } = await member.txn({
+        compare: [from === null ? { key, createRevision: 0 } : { key, value: from }],
+        success: [{ put: key, value }],
+        failure: [{ get: key }],
       })
-      if (answer.succeeded === true)
-        return { found: from, wrote: { revision: revisionOf(answer), value } }
-      return { found: valueOf(answer.responses?.[0]?.response_range?.kvs), wrote: null }
+      if (succeeded) return { found: from, wrote: { revision, value } }
+      return { found: results[0]?.[0]?.text ?? null, wrote: null }
     }
     case 'append':
       throw new TypeError('the server has no append')
   }
-}
-
-function valueOf(kvs: Answer['kvs']): string | null {
-  const [found] = kvs ?? []
-  return found === undefined ? null : fromBase64(found.value)
-}
-
-function revisionOf({ header }: Answer): number {
-  return Number(header?.revision)
 }
 
 function check({ key, history }: Register, report: Report): void {

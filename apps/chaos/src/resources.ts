@@ -1,0 +1,85 @@
+/** A member whose clients and keys are gone must give back what it took for them. */
+import { readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Cluster, Member } from './cluster.ts'
+import { type Report, Violation } from './report.ts'
+import { until, WaitTimeout } from './until.ts'
+
+const MIB = 1 << 20
+
+/** How far each may stay above its level in the empty member. None grows with the duration of a run. */
+const ALLOWANCES = {
+  watchers: 0,
+  /** Segments of the log, and the connections of idle clients. */
+  descriptors: 24,
+  'MiB of state': 8,
+  /** Three segments. */
+  'MiB of log': 50,
+  /** Compiled code, a grown heap, and what the allocator keeps. */
+  'MiB of memory': 250,
+}
+
+export type Resources = Readonly<Record<keyof typeof ALLOWANCES, number>>
+
+export async function resourcesOf({ urls, dataDir }: Member): Promise<Resources> {
+  const response = await fetch(`${urls.plain}/metrics`, { signal: AbortSignal.timeout(10_000) })
+  const metrics = await response.text()
+  const gauge = (name: string): number =>
+    Number(new RegExp(`^${name} (.*)$`, 'm').exec(metrics)?.[1])
+  return {
+    watchers: gauge('etcd_debugging_mvcc_watcher_total'),
+    descriptors: process.platform === 'linux' ? gauge('process_open_fds') : 0,
+    'MiB of state': await mibIn(join(dataDir, 'state')),
+    'MiB of log': await mibIn(join(dataDir, 'raft')),
+    'MiB of memory': Math.round(gauge('process_resident_memory_bytes') / MIB),
+  }
+}
+
+/** Empties the cluster, and waits until each member is back at its level. */
+export async function expectGivenBack(
+  cluster: Cluster,
+  levels: ReadonlyMap<Member, Resources>,
+  report: Report,
+): Promise<void> {
+  await until('all keys are deleted', () => cluster.anyClient().delete({ prefix: '' }))
+  for (const [member, level] of levels) {
+    const now = await until(`${member.name} is back at its level`, async () => {
+      await tidy(member)
+      const resources = await resourcesOf(member)
+      const excess = excessOf(resources, level)
+      if (excess.length > 0) throw new Error(excess.join('; '))
+      return resources
+    }).catch((error: unknown) => {
+      throw error instanceof WaitTimeout
+        ? new Violation('resources are given back', error.message)
+        : error
+    })
+    for (const [what, amount] of Object.entries(now))
+      report.count(`left in all members: ${what}`, amount)
+  }
+}
+
+/** What is beyond its allowance, or could not be measured. */
+export function excessOf(now: Resources, level: Resources): readonly string[] {
+  return (Object.keys(ALLOWANCES) as (keyof Resources)[])
+    .filter((what) => !(now[what] <= level[what] + ALLOWANCES[what]))
+    .map((what) => `it has ${now[what]} ${what}, and had ${level[what]}`)
+}
+
+/** Small writes push the large ones out of the part of the log that is kept for followers. */
+async function tidy({ client }: Member): Promise<void> {
+  const options = { timeoutMs: 30_000 }
+  const puts = await Promise.all(Array.from({ length: 500 }, () => client.put('tidy', '', options)))
+  await client.compact(Math.max(...puts.map(({ revision }) => revision)), {
+    ...options,
+    physical: true,
+  })
+  await client.defragment(options)
+}
+
+async function mibIn(directory: string): Promise<number> {
+  const files = await Promise.all(
+    (await readdir(directory)).map((name) => stat(join(directory, name))),
+  )
+  return Math.round(files.reduce((sum, { size }) => sum + size, 0) / MIB)
+}
