@@ -252,12 +252,18 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
       '@coracle/etcd-protocol':
         specifier: workspace:*
         version: link:../../packages/etcd-protocol
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
+      '@coracle/linearizability':
+        specifier: workspace:*
+        version: link:../../packages/linearizability
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core

@@ -16,34 +16,36 @@ export interface RunningEtcd extends AsyncDisposable {
   stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void>
 }
 
+/** Starts one process. The returned function ends it. */
+export function spawnEtcd(flags: readonly string[]): RunningEtcd['stop'] {
+  const child = spawn('etcd', flags, { stdio: 'ignore' })
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
+  return (signal) => {
+    child.kill(signal)
+    return exited
+  }
+}
+
 /** Starts all members of a cluster, and resolves when it serves. */
 export async function startEtcd(members: readonly EtcdMember[]): Promise<RunningEtcd> {
   const url = (port: number): string => `http://127.0.0.1:${port}`
   const initial = members.map(({ name, peerPort }) => `${name}=${url(peerPort)}`).join(',')
-  const processes = members.map(({ name, dataDir, clientPort, peerPort }) =>
-    spawn(
-      'etcd',
-      [
-        `--name=${name}`,
-        `--data-dir=${dataDir}`,
-        `--listen-client-urls=${url(clientPort)}`,
-        `--advertise-client-urls=${url(clientPort)}`,
-        `--listen-peer-urls=${url(peerPort)}`,
-        `--initial-advertise-peer-urls=${url(peerPort)}`,
-        `--initial-cluster=${initial}`,
-      ],
-      { stdio: 'ignore' },
-    ),
-  )
-  const exits = processes.map(
-    (process) => new Promise<void>((resolve) => process.once('exit', () => resolve())),
+  const stops = members.map(({ name, dataDir, clientPort, peerPort }) =>
+    spawnEtcd([
+      `--name=${name}`,
+      `--data-dir=${dataDir}`,
+      `--listen-client-urls=${url(clientPort)}`,
+      `--advertise-client-urls=${url(clientPort)}`,
+      `--listen-peer-urls=${url(peerPort)}`,
+      `--initial-advertise-peer-urls=${url(peerPort)}`,
+      `--initial-cluster=${initial}`,
+    ]),
   )
   const endpoints = members.map(({ clientPort }) => url(clientPort)).join(',')
   const running: RunningEtcd = {
     endpoints,
     async stop(signal) {
-      for (const process of processes) process.kill(signal)
-      await Promise.all(exits)
+      await Promise.all(stops.map((stop) => stop(signal)))
     },
     [Symbol.asyncDispose]: () => running.stop('SIGKILL'),
   }

@@ -1,0 +1,211 @@
+/** What the client is tested against: members in this process, Coracle, and etcd and nginx if installed. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startCluster as startEmbedded } from '@coracle/etcd-api'
+import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { onTestFinished } from 'vitest'
+import { flagsOf, freePorts, planCluster } from '../../src/processes/index.ts'
+import { isInstalled } from '../etcdctl.ts'
+import { type ClusterOptions, startCluster, until } from '../members.ts'
+import { spawnEtcd } from '../real-etcd.ts'
+import { startNginx } from './nginx.ts'
+import { type Proxy, startProxy } from './proxy.ts'
+
+export type Heal = () => void | Promise<void>
+
+export interface Fault {
+  readonly name: string
+  /** A majority stays within the clients' reach. */
+  inject(): Promise<Heal>
+}
+
+export interface Cluster extends AsyncDisposable {
+  /** A client of all members, which is closed when the test ends. */
+  connect(options?: ClientOptions): EtcdClient
+  /** In front of each member; none in this process. */
+  readonly proxies: readonly Proxy[]
+  /** For three members. */
+  readonly faults: readonly Fault[]
+}
+
+export interface Target {
+  readonly name: string
+  /** Tokens expire after a second without use. */
+  start(size?: number): Promise<Cluster>
+}
+
+interface Processes extends AsyncDisposable {
+  readonly directory: string
+  readonly members: readonly {
+    readonly plan: { readonly clientPort: number }
+    kill(): Promise<void>
+    restart(): Promise<void>
+  }[]
+}
+
+export interface Product {
+  readonly name: string
+  start(options: ClusterOptions): Promise<Processes>
+}
+
+const CORACLE: Product = { name: 'Coracle', start: startCluster }
+const ETCD: Product = { name: 'etcd', start: startEtcdProcesses }
+
+export const PRODUCTS: readonly Product[] = isInstalled('etcd') ? [CORACLE, ETCD] : [CORACLE]
+
+export const TARGETS: readonly Target[] = [
+  { name: 'in-process', start: inProcess },
+  ...PRODUCTS.map((product) => ({
+    name: product.name,
+    start: (size = 3) => overNetwork(product, size, false),
+  })),
+  ...(isInstalled('nginx')
+    ? [{ name: 'nginx', start: (size = 3) => overNetwork(CORACLE, size, true) }]
+    : []),
+]
+
+/** Long enough for a machine under load. */
+const PATIENT = { timeoutMs: 30_000 }
+
+function closedWithTest(client: EtcdClient): EtcdClient {
+  onTestFinished(() => client.close())
+  return client
+}
+
+async function inProcess(size = 3): Promise<Cluster> {
+  const cluster = await startEmbedded({ members: size, auth: { bcryptCost: 4, tokenTtlMs: 1_000 } })
+  const killLeader = async (): Promise<Heal> => {
+    const leader = await cluster.leader()
+    await leader.stop()
+    return () => leader.restart()
+  }
+  const cutOff = cluster.members.map((member) => ({
+    name: `${member.name} is cut off`,
+    inject: () => cluster.partition([member]).then(() => () => cluster.heal()),
+  }))
+  return {
+    connect: (options) => closedWithTest(cluster.connect({ ...PATIENT, ...options })),
+    proxies: [],
+    faults: [...cutOff, { name: 'the leader is killed', inject: killLeader }],
+    [Symbol.asyncDispose]: () => cluster.close(),
+  }
+}
+
+const FLAGS = [
+  '--heartbeat-interval=50',
+  '--election-timeout=500',
+  '--bcrypt-cost=4',
+  '--auth-token-ttl=1',
+]
+
+async function overNetwork(product: Product, size: number, hasNginx: boolean): Promise<Cluster> {
+  const processes = await product.start({ size, flags: FLAGS })
+  const ports = processes.members.map(({ plan }) => plan.clientPort)
+  const nginx = hasNginx ? await startNginx(processes.directory, ports) : null
+  const proxies = await Promise.all((nginx?.ports ?? ports).map(startProxy))
+  const endpoints = proxies.map(({ address }) => address)
+  // Among several members, a client that gives one up too soon only adds to the faults.
+  const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
+  const network = { endpoints, connectTimeoutMs: silenceMs, keepaliveTimeoutMs: silenceMs }
+  const cluster: Cluster = {
+    connect: (options) => closedWithTest(etcdClient({ ...network, ...PATIENT, ...options })),
+    proxies,
+    faults: [
+      ...proxyFaults(proxies),
+      { name: 'the leader is killed', inject: () => killLeaderOf(processes) },
+    ],
+    async [Symbol.asyncDispose]() {
+      for (const part of [...proxies, nginx, processes]) await part?.[Symbol.asyncDispose]()
+    },
+  }
+  try {
+    for (const endpoint of endpoints) await untilItServes(endpoint)
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]()
+    throw error
+  }
+  return cluster
+}
+
+function proxyFaults(proxies: readonly Proxy[]): Fault[] {
+  const delay = (delayMs: number): void => {
+    for (const proxy of proxies) proxy.delayMs = delayMs
+  }
+  const dropAll = (): void => {
+    for (const proxy of proxies) proxy.drop()
+  }
+  return [
+    // It comes first, while new clients still use the first endpoint.
+    { name: 'an endpoint is a black hole', inject: async () => proxies[0]!.blackHole() },
+    {
+      name: 'the network is slow',
+      async inject() {
+        delay(10)
+        return () => delay(0)
+      },
+    },
+    {
+      name: 'connections are dropped',
+      async inject() {
+        dropAll()
+        return dropAll
+      },
+    },
+  ]
+}
+
+async function killLeaderOf({ members }: Processes): Promise<Heal> {
+  const leader = await until('a member leads', async () => {
+    for (const member of members) {
+      await using client = etcdClient({
+        endpoints: `127.0.0.1:${member.plan.clientPort}`,
+        ...PATIENT,
+      })
+      const { leader, memberId } = await client.status()
+      if (leader === memberId) return member
+    }
+    return null
+  })
+  await leader.kill()
+  return () => leader.restart().then(() => untilItServes(`127.0.0.1:${leader.plan.clientPort}`))
+}
+
+async function untilItServes(endpoints: string): Promise<void> {
+  await using client = etcdClient({ endpoints, ...PATIENT })
+  await client.get('any')
+}
+
+async function startEtcdProcesses({
+  size = 3,
+  flags = [],
+  secure = {},
+}: ClusterOptions): Promise<Processes> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  const ports = await freePorts(2 * size)
+  const cluster = planCluster({
+    directory,
+    clientPorts: ports.slice(0, size),
+    peerPorts: ports.slice(size),
+    flags,
+    secure,
+  })
+  const members = cluster.members.map((plan) => {
+    let stop = spawnEtcd(flagsOf(cluster, plan))
+    return {
+      plan,
+      kill: () => stop('SIGKILL'),
+      async restart() {
+        stop = spawnEtcd(flagsOf(cluster, plan))
+      },
+    }
+  })
+  return {
+    directory,
+    members,
+    async [Symbol.asyncDispose]() {
+      await Promise.all(members.map((member) => member.kill()))
+      await rm(directory, { recursive: true, force: true })
+    },
+  }
+}
