@@ -13,6 +13,7 @@ catalog:
   '@peculiar/asn1-x509': ^3.1.0
   '@types/node': ^20.19.0
   '@types/ws': ^8.18.1
+  '@types/yauzl': ^2.10.3
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
   '@typescript/native': npm:typescript@7.0.2
   bcryptjs: ^3.0.3
@@ -40,6 +41,7 @@ catalog:
   vitest: ^4.1.12
   ws: ^8.23.0
   yaml: ^2.9.1
+  yauzl: ^3.2.0
   zod: ^4.6.7
 
 # The root has what a server needs and no more, since npm installs it by its URL. What configurations

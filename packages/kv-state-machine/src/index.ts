@@ -19,6 +19,12 @@ export {
   ownCommand,
 } from './commands/command-codec.ts'
 export { MAX_TXN_DEPTH } from './commands/arguments.ts'
+export {
+  type KvSalvage,
+  type KvSalvageOptions,
+  type SalvagedLog,
+  salvageKvState,
+} from './salvage/salvage.ts'
 export { crc32c } from './bytes/crc32c.ts'
 export { encodeSnapshot } from './snapshot/snapshot-codec.ts'
 export type { KvChange, KvContents } from './snapshot/contents.ts'

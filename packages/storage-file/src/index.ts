@@ -10,6 +10,7 @@ export { isFileStorage } from './directory.ts'
 export { syncDirectory } from './files.ts'
 export type { WaitForSpace } from './full-disk.ts'
 export { isDirectoryInUse } from './lock.ts'
+export { salvageEntries } from './salvage.ts'
 export { fileStateFiles, type FileStateFilesOptions } from './state-files.ts'
 
 export interface FileStorageOptions {

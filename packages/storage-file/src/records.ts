@@ -103,6 +103,15 @@ export function findRecord(bytes: Buffer, at: number, marker: Uint8Array): Found
   return { number: Number(bytes.readBigUInt64LE(at + LENGTH_AT + 4)), at, end }
 }
 
+/** All readable records, including those after an unreadable one. */
+export function* recordsIn(bytes: Buffer, marker: Uint8Array): Generator<FoundRecord> {
+  for (let at = 0; at !== -1;) {
+    const found = findRecord(bytes, at, marker)
+    if (found !== null) yield found
+    at = found?.end ?? bytes.indexOf(marker, at + 1)
+  }
+}
+
 /** Decodes a record that was found in `bytes`. The entries' data are views into them. */
 export function decodeRecord(bytes: Buffer, { at, end }: FoundRecord): StoredRecord {
   const content = bytes.subarray(at + HEADER_BYTES, end)

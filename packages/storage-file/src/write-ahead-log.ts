@@ -13,8 +13,8 @@ import {
   decodeRecord,
   encodeRecord,
   findRecord,
-  type FoundRecord,
   type LogRecord,
+  recordsIn,
   type StoredRecord,
 } from './records.ts'
 
@@ -416,15 +416,6 @@ export class WriteAheadLog {
     await this.#removals
     for (const { file } of this.#segments) await file.handle.close()
     for (const { handle } of this.#free) await handle.close()
-  }
-}
-
-/** All readable records, including those after an unreadable one. */
-function* recordsIn(bytes: Buffer, marker: Uint8Array): Generator<FoundRecord> {
-  for (let at = 0; at !== -1;) {
-    const found = findRecord(bytes, at, marker)
-    if (found !== null) yield found
-    at = found?.end ?? bytes.indexOf(marker, at + 1)
   }
 }
 

@@ -83,6 +83,11 @@ export function stateLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): strin
   return join(dataDir, STATE)
 }
 
+/** The directories of the log and the store. Each may be a link, or a disk of its own. */
+export function partsOf(dataDir: string): readonly string[] {
+  return [storageLocation({ dataDir }), stateLocation({ dataDir })]
+}
+
 /**
  * Whether a member has started in the directory, or a snapshot was restored for a specific member. Then the
  * flags about the initial cluster are ignored.
@@ -111,6 +116,13 @@ export function foreignAmong(names: readonly string[]): readonly string[] {
 export function howToChooseData(dataDir: string, names: readonly string[]): string {
   const own = names.filter((name) => MEMBER_FILES.includes(name)).join(', ')
   return `To serve etcd's data, move ${own} out of the directory, and run \`coracle migrate --data-dir ${quoted(dataDir)}\`. To serve Coracle's, move ${ETCD_MEMBER} out of it`
+}
+
+/** The same without sockets and directories; none if the directory is missing. */
+export async function filesIn(directory: string): Promise<readonly string[]> {
+  const found = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : []
+  const files = found.filter((each) => each.isFile() || each.isSymbolicLink())
+  return files.map(({ name }) => name).filter((name) => !IGNORED.test(name))
 }
 
 /**

@@ -6,7 +6,7 @@ import { DirectoryError } from '../data-dir/identity.ts'
 import { DiscoveryError } from '../discovery/srv.ts'
 import { SocketError } from '../listen/unix-sockets.ts'
 import { MigrationError } from '../migration/error.ts'
-import { SnapshotError } from '../snapshots/file.ts'
+import { SnapshotError } from '../snapshots/error.ts'
 import { CertificateError } from '../tls/files.ts'
 
 /** Errors with messages for operators. */

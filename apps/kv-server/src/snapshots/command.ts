@@ -2,8 +2,9 @@
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
 import { refusalOf, UsageError } from '../command-line/usage.ts'
 import { explain } from '../log/explain.ts'
-import { withSnapshot } from './file.ts'
+import { SnapshotError } from './error.ts'
 import { addMemberFlags, type MemberFlags, newMemberOf } from './member-flags.ts'
+import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'
 
 const OK = 0
@@ -22,7 +23,13 @@ const UNUSED = [
   'initial-memory-map-size',
 ]
 
-type Format = 'simple' | 'table' | 'json'
+interface StatusFlags {
+  readonly writeOut: 'simple' | 'table' | 'json'
+  readonly skipHashCheck: boolean
+}
+
+const ABOUT_FILE =
+  '\n<file> is a snapshot, also in gzip or zip, or the data directory of a stopped member.'
 
 interface RestoreFlags extends MemberFlags {
   readonly bumpRevision: number
@@ -65,6 +72,9 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     if (error instanceof UsageError) throw error
     process.stderr.write(`coracle: ${explain(error)}\n`)
     return FAILED
+  } finally {
+    // The list of lost keys may be longer than a pipe holds, and the process is about to exit.
+    await new Promise((flushed) => process.stderr.write('', flushed))
   }
 }
 
@@ -73,7 +83,8 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
   const snapshot = new Command('coracle snapshot').exitOverride().configureOutput(quiet)
   snapshot
     .command('status <file>')
-    .description('print hash, revision, number of keys and size of a snapshot')
+    .description('verify a snapshot, and print its hash, revision, number of keys and size')
+    .option('--skip-hash-check', 'accept a file without a valid hash', false)
     .addOption(
       new Option('-w, --write-out <format>', 'output format')
         .choices(['simple', 'table', 'json'])
@@ -81,9 +92,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     )
     .exitOverride()
     .configureOutput(quiet)
-    .action((file: string, { writeOut }: { writeOut: Format }) =>
-      choose(() => printStatus(file, writeOut)),
-    )
+    .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addMemberFlags(snapshot.command('restore <file>'))
     .description('create the data directory of a member of a new cluster')
     .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
@@ -105,7 +114,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     })
   for (const command of snapshot.commands)
     for (const name of UNUSED) command.addOption(new Option(`--${name} <value>`).hideHelp())
-  return snapshot
+  return snapshot.addHelpText('afterAll', ABOUT_FILE)
 }
 
 function whole(text: string): number {
@@ -116,17 +125,26 @@ function whole(text: string): number {
 async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const { bumpRevision, skipHashCheck } = flags
   const { text, ...member } = newMemberOf(flags)
-  const revision = await restoreSnapshot(file, { ...member, bumpRevision, skipHashCheck })
+  const revision = await restoreSnapshot(file, {
+    ...member,
+    bumpRevision,
+    skipHashCheck,
+    onDamage: warn,
+  })
   process.stderr.write(
     `restored snapshot: data-dir ${member.dataDir}, ${text}, revision ${revision}\n`,
   )
 }
 
 /** In the order of etcdutl: hash, revision, keys, size. */
-async function printStatus(path: string, writeOut: Format): Promise<void> {
-  const { hash, revision, totalKey, totalSize, version } = await withSnapshot(path, (file) =>
-    file.status(),
-  )
+async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
+  const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
+    // First, because it names the place of a damage.
+    const read = { ...file, status: await file.status() }
+    if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
+    return read
+  })
+  const { hash, revision, totalKey, totalSize, version } = status
   const cells = [hash.toString(16), revision, totalKey, sizeText(totalSize)].map(String)
   const text = {
     json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
@@ -134,6 +152,16 @@ async function printStatus(path: string, writeOut: Format): Promise<void> {
     simple: () => cells.join(', '),
   }[writeOut]()
   process.stdout.write(`${text}\n`)
+  if (lacksDigest) warn(`${path} has no hash, so its values cannot be verified`)
+  for (const each of damage) warn(each)
+  if (damage.length > 0)
+    throw new SnapshotError(
+      `${path} is damaged; \`coracle snapshot restore\` restores what is intact`,
+    )
+}
+
+function warn(text: string): void {
+  process.stderr.write(`warning: ${text}\n`)
 }
 
 function tableOf(heads: readonly string[], cells: readonly string[]): string {

@@ -16,3 +16,13 @@ export interface SnapshotContent {
   status(): Promise<SnapshotStatus>
   contents(): Promise<KvContents>
 }
+
+/** An open file or data directory. */
+export interface SnapshotSource extends SnapshotContent, AsyncDisposable {
+  /** Sentences about what is damaged, and left out of the contents. A damaged file is refused instead. */
+  readonly damage: readonly string[]
+  /** A bare database, as of a stopped etcd: nothing shows whether its values are intact. */
+  readonly lacksDigest: boolean
+  /** Rejects with etcd's message unless a file ends with the SHA-256 of the preceding bytes. */
+  checkDigest(): Promise<void>
+}

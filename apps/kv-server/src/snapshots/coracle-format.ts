@@ -3,6 +3,15 @@ import { decodeSnapshotInfo, SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
 import { type KvStateMachine, kvStateMachine } from '@coracle/kv-state-machine'
 import type { SnapshotContent } from './content.ts'
 
+export function isCoracleSnapshot(header: Uint8Array): boolean {
+  try {
+    decodeSnapshotInfo(header)
+    return true
+  } catch {
+    return false
+  }
+}
+
 export function coracleSnapshot(
   header: Uint8Array,
   file: {

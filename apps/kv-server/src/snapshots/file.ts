@@ -4,44 +4,22 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { type BoltSource, isBoltFile } from '@coracle/bolt-file'
 import { SNAPSHOT_BLOCK_BYTES, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
-import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
-import { progressBar } from '../status-line.ts'
-import type { SnapshotContent } from './content.ts'
+import type { ProgressBar } from '../status-line.ts'
+import type { SnapshotContent, SnapshotSource } from './content.ts'
 import { coracleSnapshot } from './coracle-format.ts'
+import { SnapshotError } from './error.ts'
 import { etcdSnapshot } from './etcd-format.ts'
 
-/** A snapshot file is unreadable or corrupt, or cannot be restored. */
-export class SnapshotError extends Error {
-  override readonly name = 'SnapshotError'
-}
-
-/** An open file. Rejects with a {@link SnapshotError} if it is corrupted. */
-export interface SnapshotFile extends SnapshotContent {
-  /** Rejects with etcd's message unless the file ends with the SHA-256 of the preceding bytes. */
-  checkDigest(): Promise<void>
-  /** Encodes the contents of this file as a snapshot of the state machine. */
-  encode(contents: KvContents): AsyncIterable<Uint8Array>
-}
-
-/** Opens the file for as long as `use` runs. A terminal shows the progress. */
-export async function withSnapshot<Result>(
-  path: string,
-  use: (file: SnapshotFile) => Promise<Result>,
-): Promise<Result> {
-  const failure = (problem: string) => (cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause)
-    throw new SnapshotError(`snapshot ${path} ${problem}: ${reason}`, { cause })
-  }
-  const unreadable = failure('cannot be read')
-  const corrupted = failure('is corrupted')
-  const handle = await open(path).catch(unreadable)
-  using bar = progressBar(process.stderr)
+export async function openFile(path: string, bar: ProgressBar): Promise<SnapshotSource> {
+  const handle = await open(path)
   try {
-    const { size: sizeBytes } = await handle.stat().catch(unreadable)
+    const { size: sizeBytes } = await handle.stat()
     let count = (_bytes: number): void => {}
     const file = { path, handle, sizeBytes, onRead: (bytes: number) => count(bytes) }
-    const content = await contentOf(file).catch(unreadable)
-    return await use({
+    const content = await contentOf(file)
+    return {
+      damage: [],
+      lacksDigest: sizeBytes % SNAPSHOT_BLOCK_BYTES === 0,
       checkDigest() {
         count = bar.begin('verifying', sizeBytes)
         return checkDigest(file)
@@ -49,22 +27,17 @@ export async function withSnapshot<Result>(
       status() {
         // The structure is checked first, then the content is read.
         count = bar.begin('reading', 2 * sizeBytes)
-        return content.status().catch(corrupted)
+        return content.status()
       },
       contents() {
         count = bar.begin('restoring', sizeBytes)
-        return content.contents().catch(corrupted)
+        return content.contents()
       },
-      async *encode(contents) {
-        try {
-          yield* encodeSnapshot(contents)
-        } catch (error) {
-          corrupted(error)
-        }
-      },
-    })
-  } finally {
+      [Symbol.asyncDispose]: () => handle.close(),
+    }
+  } catch (error) {
     await handle.close()
+    throw error
   }
 }
 

@@ -1,15 +1,21 @@
 /** Restores a snapshot: creates the data directory of a member of a new cluster. */
-import { mkdir, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
+import { isDirectoryInUse } from '@coracle/storage-file'
 import { type BeginningSettings, beginningOf } from '../config/initial-cluster.ts'
-import { contentOf, storageLocation } from '../data-dir/identity.ts'
-import { forgetRestored, readRestored, writeRestored } from '../data-dir/restored.ts'
+import { durableDirectory, newNameOf } from '../data-dir/durable.ts'
+import { contentOf, filesIn, partsOf, storageLocation } from '../data-dir/identity.ts'
+import { forgetRestored, readRestored, RESTORED_FILE, writeRestored } from '../data-dir/restored.ts'
 import type { StorageSettings } from '../flags/storage.ts'
 import { foundersOf } from '../peers/addresses.ts'
 import { originOf } from '../peers/origin.ts'
 import { storageOf } from '../start/storage.ts'
-import { type SnapshotFile, SnapshotError, withSnapshot } from './file.ts'
+import { SnapshotError } from './error.ts'
+import { type SnapshotFile, withSnapshot } from './open.ts'
+import { SCRATCH_PREFIX } from './scratch.ts'
 
 export interface RestoreOptions {
   readonly dataDir: string
@@ -24,6 +30,8 @@ export interface RestoreOptions {
   readonly storage: StorageSettings['storage']
   /** The phase of a migration in which the cluster begins. Default: none. */
   readonly migration?: KvContents['migration']
+  /** Receives a sentence about each damage in a data directory that is restored. */
+  readonly onDamage?: (damage: string) => void
   /** Files that may be in the directory, and stay there. Default: none. */
   readonly besides?: readonly string[]
 }
@@ -38,21 +46,33 @@ const BEGINNING: Position = { term: 1, index: 1 }
  * with the same members. An interrupted restore can be repeated. Rejects with a {@link SnapshotError} if the
  * file is corrupt or the directory is not empty; then the directory is as before.
  */
-export function restoreSnapshot(path: string, options: RestoreOptions): Promise<number> {
+export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<number> {
   const { dataDir } = options
+  await checkFree(options)
+  const created = await durableDirectory(dataDir)
+  // Of a restore that was killed.
+  for (const name of await readdir(dataDir))
+    if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
+  const log = storageLocation(options)
+  const hadLog = existsSync(log)
   const restore = async (file: SnapshotFile): Promise<number> => {
+    for (const damage of file.damage) options.onDamage?.(damage)
     if (!options.skipHashCheck) await file.checkDigest()
-    await checkFree(options)
-    const created = await mkdir(dataDir, { recursive: true, mode: 0o700 })
-    try {
-      return await restoreInto(file, options)
-    } catch (error) {
-      await rm(created ?? storageLocation({ dataDir }), { recursive: true, force: true })
-      await forgetRestored(dataDir)
-      throw error
-    }
+    return await restoreInto(file, options)
   }
-  return withSnapshot(path, restore)
+  try {
+    // The directory for temporary files is often in memory, or read-only.
+    return await withSnapshot(path, restore, { temporaryDir: dataDir })
+  } catch (error) {
+    if (hadLog) for (const name of await filesIn(log)) await remove(join(log, name))
+    else await remove(created ?? log)
+    await forgetRestored(dataDir)
+    throw error
+  }
+}
+
+function remove(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true })
 }
 
 /** Rejects unless the directory is missing, empty, or left by an interrupted restore. */
@@ -61,9 +81,19 @@ async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<voi
     if ((error as { code?: unknown }).code === 'ENOENT') return []
     throw new SnapshotError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
   })
-  const names = found.filter((name) => !besides.includes(name))
-  if (names.length > 0 && readRestored(dataDir)?.isWhole !== false)
+  const isFree = async (name: string): Promise<boolean> => {
+    const path = join(dataDir, name)
+    // An empty one is a disk or a link that was prepared for the member.
+    if (partsOf(dataDir).includes(path)) return (await contentOf(path)).length === 0
+    return besides.includes(name) || name === newNameOf(RESTORED_FILE)
+  }
+  if (
+    (await Promise.all(found.map(isFree))).includes(false) &&
+    readRestored(dataDir)?.isWhole !== false
+  )
     throw new SnapshotError(`data-dir "${dataDir}" not empty or could not be read`)
+  if (await isDirectoryInUse(storageLocation({ dataDir })))
+    throw new SnapshotError(`data-dir "${dataDir}" is being restored by another process`)
 }
 
 async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {

@@ -27,10 +27,7 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
     `then empty ${dataDir}, and start this one with --initial-cluster-state=existing`,
     'and the --initial-cluster that the second command prints',
   ]
-  const alone =
-    initialMembers.length > 1
-      ? ''
-      : '. If there is no other member, restore a snapshot with `coracle snapshot restore`'
+  const alone = initialMembers.length > 1 ? '' : `. ${howToRestore(member)}`
   return `${advice}: ${steps.join(' ')}${alone}`
 }
 
@@ -38,7 +35,14 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
 export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
   return (
     `; copy the state of another member with \`coracle repair --data-dir ${quoted(dataDir)} --from PEER_URL\`. ` +
-    'If there is no other member, restore a snapshot with `coracle snapshot restore`'
+    howToRestore({ dataDir })
+  )
+}
+
+function howToRestore({ dataDir }: Pick<Lost, 'dataDir'>): string {
+  return (
+    'If there is no other member, restore a snapshot with `coracle snapshot restore`, or what is intact of ' +
+    `this directory with \`coracle snapshot restore ${quoted(dataDir)} --data-dir NEW_DIR\``
   )
 }
 

@@ -22,7 +22,7 @@ export interface Change {
 }
 
 /** For the CRC-32 of the rest of the record, which only files have. */
-const CHECKSUM_BYTES = 4
+export const CHECKSUM_BYTES = 4
 /** The most that a record has besides its key and value. */
 const OVERHEAD_BYTES = 64
 

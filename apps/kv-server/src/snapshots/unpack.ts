@@ -1,0 +1,106 @@
+/** Backups as they are kept: in gzip, in zip (k3s, RKE), or behind a pipe. The content tells, not the name. */
+import { on } from 'node:events'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { rename, stat } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { promisify } from 'node:util'
+import { crc32, createGunzip } from 'node:zlib'
+import { isBoltFile } from '@coracle/bolt-file'
+import { SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
+import yauzl from 'yauzl'
+import { isCoracleSnapshot } from './coracle-format.ts'
+import type { Scratch } from './scratch.ts'
+
+const PACKINGS = [
+  { name: 'gzip', at: 0, magic: '1f8b08' },
+  { name: 'zip', at: 0, magic: '504b0304' },
+  { name: 'zstd', at: 0, magic: '28b52ffd' },
+  { name: 'xz', at: 0, magic: 'fd377a585a' },
+  { name: 'bzip2', at: 0, magic: '425a68' },
+  { name: 'tar', at: 257, magic: '7573746172' },
+] as const
+
+/** Backup jobs compress what is compressed already. An archive may also contain itself. */
+const MAX_LAYERS = 3
+
+/** The path of a regular file with the snapshot: `path` itself, or a copy in `scratch`. */
+export async function unpack(path: string, scratch: Scratch): Promise<string> {
+  let file = path
+  if (!(await stat(path)).isFile()) {
+    file = scratch.pathOf('piped')
+    await pipeline(
+      path === '/dev/stdin' ? process.stdin : createReadStream(path),
+      createWriteStream(file),
+    )
+  }
+  for (let layer = 0; ; layer++) {
+    const start = await startOf(file)
+    if (start.length === 0) throw new Error('it is empty')
+    const packing = PACKINGS.find(({ at, magic }) => start.toString('hex', at).startsWith(magic))
+    if (packing === undefined) return file
+    const { name } = packing
+    if ((name !== 'gzip' && name !== 'zip') || layer === MAX_LAYERS)
+      throw new Error(`it is packed with ${name}: unpack it first`)
+    const to = scratch.pathOf(`unpacked-${layer}`)
+    await (name === 'zip' ? unzip : gunzip)({ from: file, to }).catch((cause: Error) => {
+      throw new Error(`unpacking it as ${name} failed: ${cause.message}`, { cause })
+    })
+    file = to
+  }
+}
+
+interface Paths {
+  readonly from: string
+  readonly to: string
+}
+
+function gunzip({ from, to }: Paths): Promise<void> {
+  return pipeline(
+    createReadStream(from),
+    createGunzip({ chunkSize: 1 << 20 }),
+    createWriteStream(to),
+  )
+}
+
+/** RKE and the Finder put other files beside the snapshot. No name in the archive is used as a path. */
+async function unzip({ from, to }: Paths): Promise<void> {
+  // Not decoded, or yauzl would refuse an archive with absolute names.
+  const options = { lazyEntries: true, autoClose: false, decodeStrings: false }
+  const zip = await promisify<string, yauzl.Options, yauzl.ZipFile>(yauzl.open)(from, options)
+  const snapshots: string[] = []
+  try {
+    const entries = on(zip, 'entry', { close: ['end'] }) as AsyncIterable<[yauzl.Entry]>
+    zip.readEntry()
+    for await (const [entry] of entries) {
+      const candidate = `${to}.entry`
+      await pipeline(verified(zip, entry), createWriteStream(candidate))
+      const start = await startOf(candidate)
+      if (isBoltFile(start) || isCoracleSnapshot(start)) {
+        snapshots.push(entry.fileName)
+        await rename(candidate, to)
+      }
+      zip.readEntry()
+    }
+  } finally {
+    zip.close()
+  }
+  if (snapshots.length === 0) throw new Error('it contains no snapshot')
+  if (snapshots.length > 1)
+    throw new Error(`it contains several snapshots; extract one of ${snapshots.join(', ')}`)
+}
+
+async function* verified(zip: yauzl.ZipFile, entry: yauzl.Entry): AsyncGenerator<Uint8Array> {
+  if (entry.isEncrypted()) throw new Error(`${entry.fileName} is encrypted; extract it first`)
+  const open = promisify<yauzl.Entry, AsyncIterable<Uint8Array>>(zip.openReadStream.bind(zip))
+  let checksum = 0
+  for await (const chunk of await open(entry)) {
+    checksum = crc32(chunk, checksum)
+    yield chunk
+  }
+  if (checksum !== entry.crc32) throw new Error(`${entry.fileName} has a wrong checksum`)
+}
+
+function startOf(path: string): Promise<Buffer> {
+  return buffer(createReadStream(path, { end: SNAPSHOT_BLOCK_BYTES - 1 }))
+}

@@ -1,0 +1,157 @@
+/** `snapshot status` and `restore` of packed and damaged files, and of the directories of stopped members. */
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import {
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { adminOf } from './admin.ts'
+import { builtProgram, startCluster, type TestMember } from './members.ts'
+
+const GZIP = readFileSync(new URL('etcd-3.4-snapshot.db.gz', import.meta.url))
+/** The same snapshot in a folder, and another file with an absolute name. */
+const ZIP = readFileSync(new URL('etcd-3.4-snapshot.zip', import.meta.url))
+const PLAIN = gunzipSync(GZIP)
+
+let directory = ''
+let target = ''
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  target = join(directory, 'target')
+})
+afterEach(() => rm(directory, { recursive: true }))
+
+function snapshot(args: readonly string[], input: Uint8Array | string = '') {
+  const options = {
+    encoding: 'utf8',
+    input,
+    cwd: directory,
+    env: { ...process.env, TMPDIR: directory },
+  } as const
+  return spawnSync(process.execPath, [builtProgram('main'), 'snapshot', ...args], options)
+}
+
+const restore = (path: string) => snapshot(['restore', path, `--data-dir=${target}`])
+const flipped = (bytes: Uint8Array, at: number) => bytes.with(at, bytes.at(at)! ^ 1)
+
+describe('a file', () => {
+  test.each([
+    ['gzip', GZIP],
+    ['zip', ZIP],
+  ])('in %s is read, also from a pipe, and no copy stays', async (_, bytes) => {
+    await writeFile(join(directory, 'backup'), bytes)
+    expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
+      status: 0,
+      stderr: '',
+      stdout: expect.stringContaining(', 9, 119 kB'),
+    })
+    expect(restore('backup')).toMatchObject({ status: 0 })
+    expect(await readdir(directory)).toEqual(['backup', 'target'])
+    expect(await readdir(target)).toEqual(['raft', 'restored.json'])
+  })
+
+  test.each([
+    ['expected sha256', gzipSync(flipped(PLAIN, PLAIN.lastIndexOf('leased')))],
+    ['missing hash', PLAIN.subarray(0, -1)],
+    ['as gzip failed', GZIP.subarray(0, -100)],
+    ['daily has a wrong checksum', flipped(ZIP, ZIP.lastIndexOf('backup/daily') - 30)],
+    ['packed with zstd', Buffer.from('28b52ffd00', 'hex')],
+  ])('fails the status with "%s"', async (reason, bytes) => {
+    expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(reason),
+    })
+    expect(await readdir(directory)).toEqual([])
+  })
+
+  test('is restored to the disk that was prepared for the log, also after a failure', async () => {
+    const disk = join(directory, 'disk')
+    await Promise.all([mkdir(disk), mkdir(target)])
+    await symlink(disk, join(target, 'raft'))
+    expect(restore('backup')).toMatchObject({ status: 1 })
+    await writeFile(join(directory, 'backup'), PLAIN)
+    expect(restore('backup')).toMatchObject({ status: 0 })
+    expect(await readlink(join(target, 'raft'))).toBe(disk)
+  })
+})
+
+describe('the data directory of a killed member', () => {
+  /** `a` and `b` are only in the state, `c` and `d` only in the log. */
+  async function fill({ client, address }: TestMember): Promise<void> {
+    using admin = adminOf(address)
+    for (const key of ['a', 'b', 'c', 'd']) {
+      if (key === 'c') await admin.defragment()
+      await client.put(`key/${key}`, `value of ${key}`)
+    }
+  }
+
+  async function corrupt(folder: string, value: string): Promise<void> {
+    for (const name of await readdir(folder)) {
+      const bytes = name.startsWith('lock-') ? null : await readFile(join(folder, name))
+      if (bytes?.includes(value))
+        await writeFile(join(folder, name), flipped(bytes, bytes.indexOf(value)))
+    }
+  }
+
+  async function timesIn(dataDir: string) {
+    const names = await readdir(dataDir, { recursive: true })
+    return Promise.all(names.map(async (name) => [name, (await stat(join(dataDir, name))).mtimeMs]))
+  }
+
+  test.each<[string, string, (dataDir: string) => unknown, RegExp, string]>([
+    ['no damage', 'level', () => {}, /^restored/, 'abcd'],
+    [
+      'no log',
+      'file',
+      (at) => rm(join(at, 'raft'), { recursive: true }),
+      /writes after revision 3 are lost/,
+      'ab',
+    ],
+    [
+      'an old entry damaged',
+      'file',
+      (at) => corrupt(join(at, 'raft'), 'value of a'),
+      /infra1\/raft is corrupted/,
+      'abcd',
+    ],
+    [
+      'a value damaged',
+      'file',
+      (at) => corrupt(join(at, 'state'), 'value of a'),
+      /segments-\d+ .*\n.*"key\/a" is lost/,
+      'bcd',
+    ],
+  ])('with %s is restored, and stays as it is (%s)', async (what, storage, damage, said, left) => {
+    await using cluster = await startCluster({
+      size: 1,
+      flags: [`--storage=${storage}`, '--snapshot-catchup-entries=1'],
+    })
+    const [member] = cluster.members as [TestMember]
+    const { dataDir } = member.plan
+    await fill(member)
+    expect(restore(dataDir).stderr).toContain('its member is running')
+    await member.kill()
+    await damage(dataDir)
+    const before = await timesIn(dataDir)
+    const { status, stdout } = snapshot(['status', dataDir, '-w', 'json'])
+    expect(status).toBe(what === 'no damage' ? 0 : 1)
+    expect(JSON.parse(stdout)).toMatchObject({ totalKey: left.length })
+    expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
+    expect(await timesIn(dataDir)).toEqual(before)
+    await member.restart({ flags: [`--data-dir=${target}`] })
+    expect([...(await member.client.list('key/'))]).toEqual(
+      left.split('').map((key) => [`key/${key}`, `value of ${key}`]),
+    )
+  })
+})

@@ -1,0 +1,94 @@
+/**
+ * A key whose value is lost stays while the log is applied, so that deletions, versions and revisions come
+ * out as they were acknowledged. Only then is it removed, unless it was overwritten.
+ */
+import { CodecError } from '@coracle/raft-core/codec'
+import { compareBytes } from '../bytes/compare.ts'
+import { decodeCommand } from '../commands/command-codec.ts'
+import type { Compare, KeyValue, TxnRequest } from '../commands/types.ts'
+import { type Key, keyOf } from '../engine/key.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import type { KvChange, KvContents } from '../snapshot/contents.ts'
+
+/** A value, because a put with `ignoreValue` passes it on to later versions. */
+export const LOST_VALUE: Uint8Array = new TextEncoder().encode(
+  '\0lost value 5f0c1d7e9ab3486f8e21c4d07b6a93e5',
+)
+
+const NO_PAIR = { value: new Uint8Array(0), createRevision: 0, version: 0, lease: 0n } as const
+
+const UNFILTERED = {
+  limit: 0,
+  revision: 0,
+  sortOrder: 'none',
+  sortTarget: 'key',
+  keysOnly: false,
+  countOnly: false,
+  minModRevision: 0,
+  maxModRevision: 0,
+  minCreateRevision: 0,
+  maxCreateRevision: 0,
+} as const
+
+export function deletionOf(
+  { key, modRevision }: Pick<KeyValue, 'key' | 'modRevision'>,
+  sub: number,
+): KvChange {
+  return { kv: { ...NO_PAIR, key, modRevision }, sub, isDeletion: true }
+}
+
+/** Whether the next command compares a lost value, or the revision of one of the `undated` keys. */
+export function comparesLost(
+  command: Uint8Array,
+  store: KvStateMachine,
+  undated: ReadonlySet<Key>,
+): boolean {
+  return comparesOf(command).some(({ key, rangeEnd, target: { type } }) => {
+    if (type !== 'value' && type !== 'mod') return false
+    const found = store.range({ ...UNFILTERED, key, rangeEnd })
+    if (found.type === 'failure') return false
+    return found.kvs.some((kv) => isLost(kv) && (type === 'value' || undated.has(keyOf(kv.key))))
+  })
+}
+
+/** Turns lost values into deletions, and compacts the revisions in which an overwritten one could be read. */
+export async function withoutLostValues(
+  contents: KvContents,
+): Promise<{ readonly contents: KvContents; readonly lostKeys: readonly Uint8Array[] }> {
+  const lost = new Map<Key, Uint8Array>()
+  let { compactRevision } = contents
+  for await (const batch of contents.changes())
+    for (const { kv } of batch) {
+      if (lost.delete(keyOf(kv.key))) compactRevision = Math.max(compactRevision, kv.modRevision)
+      if (isLost(kv)) lost.set(keyOf(kv.key), Uint8Array.from(kv.key))
+    }
+  async function* changes(): AsyncGenerator<readonly KvChange[], void, undefined> {
+    for await (const batch of contents.changes())
+      yield batch.map((change) => (isLost(change.kv) ? deletionOf(change.kv, change.sub) : change))
+  }
+  return {
+    contents: { ...contents, compactRevision, changes },
+    lostKeys: [...lost.values()].sort(compareBytes),
+  }
+}
+
+function isLost({ value }: KeyValue): boolean {
+  return compareBytes(value, LOST_VALUE) === 0
+}
+
+function comparesOf(data: Uint8Array): readonly Compare[] {
+  try {
+    const command = decodeCommand(data)
+    return command.type === 'txn' ? comparesIn(command.request) : []
+  } catch (error) {
+    if (error instanceof CodecError) return []
+    throw error
+  }
+}
+
+function comparesIn({ compare, success, failure }: TxnRequest): readonly Compare[] {
+  const nested = [...success, ...failure].flatMap((operation) =>
+    operation.type === 'txn' ? comparesIn(operation.request) : [],
+  )
+  return [...compare, ...nested]
+}

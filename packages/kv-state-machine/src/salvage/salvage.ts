@@ -1,0 +1,144 @@
+/** Reads what is intact of a stopped store and of the Raft log after it. */
+import {
+  type Entry,
+  type LogIndex,
+  ORIGIN,
+  type Position,
+  type StateFiles,
+  type Stored,
+  type StoredSnapshot,
+} from '@coracle/raft-core'
+import { Store } from '../engine/mvcc/store.ts'
+import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import { contentsOf, freezeState } from '../snapshot/frozen-state.ts'
+import { readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
+import { synchronous } from '../tasks/task.ts'
+import { comparesLost, withoutLostValues } from './lost-values.ts'
+import { mendedHistory, type StandIn, standInsOf } from './mended-history.ts'
+import { type Report, type Survey, surveyState } from './survey.ts'
+
+/** What can be read of a Raft log. */
+export interface SalvagedLog {
+  /** The snapshot in its storage, if any. */
+  readonly snapshot: StoredSnapshot | null
+  /** Its extent. Null if it is damaged. */
+  readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
+  /** The entries that continue a state at this position, in batches; none if the log does not. */
+  entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
+}
+
+export interface KvSalvageOptions {
+  readonly log: SalvagedLog
+  /** A new store on empty files, which receives the state. Dispose it when the result has been read. */
+  readonly scratch: DurableKvStateMachine
+}
+
+export interface KvSalvage {
+  /** Revisions in which a damaged record could be read are compacted. Null if nothing can be read. */
+  readonly contents: KvContents | null
+  /** Sentences about each damaged file, and what follows from it. Empty if all are intact. */
+  readonly damage: readonly string[]
+  /** The keys whose current value is damaged, in order. They are deleted in `contents`. */
+  readonly lostKeys: readonly Uint8Array[]
+}
+
+/**
+ * Verifies the files of a `durableKvStateMachine`, which it does not change, and applies the log to what is
+ * intact of them. Rejects with a StorageError if they have a newer format, or if `scratch` cannot be written.
+ */
+export async function salvageKvState(
+  files: StateFiles,
+  options: KvSalvageOptions,
+): Promise<KvSalvage> {
+  const { log, scratch } = options
+  const damage: string[] = []
+  const report: Report = (text) => damage.push(text)
+  const survey = await surveyState(files, report)
+  await scratch.loadSnapshot(new AbortController())
+  const logStart = log.snapshot?.meta.position ?? ORIGIN
+  const { index } = survey?.checkpoint.meta.position ?? ORIGIN
+  const logHasAll =
+    log.stored !== null &&
+    log.stored.compacted.index <= logStart.index &&
+    log.stored.lastIndex >= index
+  if (survey !== null && index >= logStart.index && !(damage.length > 0 && logHasAll))
+    return { ...(await fromCheckpoint(survey, options, report)), damage }
+  if (log.snapshot !== null && logStart.index > 0) await load(scratch, log.snapshot)
+  const end = await replay(logStart, options, () => {})
+  return { contents: end === 0 ? null : scratch.contents(), damage, lostKeys: [] }
+}
+
+async function fromCheckpoint(
+  survey: Survey,
+  options: KvSalvageOptions,
+  report: Report,
+): Promise<Omit<KvSalvage, 'damage'>> {
+  const { scratch, log } = options
+  const { meta } = survey.checkpoint
+  const standIns = await standInsOf(survey)
+  await load(scratch, { meta, chunks: snapshotOf(survey, standIns) })
+  const wholeFrom = Math.min(survey.wholeFrom, scratch.revision)
+  if (log.stored !== null && log.stored.compacted.index > meta.position.index)
+    report(`the state is older than the log: writes after revision ${scratch.revision} are lost`)
+  const undated = new Set(standIns.flatMap(({ key, revision }) => (revision === null ? [key] : [])))
+  await replay(meta.position, options, ({ data }) => {
+    if (standIns.length > 0 && comparesLost(data, scratch, undated))
+      report(
+        `a transaction after revision ${scratch.revision} compares a damaged key, and may have had another outcome`,
+      )
+  })
+  // Not earlier: a transaction in the log fails if it reads a compacted revision.
+  const contents = {
+    ...scratch.contents(),
+    compactRevision: Math.max(scratch.compactRevision, wholeFrom),
+  }
+  const result =
+    standIns.length > 0 ? await withoutLostValues(contents) : { contents, lostKeys: [] }
+  const { compactRevision } = result.contents
+  if (compactRevision > scratch.compactRevision)
+    report(`the history before revision ${compactRevision} has gaps, and counts as compacted`)
+  return result
+}
+
+async function* snapshotOf(
+  survey: Survey,
+  standIns: readonly StandIn[],
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const empty = new Store({ atOnce: 0, perCommand: 1 })
+  const rest = freezeState(await readSnapshot([survey.checkpoint.rest], empty, synchronous))
+  const contents = {
+    ...contentsOf(rest, synchronous),
+    changes: () => mendedHistory(survey, standIns),
+  }
+  yield* writeSnapshot(
+    contents,
+    { cluster: rest.cluster, renewals: rest.view.leases.renewals },
+    synchronous,
+  )
+}
+
+async function load(
+  store: DurableKvStateMachine,
+  { meta, chunks }: Pick<StoredSnapshot, 'meta' | 'chunks'>,
+): Promise<void> {
+  await store.writeSnapshot(meta, chunks)
+  await store.adopt(new AbortController())
+}
+
+/** Resolves with the last index that the store has. */
+async function replay(
+  from: Position,
+  { log, scratch }: KvSalvageOptions,
+  inspect: (command: Entry) => void,
+): Promise<LogIndex> {
+  let { index } = from
+  for await (const entries of log.entriesAfter(from))
+    for (const entry of entries) {
+      index = entry.index
+      if (entry.type !== 'command') continue
+      inspect(entry)
+      scratch.apply([entry])
+    }
+  return index
+}

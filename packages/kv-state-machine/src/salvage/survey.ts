@@ -1,0 +1,169 @@
+/** Verifies the newest checkpoint and all that it names, and goes on where a start would give up. */
+import { type StateFiles, StorageError } from '@coracle/raft-core'
+import { type Checkpoint, decodeCheckpoint } from '../engine/checkpoint/checkpoint-file.ts'
+import { checkHeader, FILE_HEADER, readBlock } from '../engine/files/blocks.ts'
+import { StateDirectory } from '../engine/files/state-directory.ts'
+import { StoredFile } from '../engine/files/stored-file.ts'
+import { indexBlocks } from '../engine/index/index-file.ts'
+import { type Newest, Page } from '../engine/index/page.ts'
+import type { Key } from '../engine/key.ts'
+import type { Columns } from '../engine/log/columns.ts'
+import { isIntact } from '../engine/log/record.ts'
+import { readSegments, type StoredSegment } from '../engine/log/segment-file.ts'
+import { type Sequence, sequenceOf } from '../engine/ref.ts'
+
+/** A segment whose columns are intact. */
+interface SurveyedSegment {
+  readonly file: StoredFile
+  readonly offset: number
+  readonly columns: Columns
+  readonly dead: Uint8Array | null
+}
+
+export interface Survey {
+  readonly checkpoint: Checkpoint
+  /** In order. */
+  readonly segments: readonly SurveyedSegment[]
+  /** The files of the other segments. */
+  readonly withoutColumns: readonly StoredFile[]
+  /** The revision of each record in `segments` that is damaged, and not compacted. */
+  readonly damaged: ReadonlyMap<Sequence, number>
+  /** The entries of the index that lead to no intact record. */
+  readonly orphans: ReadonlyMap<Key, Newest>
+  /** The history before this revision has gaps; -1 if it has none, Infinity if they may be anywhere. */
+  readonly wholeFrom: number
+}
+
+/** Receives a sentence about each damage. */
+export type Report = (damage: string) => void
+
+/** Null if there is no readable checkpoint. */
+export async function surveyState(files: StateFiles, report: Report): Promise<Survey | null> {
+  const disk = { files, onCorruption: (): void => {} }
+  const checkpoint = await readCheckpoint(await new StateDirectory(disk).open(), report)
+  if (checkpoint === null) return null
+  const names = new Set(await files.names())
+  const stored: { file: StoredFile; found: readonly StoredSegment[] | null }[] = []
+  for (const info of checkpoint.files) {
+    const file = new StoredFile(disk, info)
+    const exists = names.has(file.name)
+    const found = exists ? await unlessDamaged(() => readSegments(file)) : null
+    if (found === null) report(`${file.name} is ${exists ? 'truncated or corrupted' : 'missing'}`)
+    stored.push({ file, found })
+  }
+  const segments = checkpoint.segments.flatMap(({ file: fileAt, at, count, dead }) => {
+    const [file, segment] = [stored[fileAt]?.file, stored[fileAt]?.found?.[at]]
+    if (file === undefined || segment === undefined) return []
+    return [{ file, offset: segment.offset, columns: segment.columns(count), dead }]
+  })
+  const withoutColumns = stored.flatMap(({ file, found }) =>
+    found === null && names.has(file.name) ? [file] : [],
+  )
+  const { damaged, wholeFrom } = await verifyRecords(segments, report)
+  const index = new StoredFile(disk, checkpoint.index)
+  const isThere = (sequence: Sequence): boolean =>
+    !damaged.has(sequence) && contains(segments, sequence)
+  const orphans = names.has(index.name)
+    ? await unlessDamaged(() => orphansIn(index, isThere))
+    : null
+  const lacksSegments = segments.length < checkpoint.segments.length
+  const isBlind = orphans === null && (lacksSegments || damaged.size > 0)
+  if (orphans === null) report(`${index.name} is missing or corrupted`)
+  if (isBlind)
+    report(
+      'without the index, the keys of damaged records are unknown: they are missing, or have an older value',
+    )
+  return {
+    checkpoint,
+    segments,
+    withoutColumns,
+    damaged,
+    orphans: orphans ?? new Map(),
+    wholeFrom: lacksSegments || isBlind ? Infinity : wholeFrom,
+  }
+}
+
+/** The record of each slot; null if it is damaged. */
+export async function recordsOf({
+  file,
+  offset,
+  columns,
+}: SurveyedSegment): Promise<readonly (Uint8Array | null)[]> {
+  const bytes = await unlessDamaged(() => file.read(offset, columns.offset(columns.count)))
+  return Array.from({ length: columns.count }, (_, slot) => {
+    const record = bytes?.subarray(columns.offset(slot), columns.offset(slot + 1))
+    return record !== undefined && isIntact(record) ? record : null
+  })
+}
+
+export function isDead({ dead }: SurveyedSegment, slot: number): boolean {
+  return ((dead?.[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
+}
+
+/** Null if a file is corrupted, or the disk cannot read it. */
+export async function unlessDamaged<Result>(
+  read: () => Result | Promise<Result>,
+): Promise<Result | null> {
+  try {
+    return await read()
+  } catch (error) {
+    if (error instanceof StorageError && ['CORRUPT', 'IO_FAILED'].includes(error.code)) return null
+    throw error
+  }
+}
+
+async function readCheckpoint(file: StoredFile | null, report: Report): Promise<Checkpoint | null> {
+  if (file === null) return null
+  const header = await unlessDamaged(() => checkHeader(file))
+  const block = await unlessDamaged(() => readBlock(file, FILE_HEADER.byteLength))
+  if (header === null || block === null) report(`${file.name} is corrupted`)
+  return block === null ? null : decodeCheckpoint(block.content)
+}
+
+async function verifyRecords(
+  segments: readonly SurveyedSegment[],
+  report: Report,
+): Promise<Pick<Survey, 'damaged' | 'wholeFrom'>> {
+  const damaged = new Map<Sequence, number>()
+  let wholeFrom = -1
+  for (const segment of segments) {
+    const { file, offset, columns } = segment
+    const slots: number[] = []
+    for (const [slot, record] of (await recordsOf(segment)).entries()) {
+      if (record === null) slots.push(slot)
+      if (isDead(segment, slot)) continue
+      if (damaged.has(sequenceOf(columns.previous(slot)))) wholeFrom = columns.main(slot)
+      if (record === null) damaged.set(columns.sequence(slot), columns.main(slot))
+    }
+    const [first] = slots
+    if (first === undefined) continue
+    const more = slots.length > 1 ? `, and ${slots.length - 1} after it` : ''
+    const place = `at byte ${offset + columns.offset(first)}, of revision ${columns.main(first)}`
+    report(`${file.name} has a corrupted record ${place}${more}`)
+  }
+  return { damaged, wholeFrom }
+}
+
+async function orphansIn(
+  index: StoredFile,
+  isThere: (sequence: Sequence) => boolean,
+): Promise<Survey['orphans']> {
+  const orphans = new Map<Key, Newest>()
+  for await (const content of indexBlocks(index))
+    while (content.remaining > 0) {
+      const page = Page.read(content, {}, () => {})
+      for (let slot = 0; slot < page.count; slot++)
+        if (!isThere(sequenceOf(page.ref(slot)))) orphans.set(page.key(slot), page.newest(slot))
+    }
+  return orphans
+}
+
+function contains(segments: readonly SurveyedSegment[], sequence: Sequence): boolean {
+  let [low, high] = [0, segments.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((segments[middle]?.columns.first ?? 0) <= sequence) low = middle + 1
+    else high = middle
+  }
+  return (segments[low - 1]?.columns.slotOf(sequence) ?? -1) >= 0
+}

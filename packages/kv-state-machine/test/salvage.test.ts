@@ -1,0 +1,181 @@
+import { type Entry, memoryStateDisk, ORIGIN, type StateFiles } from '@coracle/raft-core'
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import {
+  durableKvStateMachine,
+  encodeCommand,
+  encodeSnapshot,
+  type KvCommand,
+  kvStateMachine,
+  type SalvagedLog,
+  salvageKvState,
+} from '../src/index.ts'
+import { metaAt, open, signal } from './on-disk.ts'
+import { command } from './random-commands.ts'
+import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'
+
+/** Returns what is left of a file; null removes it. */
+type Damage = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
+
+interface History {
+  /** The commands before and after the checkpoint. */
+  readonly before: readonly KvCommand[]
+  readonly after?: readonly KvCommand[]
+  readonly keepsLog?: boolean
+}
+
+async function* only<Item>(item: Item): AsyncGenerator<Item> {
+  yield item
+}
+
+async function damaged(files: StateFiles, damage: Damage): Promise<StateFiles> {
+  const copy = memoryStateDisk().open()
+  const names = await files.names()
+  for (const name of names) {
+    const left = damage(name, await files.read(name, 0, Infinity), names)
+    if (left !== null) await copy.write(name, only(left))
+  }
+  return copy
+}
+
+async function salvage({ before, after = [], keepsLog = false }: History, damage: Damage) {
+  const entries = [...before, ...after].map((each, at): Entry => ({
+    index: at + 1,
+    term: 1,
+    type: 'command',
+    data: encodeCommand(each),
+  }))
+  const truth = kvStateMachine()
+  truth.apply(entries)
+  const files = memoryStateDisk().open()
+  const meta = metaAt(before.length)
+  {
+    await using store = await open(files)
+    store.apply(entries.slice(0, before.length))
+    await store.persist(meta, { signal })
+  }
+  const compacted = keepsLog ? ORIGIN : meta.position
+  const log: SalvagedLog = {
+    snapshot: null,
+    stored: { compacted, lastIndex: entries.length },
+    entriesAfter: ({ index }) => only(index < compacted.index ? [] : entries.slice(index)),
+  }
+  await using scratch = durableKvStateMachine(memoryStateDisk().open())
+  const result = await salvageKvState(await damaged(files, damage), { log, scratch })
+  const restored = kvStateMachine()
+  if (result.contents !== null) await restored.restore(encodeSnapshot(result.contents))
+  return { ...result, truth, restored, lost: result.lostKeys.map(text) }
+}
+
+const putOf = (...args: Parameters<typeof put>): KvCommand => ({
+  type: 'put',
+  request: put(...args),
+})
+const flipped = (content: Uint8Array, at: number): Uint8Array =>
+  content.with(at, content.at(at)! ^ 1)
+const flipIn =
+  (value: string): Damage =>
+  (_, content) =>
+    text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
+const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
+
+test(
+  'after any damage to one file, every readable pair is right or named as lost',
+  { timeout: 60_000 },
+  async () => {
+    const history = fc.record({
+      before: fc.array(command, { minLength: 60, maxLength: 200 }),
+      after: fc.array(command, { maxLength: 8 }),
+    })
+    const kind = fc.constantFrom('flip', 'flip', 'cut', 'remove')
+    const property = fc.asyncProperty(
+      history,
+      kind,
+      fc.nat(),
+      fc.nat(),
+      async (given, how, file, byte) => {
+        const { truth, restored, lost, damage } = await salvage(given, (name, content, names) => {
+          const others = names.filter((each) => !each.startsWith('checkpoint'))
+          if (name !== others[file % others.length]) return content
+          const at = byte % content.length
+          return { flip: flipped(content, at), cut: content.slice(0, at), remove: null }[how]
+        })
+        fc.pre(!damage.join().includes('another outcome'))
+        expect(restored.revision).toBe(truth.revision)
+        expect(restored.leases()).toEqual(truth.leases())
+        for (
+          let revision = Math.max(1, restored.compactRevision);
+          revision <= truth.revision;
+          revision++
+        ) {
+          const [found, wanted] = [restored, truth].map((store) =>
+            read(store, '\0', '\0', { revision }).kvs.filter(
+              ({ key }) => !lost.includes(text(key)),
+            ),
+          )
+          expect(found).toEqual(wanted)
+        }
+        for (const key of lost) expect(read(restored, key).kvs).toEqual([])
+      },
+    )
+    await fc.assert(property, { seed: 1, numRuns: 150 })
+  },
+)
+
+test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted: number }]>([
+  [
+    'an overwritten value',
+    { before },
+    flipIn('OLD'),
+    { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: 3 },
+  ],
+  ['a current value', { before }, flipIn('NEW'), { lost: ['a'], left: ['b=OTHER'], compacted: -1 }],
+  [
+    'a value that the log overwrites',
+    { before, after: [putOf('a', 'LAST')] },
+    flipIn('NEW'),
+    { lost: [], left: ['a=LAST', 'b=OTHER'], compacted: 5 },
+  ],
+  [
+    'a value that the log still has',
+    { before, keepsLog: true },
+    flipIn('NEW'),
+    { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
+  ],
+  [
+    'the columns',
+    { before },
+    (name, content) => (name.startsWith('segments') ? flipped(content, -1) : content),
+    { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: 4 },
+  ],
+  [
+    'the index',
+    { before },
+    (name, content) => (name.startsWith('index') ? null : content),
+    { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
+  ],
+])('damage to %s costs no more than it must', async (_, history, how, wanted) => {
+  const { restored, lost, damage } = await salvage(history, how)
+  expect({
+    lost,
+    left: pairs(read(restored, '\0', '\0')),
+    compacted: restored.compactRevision,
+  }).toEqual(wanted)
+  expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
+})
+
+test('a transaction that compares a lost value is named', async () => {
+  const request = txn({
+    compare: [compare('a', 'equal', { type: 'value', value: bytes('NEW') })],
+    success: [op.put('c')],
+  })
+  const { damage } = await salvage({ before, after: [{ type: 'txn', request }] }, flipIn('NEW'))
+  expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
+})
+
+test('a state without its checkpoint is not taken for an empty one', async () => {
+  const found = await salvage({ before }, (name, content) =>
+    name.startsWith('checkpoint') ? flipped(content, -1) : content,
+  )
+  expect(found).toMatchObject({ contents: null, damage: [expect.stringMatching(/^checkpoint-/)] })
+})
