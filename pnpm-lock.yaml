@@ -45,6 +45,9 @@ catalogs:
     commander:
       specifier: ^14.0.3
       version: 14.0.3
+    croner:
+      specifier: ^11.2.0
+      version: 11.2.0
     dockerfile-ast:
       specifier: ^0.7.1
       version: 0.7.1
@@ -138,6 +141,9 @@ importers:
       commander:
         specifier: ^14.0.3
         version: 14.0.3
+      croner:
+        specifier: ^11.2.0
+        version: 11.2.0
       esbuild:
         specifier: ^0.27.7
         version: 0.27.7
@@ -255,6 +261,9 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:*
         version: link:../../packages/bolt-file
+      '@coracle/coordination':
+        specifier: workspace:*
+        version: link:../../packages/coordination
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
@@ -363,6 +372,15 @@ importers:
         version: 0.27.7
 
   packages/bolt-file: {}
+
+  packages/coordination:
+    dependencies:
+      '@coracle/etcd-client':
+        specifier: workspace:^
+        version: link:../etcd-client
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.0
 
   packages/etcd-api:
     dependencies:
@@ -2343,6 +2361,10 @@ packages:
 
   convert-source-map@2.0.0:
     resolution: {integrity: sha512-Kvp459HrV2FEJ1CAsi1Ku+MY3kasH19TFykTz2xWmMeq6bk2NU3XXvfJ+Q61m0xktWwt+1HSYf3JZsTms3aRJg==}
+
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
+    engines: {node: '>=18.0'}
 
   cross-spawn@7.0.6:
     resolution: {integrity: sha512-uV2QOWP2nWzsy2aMp8aRibhi9dlzF5Hgh5SHaB9OiTGEyDTiJJyx0uy51QXdyWbtAHNua4XJzUKca3OzKUd3vA==}
@@ -4858,6 +4880,8 @@ snapshots:
   consola@3.4.2: {}
 
   convert-source-map@2.0.0: {}
+
+  croner@11.2.0: {}
 
   cross-spawn@7.0.6:
     dependencies:

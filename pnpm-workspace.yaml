@@ -19,6 +19,7 @@ catalog:
   bcryptjs: ^3.0.3
   classic-level: ^3.0.0
   commander: ^14.0.3
+  croner: ^11.2.0
   dockerfile-ast: ^0.7.1
   esbuild: ^0.27.7
   etcd3: ^1.1.2

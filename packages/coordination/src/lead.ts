@@ -1,0 +1,35 @@
+/** Leader election: a lock that is requested again whenever it is lost. */
+import { type Holder, LockLostError } from './grant.ts'
+import { acquire, hold } from './lock.ts'
+import type { LeadOptions, Lock } from './options.ts'
+import type { Ticket } from './ticket.ts'
+import { anyOf, isAbortOf, isTransient, retry } from './waiting.ts'
+
+export async function lead(
+  lock: Lock,
+  options: LeadOptions,
+  callback: Holder<unknown>,
+): Promise<void> {
+  const { signal = new AbortController().signal } = options
+  while (!signal.aborted) {
+    try {
+      await hold(await retry(() => campaign(lock, options), signal), async (grant) => {
+        using leading = anyOf(signal, grant.signal)
+        await callback({ ...grant, signal: leading.signal })
+      })
+      return
+    } catch (error) {
+      if (error instanceof LockLostError) lock.report('this process no longer leads', error)
+      else if (!isAbortOf(signal, error)) throw error
+    }
+  }
+}
+
+async function campaign(lock: Lock, options: LeadOptions): Promise<Ticket> {
+  try {
+    return await acquire(lock, options)
+  } catch (error) {
+    if (isTransient(error)) lock.report('the campaign failed, and is repeated', error)
+    throw error
+  }
+}

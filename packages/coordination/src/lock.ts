@@ -1,0 +1,72 @@
+/** Acquires a lock, and holds it while a callback runs. */
+import { Code } from '@coracle/etcd-client'
+import { type Holder, LockLostError } from './grant.ts'
+import type { LeadOptions, Lock } from './options.ts'
+import { deletion, Ticket } from './ticket.ts'
+import { anyOf, hasCode, isAbortOf } from './waiting.ts'
+
+/** Resolves with the ticket that holds the lock. */
+export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
+  return enqueue(lock, options, async (ticket, signal) => {
+    // A predecessor that leaves may only have given up, so the queue is read again.
+    for (;;) {
+      const predecessor = await ticket.predecessor(signal)
+      if (predecessor === null) return ticket
+      await deletion(lock.etcd, predecessor, signal)
+    }
+  })
+}
+
+/** Resolves with null if another ticket is first. */
+export function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
+  return enqueue(lock, options, async (ticket, signal) => {
+    if ((await ticket.predecessor(signal)) === null) return ticket
+    await ticket[Symbol.asyncDispose]()
+    return null
+  })
+}
+
+/** Runs the callback, then releases the ticket. */
+export async function hold<Result>(acquired: Ticket, callback: Holder<Result>): Promise<Result> {
+  await using ticket = acquired
+  let result: Result
+  try {
+    result = await callback(ticket.grant)
+  } catch (error) {
+    // A refused write is often how a holder learns of the loss, so the loss is what it is told.
+    await ticket.confirm().catch((loss: LockLostError) => {
+      throw isAbortOf(ticket.ended, error)
+        ? loss
+        : new LockLostError(loss.message, { cause: error })
+    })
+    throw error
+  }
+  await ticket.confirm()
+  return result
+}
+
+/** A ticket that is lost before `advance` resolves has protected nothing yet, and is replaced. */
+async function enqueue<Result>(
+  lock: Lock,
+  { signal, value = '' }: LeadOptions,
+  advance: (ticket: Ticket, signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  for (;;) {
+    signal?.throwIfAborted()
+    const lease = await lock.etcd.lease(lock.ttl, { signal }).catch((error: unknown) => {
+      // The lease has expired before its grant was answered.
+      if (!hasCode(error, Code.NOT_FOUND)) throw error
+    })
+    if (lease === undefined) continue
+    const ticket = new Ticket(lock, lease)
+    using waiting = anyOf(signal, ticket.ended)
+    try {
+      await ticket.join(value, waiting.signal)
+      return await advance(ticket, waiting.signal)
+    } catch (error) {
+      const isLost = ticket.ended.aborted
+      await ticket[Symbol.asyncDispose]()
+      if (!isLost) throw error
+    }
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * One request in the queue of a lock. The keys are those of etcd's Go client: `name/<lease id>`, and the
+ * one with the lowest create revision holds.
+ */
+import { Code, type EtcdClient, type Lease, type Pair } from '@coracle/etcd-client'
+import { type Grant, LockLostError } from './grant.ts'
+import type { Lock } from './options.ts'
+import { hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
+
+const MAX_RELEASE_MS = 10_000
+
+/**
+ * Each ticket has a lease of its own: with a shared one, two requests would have the same key, and both
+ * hold. Disposal revokes it, which also voids a `join` that is still under way.
+ */
+export class Ticket implements AsyncDisposable {
+  readonly #lock: Lock
+  readonly #lease: Lease
+  readonly #key: string
+  readonly #ended = new AbortController()
+  /** The create revision of the key; 0 before `join`. */
+  #token = 0
+  #watching: Promise<void> | undefined
+
+  constructor(lock: Lock, lease: Lease) {
+    this.#lock = lock
+    this.#lease = lease
+    this.#key = `${lock.name}/${lease.id.toString(16)}`
+    const lose = (): void => this.#lose('its lease has ended', lease.ended.reason)
+    if (lease.ended.aborted) lose()
+    else lease.ended.addEventListener('abort', lose)
+  }
+
+  /** Aborts with a {@link LockLostError} when the ticket is lost, and at disposal. */
+  get ended(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  get grant(): Grant {
+    const [key, token] = [this.#key, this.#token]
+    return { key, token, held: { key, createRevision: token }, signal: this.ended }
+  }
+
+  /** Takes the last place in the queue. */
+  async join(value: string, signal: AbortSignal): Promise<void> {
+    const { etcd } = this.#lock
+    const key = this.#key
+    const putIfAbsent = {
+      compare: [{ key, createRevision: 0 }],
+      success: [{ put: key, value, lease: this.#lease.id }],
+      failure: [{ get: key }],
+    }
+    try {
+      const { results, revision } = await retry(() => etcd.txn(putIfAbsent, { signal }), signal)
+      this.#token = results[0]?.[0]?.createRevision ?? revision
+      const own = { key, createRevision: this.#token, revision }
+      this.#watching = deletion(etcd, own, this.ended).then(
+        () => this.#lose('its key was deleted'),
+        (error: unknown) => this.#lose('its key cannot be watched', error),
+      )
+    } catch (error) {
+      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease has ended', error)
+      throw error
+    }
+  }
+
+  /** The ticket directly before this one, or null if this one holds the lock. */
+  async predecessor(signal: AbortSignal): Promise<SeenKey | null> {
+    const { etcd, name } = this.#lock
+    const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
+    const options = { ...lastTwo, maxCreateRevision: this.#token, keysOnly: true, signal }
+    const { pairs, revision } = await retry(
+      () => etcd.range({ prefix: `${name}/` }, options),
+      signal,
+    )
+    const [own, before] = pairs
+    this.#check(own ?? null)
+    if (before === undefined) return null
+    return { key: before.key, createRevision: before.createRevision, revision }
+  }
+
+  /**
+   * Rejects with a {@link LockLostError} unless the key has existed until now. After a pause of the
+   * process, neither the watch nor the lease has noticed a loss yet.
+   */
+  async confirm(): Promise<void> {
+    const signal = this.ended
+    try {
+      this.#check(await retry(() => this.#lock.etcd.get(this.#key, { signal }), signal))
+    } catch (error) {
+      this.#lose('its key cannot be read', error)
+      signal.throwIfAborted()
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort()
+    await this.#watching
+    try {
+      await this.#lease.revoke({ timeoutMs: Math.min(this.#lease.ttl * 1_000, MAX_RELEASE_MS) })
+    } catch (error) {
+      this.#lock.report(`the release failed, and is left to the TTL of ${this.#lease.ttl} s`, error)
+    }
+  }
+
+  #check(own: Pair | null): void {
+    if (own?.createRevision !== this.#token) this.#lose('its key was deleted')
+    this.ended.throwIfAborted()
+  }
+
+  #lose(reason: string, cause?: unknown): void {
+    if (this.ended.aborted) return
+    const message = `the lock ${this.#lock.name} is lost, and another process may hold it: ${reason}`
+    this.#ended.abort(new LockLostError(message, { cause }))
+  }
+}
+
+/** A key that existed at `revision`. */
+export interface SeenKey {
+  readonly key: string | Uint8Array
+  readonly createRevision: number
+  readonly revision: number
+}
+
+/** Resolves once the key has been deleted. */
+export async function deletion(
+  etcd: EtcdClient,
+  seen: SeenKey,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let { revision } = seen; ;) {
+    try {
+      for await (const { type } of etcd.watch(seen.key, { startRevision: revision + 1, signal }))
+        if (type === 'delete') return
+    } catch (error) {
+      const isCompacted = hasCode(error, Code.OUT_OF_RANGE)
+      if (!isCompacted && !isTransient(error)) throw error
+    }
+    await pause(RETRY_MS, signal)
+    const now = await retry(() => etcd.range(seen.key, { signal }), signal)
+    if (now.pairs[0]?.createRevision !== seen.createRevision) return
+    revision = now.revision
+  }
+}

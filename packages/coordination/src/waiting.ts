@@ -1,0 +1,62 @@
+/** Waits that a signal ends. All reject with the signal's reason. */
+import { setTimeout } from 'node:timers/promises'
+import { ClientError, Code } from '@coracle/etcd-client'
+
+/** The client has backed off already; this keeps an immediate failure from spinning. */
+export const RETRY_MS = 250
+
+/** Whether the cluster may answer the same request later. */
+export function isTransient(error: unknown): boolean {
+  if (error instanceof ClientError && error.message.endsWith('too many requests')) return true
+  return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
+}
+
+export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+  return error instanceof ClientError && codes.includes(error.code)
+}
+
+/** Repeats an idempotent request through transient failures. */
+export async function retry<Result>(
+  request: () => Promise<Result>,
+  signal: AbortSignal,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await request()
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!isTransient(error)) throw error
+    }
+    await pause(RETRY_MS, signal)
+  }
+}
+
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
+}
+
+/** Whether the error only says that the signal has aborted. Node's own functions wrap the reason. */
+export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
+  if (!signal.aborted) return false
+  return error === signal.reason || (error instanceof Error && error.cause === signal.reason)
+}
+
+/** Like `AbortSignal.any`, which on Node 20 leaks memory for as long as one of the signals lives. */
+export function anyOf(
+  ...sources: readonly (AbortSignal | undefined)[]
+): Disposable & { readonly signal: AbortSignal } {
+  const controller = new AbortController()
+  const follow = (): void => {
+    const aborted = sources.find((source) => source?.aborted === true)
+    if (aborted !== undefined) controller.abort(aborted.reason)
+  }
+  for (const source of sources) source?.addEventListener('abort', follow)
+  follow()
+  return {
+    signal: controller.signal,
+    [Symbol.dispose]() {
+      for (const source of sources) source?.removeEventListener('abort', follow)
+      controller.abort()
+    },
+  }
+}

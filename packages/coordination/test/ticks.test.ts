@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest'
+import { dueTick, type Missed, ticksOf, type Timetable } from '../src/ticks.ts'
+
+function following(timetable: Timetable, start: string, count: number): readonly string[] {
+  const ticks = ticksOf(timetable)
+  let at = Date.parse(start)
+  return Array.from({ length: count }, () => new Date((at = ticks(at))).toISOString().slice(5, 16))
+}
+
+test('a cron expression is in UTC unless it has a time zone', () => {
+  const cron = '0 9 * * *'
+  expect(following({ cron }, '2025-01-01T01:00Z', 1)).toEqual(['01-01T09:00'])
+  expect(following({ cron, timeZone: 'Asia/Tokyo' }, '2025-01-01T01:00Z', 1)).toEqual([
+    '01-02T00:00',
+  ])
+})
+
+test('a daily job runs once on the days on which its hour is skipped or repeated', () => {
+  const daily = { cron: '30 2 * * *', timeZone: 'Europe/Berlin' }
+  const days = (start: string) => following(daily, start, 3).map((tick) => tick.slice(3, 5))
+  expect(days('2025-03-29')).toEqual(['29', '30', '31'])
+  expect(days('2025-10-25')).toEqual(['25', '26', '27'])
+})
+
+test.each([
+  ['Europe/Berlin', '2025-10-25T23:00Z'],
+  ['Europe/Berlin', '2025-03-29T23:00Z'],
+  ['America/New_York', '2025-11-02T04:00Z'],
+  ['America/New_York', '2025-03-09T05:00Z'],
+])('every moment of a change of clocks has a later tick: %s, %s', (timeZone, start) => {
+  const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
+  for (let minutes = 0; minutes < 240; minutes += 7) {
+    const at = Date.parse(start) + minutes * 60_000
+    expect(ticks(at)).toBeGreaterThan(at)
+  }
+})
+
+test.each<[Missed, number, number]>([
+  ['all', 55, 20],
+  ['latest', 55, 50],
+  ['latest', 50, 50],
+  ['latest', 25, 20],
+  ['latest', 1e12 + 5, 1e12],
+  ['skip', 55, 60],
+  ['skip', 15, 20],
+  ['skip', 0, 20],
+])('after tick 10, with missed: %s at time %d, tick %d is due', (missed, now, due) => {
+  const everyTen = (after: number): number => after - (after % 10) + 10
+  expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
+})
+
+test.each([
+  [{ cron: 'often' }, 'invalid cron "often"'],
+  [{ cron: '@daily', timeZone: 'Mars/Olympus' }, 'Mars/Olympus'],
+  [{}, 'cron must be a string'],
+  [{ cron: '@daily', next: () => null }, 'next excludes cron'],
+  [{ next: (after: Date) => after }, 'next must return null or a Date after'],
+  [{ next: () => 5 }, 'next must return null or a Date after'],
+])('%j is refused', (timetable, message) => {
+  expect(() => ticksOf(timetable as Timetable)(0)).toThrow(message)
+})
