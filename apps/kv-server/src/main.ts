@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Starts a member, or runs the command `cluster`, `migrate`, `repair`, `snapshot`, `version` or `help`.
+ * Starts a member, or runs a command of `command-line/commands.ts`.
  *
  * | exit code | meaning |
  * |---|---|
@@ -30,7 +30,6 @@ const { enableCompileCache, flushCompileCache } = nodeModule as {
 enableCompileCache?.(join(import.meta.dirname, '../compile-cache'))
 
 const { runCommand } = await import('./command-line/run-command.ts')
-// Node saves the rest when it exits, but not after SIGKILL.
-flushCompileCache?.()
 const program = fileURLToPath(import.meta.url)
-process.exit(await runCommand(process.argv.slice(2), { program }))
+// Node saves the rest of the cache when it exits, but not after SIGKILL.
+process.exit(await runCommand(process.argv.slice(2), { program, onLoaded: flushCompileCache }))

@@ -46,7 +46,7 @@ describe('an unknown command: the error says what to type', () => {
       'unknown command start: `coracle [flags]` starts a member, `coracle cluster` three; see coracle --help',
     ],
     [['clutser'], 'unknown command clutser: did you mean coracle cluster?'],
-    [['put', 'a', 'b'], 'put is a command of etcdctl: etcdctl --endpoints=localhost:2379 put ...'],
+    [['txn'], 'txn is a command of etcdctl: etcdctl --endpoints=localhost:2379 txn ...'],
     [['--name=m1', 'cluster'], 'cluster must come first: coracle cluster ...'],
     [['--name', 'my', 'node'], 'unexpected argument node: quote values with spaces'],
     [['name=m1'], 'name=m1 is not a flag: did you mean --name=m1?'],

@@ -25,9 +25,9 @@ test.each([
     ],
     "https://db:2379 --cacert='/my certs/c.pem' --cert=CLIENT.pem --key=CLIENT-KEY.pem",
   ],
-])('%j: etcdctl --endpoints=%s', (args, flags) => {
+])('%j: --endpoints=%s', (args, flags) => {
   const line = parseCommandLine(args, {})
   if (line.type !== 'run') throw new Error(line.type)
   const text = firstSteps(resolveConfig(line.settings))
-  expect(text).toContain(`\n  etcdctl --endpoints=${flags} put greeting hello\n`)
+  expect(text).toContain(` --endpoints=${flags} put greeting hello\n`)
 })

@@ -65,7 +65,7 @@ test('it shows three members and their leader, stops on Ctrl-C, and keeps its da
     ports.slice(0, 3).map((port) => `http://127.0.0.1:${port}`),
   )
   expect(rows.filter(([, , role]) => role === 'leader')).toHaveLength(1)
-  expect(first.output).toContain(`etcdctl --endpoints=127.0.0.1:${ports[1]} put`)
+  expect(first.output).toContain(`export ETCDCTL_ENDPOINTS=127.0.0.1:${ports[0]},`)
   using client = memberClient(`127.0.0.1:${ports[1]}`)
   await client.put('kept', 'yes')
   expect(await first.end('SIGINT')).toBe(0)

@@ -50,7 +50,7 @@ describe.runIf(hasTerminals)('at a terminal', () => {
     const shown = await shownOf(flags, 'Ctrl-C stops it')
     expect(shown).toMatch(/^Starting a member, with its data in default\.coracle \.\.\.\n/)
     expect(shown).toMatch(/^\d\d:\d\d:\d\d {2}ready to serve client requests addresses=/m)
-    expect(shown).toContain(`\n  etcdctl --endpoints=localhost:${client} put greeting hello\n`)
+    expect(shown).toContain(` --endpoints=localhost:${client} put greeting hello\n`)
     expect(shown).not.toContain('{"level"')
     expect(shown).toMatch(/stopped\n$/)
   })

@@ -1,9 +1,8 @@
 /** Acquires a lock, and holds it while a callback runs. */
-import { Code } from '@coracle/etcd-client'
 import { type Holder, LockLostError } from './grant.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
-import { anyOf, hasCode, isAbortOf } from './waiting.ts'
+import { anyOf, isAbortOf } from './waiting.ts'
 
 /** Resolves with the ticket that holds the lock. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
@@ -53,12 +52,7 @@ async function enqueue<Result>(
 ): Promise<Result> {
   for (;;) {
     signal?.throwIfAborted()
-    const lease = await lock.etcd.lease(lock.ttl, { signal }).catch((error: unknown) => {
-      // The lease has expired before its grant was answered.
-      if (!hasCode(error, Code.NOT_FOUND)) throw error
-    })
-    if (lease === undefined) continue
-    const ticket = new Ticket(lock, lease)
+    const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))
     using waiting = anyOf(signal, ticket.ended)
     try {
       await ticket.join(value, waiting.signal)

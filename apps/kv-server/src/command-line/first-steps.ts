@@ -1,24 +1,25 @@
-/** The etcdctl commands that are printed on a terminal once the member is ready. */
+/** The commands that are printed on a terminal once the member is ready. */
 import type { ServerConfig } from '../config/config.ts'
 import { type Endpoint, formatEndpoint } from '../config/urls.ts'
+import { invocation } from './invocation.ts'
 import { quoted } from './quoted.ts'
 
 type Serving = Pick<ServerConfig, 'listenClients' | 'advertiseClientUrls' | 'clientTls' | 'dataDir'>
 
 export function firstSteps(config: Serving): string {
-  const etcdctl = `etcdctl ${howToReach(config).join(' ')}`
+  const client = `${invocation()} ${howToReach(config).join(' ')}`
   return `
 The member is ready. In another terminal:
 
-  ${etcdctl} put greeting hello
-  ${etcdctl} get greeting
+  ${client} put greeting hello
+  ${client} get greeting
 
 Ctrl-C stops it, and its data stays in ${config.dataDir}.
 
 `
 }
 
-/** Flags of etcdctl: a local endpoint; with TLS only, the URL that the certificate is valid for. */
+/** The flags: a local endpoint; with TLS only, the URL that the certificate is valid for. */
 function howToReach(serving: Serving): readonly string[] {
   const { listenClients, advertiseClientUrls, clientTls } = serving
   const open = listenClients.find(({ isSecure }) => !isSecure)

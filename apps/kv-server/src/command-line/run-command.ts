@@ -1,44 +1,23 @@
-/** Runs the command of a command line: a member, a local cluster, a migration, a repair or a snapshot command. */
-import { isatty } from 'node:tty'
-import { dataDirOf, resolveConfig } from '../config/config.ts'
-import { isInitialized } from '../data-dir/identity.ts'
-import { parseCommandLine } from '../flags/parse.ts'
-import { withPorts } from '../listen/any-port.ts'
-import { openLog } from '../log/log.ts'
-import { runMember } from '../start/run-member.ts'
+/** Finds the command of a command line, and runs it. */
+import { COMMANDS, type Run } from './commands.ts'
+import { splitCommand } from './split-command.ts'
 import { ConfigFileError, UsageError } from './usage.ts'
-import { VERSION_TEXT } from './version.ts'
 
-const OK = 0
 const FAILED = 1
 const BAD_USAGE = 2
 
-/** Resolves with the exit code. `program` is the path of the main program, which starts a member. */
+/**
+ * Resolves with the exit code. `program` is the path of the main program, which starts a member. `onLoaded`
+ * is called between loading the code of the command and running it.
+ */
 export async function runCommand(
   args: readonly string[],
-  { program }: { readonly program: string },
+  { program, onLoaded }: { readonly program: string; readonly onLoaded?: (() => void) | undefined },
 ): Promise<number> {
   try {
-    const [word, ...rest] = args
-    if (word === 'help') return await runCommand([...rest, '--help'], { program })
-    if (word === 'cluster') {
-      const { runLocalCluster } = await import('../launcher/command.ts')
-      return await runLocalCluster(rest, { program })
-    }
-    if (word === 'migrate') {
-      const { runMigrateCommand } = await import('../migration/command.ts')
-      return await runMigrateCommand(rest)
-    }
-    if (word === 'repair') {
-      const { runRepairCommand } = await import('../repair/command.ts')
-      return await runRepairCommand(rest)
-    }
-    if (args.includes('snapshot')) {
-      const { runSnapshotCommand, snapshotArguments } = await import('../snapshots/command.ts')
-      const ofSnapshot = snapshotArguments(args)
-      if (ofSnapshot !== null) return await runSnapshotCommand(ofSnapshot)
-    }
-    return await runMemberCommand(word === 'version' ? ['--version', ...rest] : args)
+    const [run, rest] = await load(args)
+    onLoaded?.()
+    return await run(rest, { program })
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     process.stderr.write(`coracle: ${error.message}\n`)
@@ -46,20 +25,19 @@ export async function runCommand(
   }
 }
 
-async function runMemberCommand(args: readonly string[]): Promise<number> {
-  const asked = parseCommandLine(args, process.env, { isTerminal: isatty(1) })
-  if (asked.type !== 'run') {
-    process.stdout.write(`${asked.type === 'help' ? asked.text : VERSION_TEXT}\n`)
-    return OK
+async function load(args: readonly string[]): Promise<readonly [Run, readonly string[]]> {
+  const { word, rest } = splitCommand(args)
+  if (args[0] === 'help') return load([...rest, '--help'])
+  if (args[0] === 'version') return load(['--version', ...rest])
+  // The other commands of `snapshot` work on files, with the flags of etcdutl.
+  const isOfFiles = word === 'snapshot' && splitCommand(rest).word !== 'save'
+  const entry = isOfFiles ? undefined : COMMANDS.get(word)
+  if (entry !== undefined && (args[0] === word || entry.mayFollowFlags))
+    return [await entry.load(), rest]
+  if (args.includes('snapshot')) {
+    const { runSnapshotCommand, snapshotArguments } = await import('../snapshots/command.ts')
+    const ofSnapshot = snapshotArguments(args)
+    if (ofSnapshot !== null) return [runSnapshotCommand, ofSnapshot]
   }
-  const settings = await withPorts(asked.settings)
-  const config = resolveConfig(settings, { isInitialized: isInitialized(dataDirOf(settings)) })
-  const { log, flush, tell } = openLog({
-    level: settings['log-level'],
-    format: settings['log-format'],
-    outputs: settings['log-outputs'],
-  })
-  process.once('exit', flush)
-  tell(`Starting a member, with its data in ${config.dataDir} ...\n`)
-  return runMember(config, { log, tell, warnings: [...asked.warnings, ...config.remarks] })
+  return [(await import('./member-command.ts')).runMemberCommand, args]
 }

@@ -1,13 +1,15 @@
 /** Error messages for arguments that are neither commands, flags nor values. */
+import { COMMANDS } from './commands.ts'
 import { didYouMean } from './suggestions.ts'
 
 /** Accepted as the first argument. */
-export const COMMANDS = ['cluster', 'help', 'migrate', 'repair', 'snapshot', 'version'] as const
+const WORDS = [...COMMANDS.keys(), 'help', 'version']
 
 /** Commands that belong to `etcdctl`. */
 const OF_ETCDCTL = new Set(
-  `alarm auth check compaction defrag del elect endpoint get lease lock make-mirror member
-  move-leader put role txn user watch`.split(/\s+/),
+  'alarm auth check compaction defrag elect endpoint lease make-mirror move-leader role txn user'.split(
+    ' ',
+  ),
 )
 
 /** The error for an unexpected argument, with what to type instead. */
@@ -25,12 +27,11 @@ export function aboutWord(
     if (meant !== '') return `${word} is not a flag${meant}`
   }
   const isFirst = args[0] === word
-  if (!isFirst && COMMANDS.some((command) => command === word))
-    return `${word} must come first: coracle ${word} ...`
+  if (!isFirst && WORDS.includes(word)) return `${word} must come first: coracle ${word} ...`
   if (OF_ETCDCTL.has(word))
     return `${word} is a command of etcdctl: etcdctl --endpoints=localhost:2379 ${word} ...`
   if (!isFirst) return `unexpected argument ${word}: quote values with spaces`
-  const meant = didYouMean(word, COMMANDS, (command) => `coracle ${command}`)
+  const meant = didYouMean(word, WORDS, (command) => `coracle ${command}`)
   const hint = ': `coracle [flags]` starts a member, `coracle cluster` three; see coracle --help'
   return `unknown command ${word}${meant || hint}`
 }

@@ -24,15 +24,17 @@ const ESSENTIAL = [
 
 const USAGE = `[flags]                one member of a distributed key-value store
        coracle cluster [flags]        a local cluster of three members, for development
-       coracle snapshot <command>     inspects or restores a snapshot file
+       coracle get|put|del|watch      reads and writes keys, with the flags of etcdctl
+       coracle status|member|lock     checks a cluster, changes its members, runs a program under a lock
+       coracle snapshot <command>     saves, inspects or restores a backup
        coracle migrate [flags]        moves data and clients from etcd, or back
        coracle repair [flags]         replaces a corrupted state by that of another member`
 
-const EXAMPLES = `Quick start (etcdctl in another terminal):
+const EXAMPLES = `Quick start (put and get in another terminal):
 
   coracle
-  etcdctl --endpoints=localhost:2379 put greeting hello
-  etcdctl --endpoints=localhost:2379 get greeting
+  coracle put greeting hello
+  coracle get greeting
 
 Flags are etcd's. Each has an environment variable: --data-dir is ETCD_DATA_DIR. The flag overrides it.`
 

@@ -4,6 +4,8 @@ import { relative, resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { Command, InvalidArgumentError } from 'commander'
 import { colors } from '../colors.ts'
+import { invocation } from '../command-line/invocation.ts'
+import { stopSignal } from '../command-line/stop-signal.ts'
 import { refusalOf, UsageError } from '../command-line/usage.ts'
 import { reasonOf } from '../log/explain.ts'
 import { addressOf, type ClusterPlan, planCluster, takenPort } from '../processes/index.ts'
@@ -98,9 +100,9 @@ async function run(options: Options, { program, screen, signal }: Surroundings):
   const events = eventsTo(screen)
   const cluster = await startLocalCluster({ program, directory, plan, events, signal })
   try {
-    using observer = observeMembers(plan.members, cluster.pidOf)
+    await using observer = observeMembers(plan.members, cluster.pidOf)
     const observe = (): Promise<readonly Row[]> => observer.observe()
-    await showUntil(signal, { screen, observe, greeting: quickStart(options, plan) })
+    await showUntil(signal, { screen, observe, greeting: quickStart(options, plan, program) })
   } finally {
     screen.leave()
     screen.say(colors.dim('Stopping all members ...'))
@@ -127,14 +129,6 @@ function openDirectory(directory: string): void {
       { cause: error },
     )
   }
-}
-
-/** Ctrl-C may arrive twice: from the terminal, and from a parent such as pnpm. Further signals are ignored. */
-function stopSignal(): AbortSignal {
-  const controller = new AbortController()
-  const stop = (): void => controller.abort()
-  process.on('SIGINT', stop).on('SIGTERM', stop)
-  return controller.signal
 }
 
 interface Shown {
@@ -177,16 +171,16 @@ function eventsTo(screen: Screen): Parameters<typeof startLocalCluster>[0]['even
   }
 }
 
-function quickStart({ dataDir }: Options, { members }: ClusterPlan): string {
-  const all = members.map(addressOf)
-  const endpoints = colors.cyan(`--endpoints=${all.join(',')}`)
+function quickStart({ dataDir }: Options, { members }: ClusterPlan, program: string): string {
+  const endpoints = colors.cyan(`ETCDCTL_ENDPOINTS=${members.map(addressOf).join(',')}`)
+  const client = invocation(program)
   return `
-${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API:
+${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API, also to etcdctl. In another terminal:
 
-  ${colors.cyan('export ETCDCTL_API=3')}
-  etcdctl ${colors.cyan(`--endpoints=${all[1]}`)} put greeting hello
-  etcdctl ${colors.cyan(`--endpoints=${all[2]}`)} get greeting
-  etcdctl ${endpoints} endpoint status -w table
+  export ${endpoints}
+  ${client} put greeting hello
+  ${client} get greeting
+  ${client} status
 
 To see a failover, kill the leader (kill -9 <its PID>). Logs are in ${shortPath(dataDir)}/*.log.
 Ctrl-C stops all members. Their data is kept for the next start.

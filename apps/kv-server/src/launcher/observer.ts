@@ -1,9 +1,9 @@
 /** Polls the status of every member. */
-import { memberClient, type MemberStatus } from '../client.ts'
+import { etcdClient, type Status } from '@coracle/etcd-client'
 import { addressOf, clientUrlOf, type MemberPlan, statusOf } from '../processes/index.ts'
 import type { Row } from './table.ts'
 
-export interface Observer extends Disposable {
+export interface Observer extends AsyncDisposable {
   /** One row for each member, also if it does not respond. */
   observe(): Promise<readonly Row[]>
 }
@@ -15,7 +15,10 @@ export function observeMembers(
   members: readonly MemberPlan[],
   pidOf: (member: MemberPlan) => number | null,
 ): Observer {
-  const clients = members.map((member) => ({ member, client: memberClient(addressOf(member)) }))
+  const clients = members.map((member) => ({
+    member,
+    client: etcdClient({ endpoints: addressOf(member), waitForReady: false }),
+  }))
   return {
     observe: () =>
       Promise.all(
@@ -26,19 +29,19 @@ export function observeMembers(
           return { name, pid, url: clientUrlOf(member), ...stateOf(pid, status) }
         }),
       ),
-    [Symbol.dispose]() {
-      for (const { client } of clients) client[Symbol.dispose]()
+    async [Symbol.asyncDispose]() {
+      await Promise.all(clients.map(({ client }) => client.close()))
     },
   }
 }
 
 function stateOf(
   pid: number | null,
-  status: MemberStatus | null,
+  status: Status | null,
 ): Pick<Row, 'role' | 'term' | 'revision'> {
   if (status === null)
     return { role: pid === null ? 'down' : 'starting', term: null, revision: null }
-  const { id, leader, term, revision } = status
-  const role = leader === null ? 'no leader' : leader === id ? 'leader' : 'follower'
+  const { memberId, leader, raftTerm: term, revision } = status
+  const role = leader === null ? 'no leader' : leader === memberId ? 'leader' : 'follower'
   return { role, term, revision }
 }

@@ -1,5 +1,6 @@
 /** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
+import { tableOf } from '../command-line/table.ts'
 import { refusalOf, UsageError } from '../command-line/usage.ts'
 import { explain } from '../log/explain.ts'
 import { SnapshotError } from './error.ts'
@@ -63,7 +64,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     if (code === 'commander.help')
       throw new UsageError('snapshot needs a command: status FILE or restore FILE; see --help')
     const flags = command.commands.flatMap(({ options }) => options.map((option) => option.name()))
-    throw refusalOf(error, { flags, commands: COMMANDS })
+    throw refusalOf(error, { flags, commands: [...COMMANDS, 'save'] })
   }
   try {
     await (work as (() => Promise<void>) | null)?.()
@@ -81,6 +82,10 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
 function commandLine(choose: (work: () => Promise<void>) => void): Command {
   const quiet = { writeErr: (): void => {} }
   const snapshot = new Command('coracle snapshot').exitOverride().configureOutput(quiet)
+  snapshot.addHelpText(
+    'after',
+    '\n`coracle snapshot save <file>` saves a backup of a running cluster.',
+  )
   snapshot
     .command('status <file>')
     .description('verify a snapshot, and print its hash, revision, number of keys and size')
@@ -148,7 +153,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   const cells = [hash.toString(16), revision, totalKey, sizeText(totalSize)].map(String)
   const text = {
     json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
-    table: () => tableOf(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], cells),
+    table: () => tableOf(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
     simple: () => cells.join(', '),
   }[writeOut]()
   process.stdout.write(`${text}\n`)
@@ -162,14 +167,6 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
 
 function warn(text: string): void {
   process.stderr.write(`warning: ${text}\n`)
-}
-
-function tableOf(heads: readonly string[], cells: readonly string[]): string {
-  const widths = heads.map((head, i) => Math.max(head.length, cells[i]?.length ?? 0))
-  const rule = `+${widths.map((width) => '-'.repeat(width + 2)).join('+')}+`
-  const row = (texts: readonly string[], fill: 'padEnd' | 'padStart'): string =>
-    `|${texts.map((text, i) => ` ${text[fill](widths[i] ?? 0)} `).join('|')}|`
-  return [rule, row(heads, 'padEnd'), rule, row(cells, 'padStart'), rule].join('\n')
 }
 
 function sizeText(bytes: number): string {

@@ -1,0 +1,39 @@
+/** The commands. Each is loaded on demand, so that none slows the start of another. */
+
+/** Resolves with the exit code. `program` is the path of the main program, which starts a member. */
+export type Run = (
+  args: readonly string[],
+  context: { readonly program: string },
+) => Promise<number>
+
+interface Entry {
+  readonly load: () => Promise<Run>
+  /** As in `etcdctl --endpoints=a get key`. */
+  readonly mayFollowFlags?: true
+}
+
+export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
+  Object.entries({
+    cluster: { load: async () => (await import('../launcher/command.ts')).runLocalCluster },
+    migrate: { load: async () => (await import('../migration/command.ts')).runMigrateCommand },
+    repair: { load: async () => (await import('../repair/command.ts')).runRepairCommand },
+    get: ofClient('get'),
+    put: ofClient('put'),
+    del: ofClient('del'),
+    watch: ofClient('watch'),
+    lock: ofClient('lock'),
+    member: ofClient('member'),
+    status: ofClient('status'),
+    snapshot: ofClient('snapshot'),
+  }),
+)
+
+function ofClient(name: string): Entry {
+  return {
+    mayFollowFlags: true,
+    async load() {
+      const { runClientCommand } = await import('../client-commands/run.ts')
+      return (args) => runClientCommand(name, args)
+    },
+  }
+}
