@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
 import { type FaultContext, injectFaults, restoreElsewhere } from './faults.ts'
-import { catchUp, catchUpRepeatedly } from './load/catch-up.ts'
+import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
 import { History } from './load/history.ts'
 import { keepLeases, type Leases, OVERDUE_MS } from './load/leases.ts'
 import { contendForLock } from './load/locks.ts'
@@ -141,7 +141,7 @@ async function expectCatchUpEverywhere({ cluster, history, report }: FaultContex
       await using client = connect([url])
       await finishes(
         `a list and a watch of ${prefix} at ${url}`,
-        catchUp(client, { prefix, history, report, pauseMs: 0 }),
+        catchUp(client, { prefix, history, report, watch: plainWatch }),
       )
     }
 }

@@ -1,47 +1,49 @@
 /** Watchers that resume far behind: an old list and all events since must give the current list. */
 import { setTimeout } from 'node:timers/promises'
-import type { EtcdClient } from '@coracle/etcd-client'
+import { type EtcdClient, intervalOf } from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { Cluster } from '../cluster.ts'
 import { randomFrom } from '../random.ts'
-import type { Report } from '../report.ts'
+import { type Report, Violation } from '../report.ts'
 import { until } from '../until.ts'
 import type { History } from './history.ts'
 import { expectEqual, list, summaryOf } from './listing.ts'
 import { KINDS } from './objects.ts'
 
 const RULE = 'a watch from the past delivers every change'
+const PATIENTLY = { timeoutMs: Infinity, waitForReady: true }
+
+interface Change {
+  readonly type: 'put' | 'delete'
+  readonly pair: Parameters<typeof summaryOf>[0]
+}
 
 export interface CatchUp {
   readonly prefix: string
   readonly history: History
   readonly report: Report
-  /** The reader stops for so long after every 50th batch. */
-  readonly pauseMs: number
+  readonly watch: (
+    client: EtcdClient,
+    prefix: string,
+    startRevision: number,
+  ) => AsyncIterable<Change>
 }
 
 /** Waits for as long as it takes: the caller knows whether faults excuse a delay. */
 export async function catchUp(
   client: EtcdClient,
-  { prefix, history, report, pauseMs }: CatchUp,
+  { prefix, history, report, watch }: CatchUp,
 ): Promise<void> {
   using pin = history.pin()
-  const patiently = { timeoutMs: Infinity, waitForReady: true }
   const { revision } = await until('a marker is written', () => client.put(`${prefix}marker`, ''))
-  const expected = await list(client, prefix, { ...patiently, revision })
-  const found = await list(client, prefix, { ...patiently, revision: pin.revision })
-  // A request for progress could wake a stream that has stalled.
-  const options = { ...patiently, startRevision: pin.revision + 1, progressIntervalMs: 2 ** 30 }
-  let batches = 0
-  for await (const batch of client.watchBatches({ prefix }, options)) {
-    for (const { type, pair } of batch.events.filter(
-      (event) => event.pair.modRevision <= revision,
-    )) {
-      report.count('bytes watched from the past', pair.value.length)
-      if (type === 'put') found.set(pair.keyText, summaryOf(pair))
-      else found.delete(pair.keyText)
-    }
-    if (batch.revision >= revision) break
-    if (pauseMs > 0 && batches++ % 50 === 0) await setTimeout(pauseMs)
+  const expected = await list(client, prefix, { ...PATIENTLY, revision })
+  const found = await list(client, prefix, { ...PATIENTLY, revision: pin.revision })
+  for await (const { type, pair } of watch(client, prefix, pin.revision + 1)) {
+    report.count('bytes watched from the past', pair.value.length)
+    if (type === 'put') found.set(pair.keyText, summaryOf(pair))
+    else found.delete(pair.keyText)
+    if (pair.modRevision >= revision) break
   }
   expectEqual(RULE, { expected, found })
   report.count('watches that caught up')
@@ -60,6 +62,42 @@ export async function catchUpRepeatedly(
       prefix: random.pick(KINDS).prefix,
       history,
       report,
-      pauseMs: 500,
+      watch: pausingWatch,
     })
+}
+
+/** One request, as of etcdctl: no fragments, and no resuming or asking that could wake a stalled stream. */
+export async function* plainWatch(
+  client: EtcdClient,
+  prefix: string,
+  startRevision: number,
+): AsyncGenerator<Change> {
+  using stream = await client.raw.open('etcdserverpb.Watch/Watch', PATIENTLY)
+  stream.send({ create_request: { ...intervalOf({ prefix }), start_revision: startRevision } })
+  for (;;) {
+    const response = await stream.next()
+    if (response === null || response.canceled)
+      throw new Violation(RULE, `the watch of ${prefix} ended`)
+    for (const { type, kv } of response.events)
+      yield {
+        type: type === Event_EventType.DELETE ? 'delete' : 'put',
+        pair: {
+          keyText: Buffer.from(kv?.key ?? []).toString(),
+          value: new Uint8Array(kv?.value ?? []),
+          modRevision: toSafeInteger(kv?.mod_revision),
+        },
+      }
+  }
+}
+
+async function* pausingWatch(
+  client: EtcdClient,
+  prefix: string,
+  startRevision: number,
+): AsyncGenerator<Change> {
+  let batches = 0
+  for await (const { events } of client.watchBatches({ prefix }, { ...PATIENTLY, startRevision })) {
+    yield* events
+    if (batches++ % 50 === 0) await setTimeout(500)
+  }
 }
