@@ -26,6 +26,7 @@ const FILES = [
   'health',
   'reflection',
   'migration',
+  'inspection',
 ]
 const HEADER = 'Generated from the .proto files by `pnpm schema`'
 

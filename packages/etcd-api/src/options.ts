@@ -58,6 +58,13 @@ export interface EtcdServicesOptions {
    * timeouts without one. Default 1000.
    */
   readonly electionTimeoutMs?: number
+  /**
+   * Whether to keep statistics of requests, clients and the disk for `coracle.Inspection`, in bounded
+   * memory. Default false.
+   */
+  readonly statistics?: boolean
+  /** The version of the program, which `coracle.Inspection` reports. Default: none. */
+  readonly serverVersion?: string
   readonly auth?: EtcdAuthOptions
   /** Forwards calls that only the leader can execute. Default: followers reject them. */
   readonly forward?: Forward

@@ -3,7 +3,14 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import type { Carrier } from '@coracle/etcd-client/carrier'
-import { type GrpcLimits, type GrpcServer, type Handler, grpcServer } from '@coracle/grpc-server'
+import {
+  type GrpcLimits,
+  type GrpcServer,
+  type Handler,
+  type HttpRequest,
+  type HttpResponse,
+  grpcServer,
+} from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import { type InProcessClient, inProcessClient } from './embedded/client.ts'
 import { InProcessCarrier } from './embedded/in-process-carrier.ts'
@@ -48,6 +55,11 @@ export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   readonly listenHttp?: readonly string[]
   /** Whether to serve the JSON gateway under `/v3/`. Default true. */
   readonly jsonGateway?: boolean
+  /**
+   * Serves further paths: called for each HTTP request to a whitelisted host, and returns whether it
+   * responds. Such a response gets no CORS headers. Default: none.
+   */
+  readonly onHttp?: (request: HttpRequest, response: HttpResponse) => boolean
   /** The maximum number of concurrent streams per connection. Default: HTTP/2's own limit. */
   readonly maxConcurrentStreams?: number
   /**

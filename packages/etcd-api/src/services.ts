@@ -19,6 +19,7 @@ import type { Endpoint } from './http/endpoints.ts'
 import { healthEndpoints } from './http/health.ts'
 import { metricsEndpoint } from './http/metrics.ts'
 import { versionEndpoint } from './http/version.ts'
+import { inspectionService } from './inspection/inspection-service.ts'
 import { kvService } from './kv/kv-service.ts'
 import { leaseService } from './lease/lease-service.ts'
 import { raiseAlarm } from './maintenance/alarms.ts'
@@ -36,6 +37,7 @@ import { workMetrics } from './metrics/work-metrics.ts'
 import { migrationService } from './migration/migration-service.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options.ts'
 import { watchService } from './watch/watch-service.ts'
+import type { WatchSession } from './watch/watch-session.ts'
 
 /**
  * The services of a node. Disposal fails pending requests with "etcdserver: server stopped". The node
@@ -84,14 +86,17 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
   const calls = leaderCalls(context)
   const memberData = removeMemberData(context)
   const quotaMonitor = monitorQuota(context)
+  const watchSessions = new Set<WatchSession>()
+  const inspection = inspectionService(context, { ...options, calls, registry, watchSessions })
   const methods: Record<string, Record<string, Method>> = {
     'etcdserverpb.KV': kvService(context),
     'etcdserverpb.Lease': leases.methods,
-    'etcdserverpb.Watch': watchService(context, counts.events),
+    'etcdserverpb.Watch': watchService(context, counts.events, watchSessions),
     'etcdserverpb.Cluster': clusterService(context, calls, counts.promotions),
     'etcdserverpb.Maintenance': maintenanceService(context, counts.maintenance),
     'etcdserverpb.Auth': auth.methods,
     'coracle.Migration': migrationService(context),
+    'coracle.Inspection': inspection.methods,
     'v3lockpb.Lock': lockService(queue, kv),
     'v3electionpb.Election': electionService(context, queue, kv),
     'grpc.reflection.v1.ServerReflection': reflectionService(),
@@ -103,7 +108,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
     const path = `/${schema.service}/${schema.method}`
     const rpc = rpcOf(schema, method, context)
     internal.set(path, rpc)
-    rpcs.set(path, timed(counted.count(rpc)))
+    rpcs.set(path, timed(counted.count(inspection.record(rpc))))
   }
   const endpoints = new Map<string, Endpoint>([
     ...healthEndpoints(context, healthMetrics(registry)),
@@ -120,6 +125,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
     async [Symbol.asyncDispose]() {
       memberData[Symbol.dispose]()
       quotaMonitor[Symbol.dispose]()
+      inspection[Symbol.dispose]()
       stopCounting()
       stopMeasuring()
       compactor?.[Symbol.dispose]()

@@ -146,6 +146,15 @@ const TABLE: readonly Row[] = [
   ...['Defragment', 'Hash', 'HashKV', 'Snapshot', 'MoveLeader', 'Downgrade'].map((each) =>
     forRoot(`Maintenance/${each}`),
   ),
+  ...['Inspection/Usage', 'Inspection/Deletions'].flatMap((method) => [
+    forUsers(method, { prefix: text('k') }),
+    ...[text(''), readable, secret].map((prefix) => forRoot(method, { prefix })),
+  ]),
+  forUsers('Inspection/Versions', { key: readable }),
+  forRoot('Inspection/Versions', { key: writable }),
+  forUsers('Inspection/Report'),
+  forRoot('Inspection/Activity'),
+  forRoot('Inspection/MoveLeader'),
   forRoot('Migration/Follow'),
   forRoot('Migration/State'),
   forRoot('Migration/Transition'),

@@ -346,7 +346,8 @@ test('backpressure on a stream stops reading its body', () => {
 })
 
 describe('every method of etcd has a path', () => {
-  const etcd = METHODS.filter(({ service }) => !service.startsWith('grpc.'))
+  // Pages of any origin may call the gateway, so what the console shows has no path.
+  const etcd = METHODS.filter(({ service }) => !/^grpc\.|\.Inspection$/.test(service))
   const paths = gatewayPaths()
 
   test('and every path has a method', () => {

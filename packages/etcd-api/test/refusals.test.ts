@@ -124,7 +124,7 @@ describe('invalid requests fail with etcd’s code and text', () => {
 
 describe('methods without an implementation return UNIMPLEMENTED', () => {
   const served =
-    /(KV|Lease|\.Watch|Auth|Cluster|Maintenance|Lock|Election|Health|ServerReflection|Migration)\//
+    /(KV|Lease|\.Watch|Auth|Cluster|Maintenance|Lock|Election|Health|ServerReflection|Migration|Inspection)\//
   const others = METHODS.map(({ service, method }) => `${service}/${method}`).filter(
     (name) => !served.test(name),
   )

@@ -75,3 +75,10 @@ export type * from './watch/watch.ts'
 export type { KvWork, WorkObserver } from './machine/work-observers.ts'
 
 export * from './deprecated.ts'
+export type {
+  KvDeletion,
+  KvInspection,
+  KvUsage,
+  KvUsageByChild,
+  KvVersion,
+} from './kv/inspection.ts'

@@ -2,6 +2,7 @@
  * The permission that each method requires once authentication is enabled. A method without a rule
  * cannot be served.
  */
+import { intervalOf } from '@coracle/etcd-client'
 import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'
@@ -41,6 +42,10 @@ const readRange: Rule = reading((access, { key, range_end }: wire.RangeRequest) 
   // An empty key is an invalid request, which the service rejects.
   key.length === 0 ? null : access.read({ key, rangeEnd: range_end }),
 )
+const readPrefix: Rule = reading((access, { prefix }: wire.PrefixRequest) => {
+  const { key, range_end } = intervalOf({ prefix })
+  return access.read({ key, rangeEnd: range_end })
+})
 
 const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
   'etcdserverpb.KV': {
@@ -106,6 +111,17 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     State: root,
     Transition: root,
     Replay: eachMessage((access) => access.root()),
+  },
+  'coracle.Inspection': {
+    Usage: readPrefix,
+    Deletions: readPrefix,
+    Versions: reading((access, { key }: wire.VersionsRequest) =>
+      access.read({ key, rangeEnd: new Uint8Array(0) }),
+    ),
+    Report: user,
+    // It names the keys and clients of all users.
+    Activity: root,
+    MoveLeader: root,
   },
   'v3lockpb.Lock': { Lock: delegated, Unlock: delegated },
   'v3electionpb.Election': {

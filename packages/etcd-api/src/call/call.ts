@@ -12,6 +12,8 @@ export interface Cancellable {
 }
 
 export interface Call extends Cancellable {
+  /** The client's `host:port`; undefined for a client in this process. */
+  readonly peer?: string | undefined
   /** The common name of the client's verified certificate, if there is one. */
   readonly commonName: string | undefined
   /** The first value of a metadata key, which is in lower case. */

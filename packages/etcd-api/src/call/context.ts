@@ -83,7 +83,7 @@ class Context implements ServiceContext {
   constructor(options: ResolvedOptions) {
     this.options = options
     this.#node = options.node
-    this.leadership = followLeadership(options.node)
+    this.leadership = followLeadership(options.node, options.environment)
     this.initialSync = initialSyncOf(options.node, (call) => this.readBarrier(call))
     this.#pending = pendingRequests(this.leadership, options.limits, options.environment)
     const { environment, electionTimeoutMs } = options

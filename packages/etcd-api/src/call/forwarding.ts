@@ -3,6 +3,7 @@ import type { Peer } from '@coracle/raft-core'
 
 /** A call that is forwarded to the leader. */
 export interface ForwardedCall {
+  /** For `/coracle.Inspection/Report` and `Activity`, any member. */
   readonly leader: Peer
   /** As in gRPC: `/etcdserverpb.Cluster/MemberAdd`. */
   readonly path: string

@@ -21,6 +21,11 @@ export interface LeaderCalls {
     path: Path,
     execute: Execute<RequestOf<Path>, ResponseOf<Path>>,
   ): Method
+  /** Lets other members forward a call to this one, whether or not it leads. */
+  accept<Path extends keyof Methods>(
+    path: Path,
+    execute: Execute<RequestOf<Path>, ResponseOf<Path>>,
+  ): void
   /** Executes a call that another member forwarded, and never forwards it again. Never rejects. */
   answer(path: string, request: Uint8Array): Promise<ForwardedAnswer>
 }
@@ -47,6 +52,9 @@ export function leaderCalls(context: ServiceContext): LeaderCalls {
           call,
         ),
       )
+    },
+    accept(name, execute) {
+      entries.set(`/${name}`, { ...codecsOf(name), execute })
     },
     async answer(path, bytes) {
       try {

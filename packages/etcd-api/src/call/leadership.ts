@@ -1,5 +1,5 @@
 /** The leader and the term as this member knows them, cached so that requests need not query the node. */
-import type { NodeId, NodeStatus, Term } from '@coracle/raft-core'
+import type { Environment, NodeId, NodeStatus, Term } from '@coracle/raft-core'
 import type { EtcdNode } from './settings.ts'
 
 export interface Leadership extends AsyncDisposable {
@@ -9,13 +9,26 @@ export interface Leadership extends AsyncDisposable {
   readonly learner: boolean
   /** The number of leader changes that were observed; a member elected again in a new term counts as one. */
   readonly changes: number
+  /** The last of them, the newest first. */
+  readonly recentChanges: readonly LeaderChange[]
   /** Updates the cache from a newer status, so that no response contains an outdated term. */
   observe(status: NodeStatus): void
 }
 
+interface LeaderChange {
+  readonly leader: NodeId
+  readonly term: Term
+  /** By the clock of the environment. */
+  readonly at: number
+}
+
+type Clock = Pick<Environment, 'now'>
+
+const MAX_RECENT_CHANGES = 20
+
 /** Observes `node` until disposal or until the node stops. */
-export function followLeadership(node: EtcdNode): Leadership {
-  return new LeadershipCache(node)
+export function followLeadership(node: EtcdNode, clock: Clock): Leadership {
+  return new LeadershipCache(node, clock)
 }
 
 class LeadershipCache implements Leadership {
@@ -23,12 +36,13 @@ class LeadershipCache implements Leadership {
   leader: NodeId | null = null
   learner = false
   changes = 0
-  /** The last leader and its term. An interval without a leader does not reset it. */
-  #lastLeader = ''
+  readonly recentChanges: LeaderChange[] = []
+  readonly #clock: Clock
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
 
-  constructor(node: EtcdNode) {
+  constructor(node: EtcdNode, clock: Clock) {
+    this.#clock = clock
     this.observe(node.status())
     this.#following = this.#follow(node)
   }
@@ -38,10 +52,11 @@ class LeadershipCache implements Leadership {
     this.term = status.term
     this.leader = status.leader
     this.learner = status.membership.learners.includes(status.id)
-    if (status.leader === null) return
-    const leader = `${status.leader} ${status.term}`
-    if (leader === this.#lastLeader) return
-    this.#lastLeader = leader
+    const { leader, term } = status
+    const [last] = this.recentChanges
+    if (leader === null || (leader === last?.leader && term === last.term)) return
+    this.recentChanges.unshift({ leader, term, at: this.#clock.now() })
+    this.recentChanges.splice(MAX_RECENT_CHANGES)
     this.changes += 1
   }
 

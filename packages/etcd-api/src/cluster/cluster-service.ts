@@ -74,7 +74,7 @@ function memberList(context: ServiceContext) {
     request.linearizable ? context.readBarrier(call).then(respond) : respond()
 }
 
-function membersOf(context: ServiceContext, membership: Membership): wire.Member[] {
+export function membersOf(context: ServiceContext, membership: Membership): wire.Member[] {
   const { stateMachine, peerUrls } = context.options
   return describeMembers(membership, stateMachine.members(), peerUrls).map(wireMember)
 }

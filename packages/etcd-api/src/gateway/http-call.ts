@@ -1,4 +1,5 @@
 /** The JSON transport of calls over HTTP/1.1 and HTTP/2. */
+import type { Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import type { Call, DuplexCall, Receiver } from '../call/call.ts'
@@ -58,6 +59,12 @@ export function metadataOf({ headers }: HttpRequest, name: string): string | und
   return Array.isArray(value) ? value[0] : value
 }
 
+/** Only requests of HTTP/1.1 over TCP have an address. */
+export function peerOf({ socket }: HttpRequest): string {
+  const { remoteAddress = 'unknown', remotePort = 0 }: Partial<Socket> = socket ?? {}
+  return `${remoteAddress}:${remotePort}`
+}
+
 /** The call as the services see it. As in etcd, client certificates do not authenticate gateway calls. */
 export class HttpCall implements Call {
   readonly commonName = undefined
@@ -69,6 +76,10 @@ export class HttpCall implements Call {
     exchange.response.once('close', () => {
       this.#isOver = true
     })
+  }
+
+  get peer(): string {
+    return peerOf(this.exchange.request)
   }
 
   get cancelled(): boolean {

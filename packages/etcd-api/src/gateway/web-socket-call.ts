@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws'
 import type { DuplexCall, Receiver } from '../call/call.ts'
 import { type EtcdError, unexpected } from '../protocol/errors.ts'
 import type { LongResponse } from '../protocol/long-response.ts'
-import { metadataOf } from './http-call.ts'
+import { metadataOf, peerOf } from './http-call.ts'
 import { errorBody, errorLine, malformedJson } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { jsonRequests } from './json-requests.ts'
@@ -41,6 +41,10 @@ export class WebSocketCall implements DuplexCall<object, object> {
     this.#open = open
     this.#codec = codec
     open.webSocket.once('close', () => this.#finish())
+  }
+
+  get peer(): string {
+    return peerOf(this.#open.request)
   }
 
   get cancelled(): boolean {

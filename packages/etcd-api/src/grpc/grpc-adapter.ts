@@ -118,6 +118,10 @@ class GrpcDuplexCall implements DuplexCall<object, object> {
     return this.#call.cancelled
   }
 
+  get peer(): string | undefined {
+    return this.#call.peer
+  }
+
   get commonName(): string | undefined {
     return this.#call.commonName
   }

@@ -22,8 +22,8 @@ export interface AccessControl {
    * rejected.
    */
   handled(request: HttpRequest, response: HttpResponse): boolean
-  /** Whether a WebSocket may be opened. If not, the request must be rejected. */
-  allowsWebSocket(request: HttpRequest): boolean
+  /** Whether the request may be served, or its WebSocket opened. If not, it must be rejected. */
+  allows(request: HttpRequest): boolean
 }
 
 type Refusal = readonly [status: number, reason: string]
@@ -49,7 +49,7 @@ export function accessControl(options: AccessOptions): AccessControl {
     return [403, `the origin ${JSON.stringify(origin)} is not in --cors`]
   }
   return {
-    allowsWebSocket: (request) => refusalOf(request) === null,
+    allows: (request) => refusalOf(request) === null,
     handled(request, response) {
       const [status, reason] = refusalOf(request) ?? []
       if (status !== undefined) {

@@ -13,6 +13,7 @@ import { upgradableRequest } from './upgradable-request.ts'
 export interface HttpServerOptions extends AccessOptions {
   /** Serves the paths under `/v3/`. Null: none. */
   readonly gateway: Gateway | null
+  readonly onHttp?: (request: HttpRequest, response: HttpResponse) => boolean
   readonly endpoints: ReadonlyMap<string, Endpoint>
 }
 
@@ -48,6 +49,7 @@ export function httpServer(options: HttpServerOptions): HttpServer {
     response.once('close', () => {
       if (isClosing) server.closeIdleConnections()
     })
+    if (access.allows(request) && options.onHttp?.(request, response) === true) return
     if (access.handled(request, response)) return
     const url = urlOf(request)
     const exchange = { request, response }
@@ -57,7 +59,7 @@ export function httpServer(options: HttpServerOptions): HttpServer {
   const IncomingMessage = upgradableRequest(
     (request) =>
       gateway?.webSockets.isUpgrade(urlOf(request).pathname, request) === true &&
-      access.allowsWebSocket(request),
+      access.allows(request),
   )
   const server = createServer({ ...LIMITS, IncomingMessage }, handle)
   if (gateway !== null)

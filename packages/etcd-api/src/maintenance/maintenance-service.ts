@@ -51,7 +51,7 @@ export function maintenanceService(
 }
 
 /** The local state of this member, without a read barrier, so that it works without a leader. */
-function statusOf(context: ServiceContext): Init<StatusResponse> {
+export function statusOf(context: ServiceContext): Init<StatusResponse> {
   const { node, stateMachine, limits, isDiskFull } = context.options
   const status = node.status()
   context.leadership.observe(status)
@@ -152,7 +152,10 @@ async function* snapshot(
 }
 
 /** Responds when the target leads. As in etcd, the response has no header. */
-async function moveLeader(context: ServiceContext, request: MoveLeaderRequest): Promise<object> {
+export async function moveLeader(
+  context: ServiceContext,
+  request: MoveLeaderRequest,
+): Promise<object> {
   const { node } = context.options
   const { id, role, membership } = node.status()
   if (role !== 'leader') throw errors.notLeader

@@ -89,6 +89,10 @@ class CountedCall implements DuplexCall<object, object> {
     return this.#call.cancelled
   }
 
+  get peer(): string | undefined {
+    return this.#call.peer
+  }
+
   get commonName(): Call['commonName'] {
     return this.#call.commonName
   }

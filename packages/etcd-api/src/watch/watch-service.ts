@@ -9,14 +9,18 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import { type EtcdError, unexpected } from '../protocol/errors.ts'
 import { WatchMessages } from './watch-messages.ts'
 import { WatchQueue } from './watch-queue.ts'
-import { watchSession } from './watch-session.ts'
+import { type WatchSession, watchSession } from './watch-session.ts'
 
 type Call = DuplexCall<wire.WatchRequest, wire.WatchResponse>
 
-/** Adds the events sent to `counts`. */
-export function watchService(context: ServiceContext, counts: EventCounts): Record<string, Method> {
+/** Adds the events sent to `counts`, and keeps the open streams in `sessions`. */
+export function watchService(
+  context: ServiceContext,
+  counts: EventCounts,
+  sessions: Set<WatchSession>,
+): Record<string, Method> {
   const scheduler = taskScheduler(context.options.environment)
-  const shared: Shared = { messages: new WatchMessages(context), counts, scheduler }
+  const shared: Shared = { messages: new WatchMessages(context), counts, sessions, scheduler }
   return {
     Watch: duplex((call: Call, permit: Permit<wire.WatchRequest>) =>
       serve(context, shared, call, permit),
@@ -28,6 +32,7 @@ export function watchService(context: ServiceContext, counts: EventCounts): Reco
 interface Shared {
   readonly messages: WatchMessages
   readonly counts: EventCounts
+  readonly sessions: Set<WatchSession>
   /** Encodes large messages in steps, between which other work runs. */
   readonly scheduler: TaskScheduler
 }
@@ -39,7 +44,7 @@ interface Shared {
  */
 function serve(
   context: ServiceContext,
-  { messages, counts, scheduler }: Shared,
+  { messages, counts, sessions, scheduler }: Shared,
   call: Call,
   permit: Permit<wire.WatchRequest>,
 ): void {
@@ -68,7 +73,9 @@ function serve(
     if (!isOver) session.handle(request, refusal)
   })
   call.receive({ message: requests, end() {} })
+  sessions.add(session)
   call.onceOver(() => {
+    sessions.delete(session)
     isOver = true
     queue.close()
     session[Symbol.dispose]()

@@ -30,6 +30,14 @@ export interface WatchSession extends Disposable {
   pause(): void
   /** Sends the events held back since `pause`. */
   resume(): void
+  /** The watchers that are behind. */
+  lagging(): readonly Lag[]
+}
+
+interface Lag {
+  readonly call: Call
+  readonly key: Uint8Array
+  readonly revisions: number
 }
 
 /** Where a session sends its responses. Messages and counts are shared by all sessions. */
@@ -90,6 +98,15 @@ class Session implements WatchSession {
   resume(): void {
     this.#isPaused = false
     this.#stream.resume()
+  }
+
+  lagging(): readonly Lag[] {
+    const { revision } = this.#context.options.stateMachine
+    return [...this.#subscriptions.values()].flatMap(({ watcher, key }) =>
+      watcher?.behindFrom
+        ? { call: this.#call, key, revisions: revision + 1 - watcher.behindFrom }
+        : [],
+    )
   }
 
   [Symbol.dispose](): void {
@@ -203,6 +220,7 @@ interface Granted {
 /** A watcher of a session under its id. */
 class Subscription implements WatchSink {
   watcher: Watcher | null = null
+  readonly key: Uint8Array
   /** The permission to read the watched keys. */
   readonly permission: StreamPermission
   readonly #session: Session
@@ -217,6 +235,7 @@ class Subscription implements WatchSink {
   constructor(session: Session, { id, permission, request }: Granted) {
     this.#session = session
     this.permission = permission
+    this.key = request.key.slice()
     this.#id = id
     this.#encodedId = session.outlet.messages.id(id)
     this.#fragment = request.fragment

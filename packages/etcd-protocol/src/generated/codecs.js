@@ -13580,6 +13580,1838 @@ export const coracle = ($root.coracle = (() => {
     return ReplayResponse
   })()
 
+  coracle.PrefixRequest = (function () {
+    const PrefixRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    PrefixRequest.prototype.prefix = $util.newBuffer([])
+    PrefixRequest.prototype.limit = 0
+
+    PrefixRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.prefix != null &&
+        $Object.hasOwnProperty.call(message, 'prefix') &&
+        message.prefix.length
+      )
+        writer.uint32(10).bytes(message.prefix)
+      if (
+        message.limit != null &&
+        $Object.hasOwnProperty.call(message, 'limit') &&
+        message.limit !== 0
+      )
+        writer.uint32(16).uint32(message.limit)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    PrefixRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.PrefixRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.prefix = value
+            else delete message.prefix
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.limit = value
+            else delete message.limit
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return PrefixRequest
+  })()
+
+  coracle.PrefixUsage = (function () {
+    const PrefixUsage = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    PrefixUsage.prototype.key = $util.newBuffer([])
+    PrefixUsage.prototype.keys = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    PrefixUsage.prototype.live_bytes = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    PrefixUsage.prototype.history_bytes = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    PrefixUsage.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.key != null && $Object.hasOwnProperty.call(message, 'key') && message.key.length)
+        writer.uint32(10).bytes(message.key)
+      if (
+        message.keys != null &&
+        $Object.hasOwnProperty.call(message, 'keys') &&
+        (typeof message.keys === 'object'
+          ? message.keys.low || message.keys.high
+          : message.keys !== 0)
+      )
+        writer.uint32(16).int64(message.keys)
+      if (
+        message.live_bytes != null &&
+        $Object.hasOwnProperty.call(message, 'live_bytes') &&
+        (typeof message.live_bytes === 'object'
+          ? message.live_bytes.low || message.live_bytes.high
+          : message.live_bytes !== 0)
+      )
+        writer.uint32(24).int64(message.live_bytes)
+      if (
+        message.history_bytes != null &&
+        $Object.hasOwnProperty.call(message, 'history_bytes') &&
+        (typeof message.history_bytes === 'object'
+          ? message.history_bytes.low || message.history_bytes.high
+          : message.history_bytes !== 0)
+      )
+        writer.uint32(32).int64(message.history_bytes)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    PrefixUsage.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.PrefixUsage()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.key = value
+            else delete message.key
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.keys = value
+            else delete message.keys
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.live_bytes = value
+            else delete message.live_bytes
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.history_bytes = value
+            else delete message.history_bytes
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return PrefixUsage
+  })()
+
+  coracle.UsageResponse = (function () {
+    const UsageResponse = function (properties) {
+      this.children = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    UsageResponse.prototype.total = null
+    UsageResponse.prototype.children = $util.emptyArray
+
+    UsageResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.total != null && $Object.hasOwnProperty.call(message, 'total'))
+        $root.coracle.PrefixUsage.encode(
+          message.total,
+          writer.uint32(10).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (message.children != null && message.children.length)
+        for (let i = 0; i < message.children.length; ++i)
+          $root.coracle.PrefixUsage.encode(
+            message.children[i],
+            writer.uint32(18).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    UsageResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.UsageResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            message.total = $root.coracle.PrefixUsage.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.total,
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if (!(message.children && message.children.length)) message.children = []
+            message.children.push(
+              $root.coracle.PrefixUsage.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return UsageResponse
+  })()
+
+  coracle.Deletion = (function () {
+    const Deletion = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    Deletion.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    Deletion.prototype.keys = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    Deletion.prototype.prefix = $util.newBuffer([])
+
+    Deletion.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.revision != null &&
+        $Object.hasOwnProperty.call(message, 'revision') &&
+        (typeof message.revision === 'object'
+          ? message.revision.low || message.revision.high
+          : message.revision !== 0)
+      )
+        writer.uint32(8).int64(message.revision)
+      if (
+        message.keys != null &&
+        $Object.hasOwnProperty.call(message, 'keys') &&
+        (typeof message.keys === 'object'
+          ? message.keys.low || message.keys.high
+          : message.keys !== 0)
+      )
+        writer.uint32(16).int64(message.keys)
+      if (
+        message.prefix != null &&
+        $Object.hasOwnProperty.call(message, 'prefix') &&
+        message.prefix.length
+      )
+        writer.uint32(26).bytes(message.prefix)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    Deletion.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.Deletion()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revision = value
+            else delete message.revision
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.keys = value
+            else delete message.keys
+            continue
+          }
+          case 3: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.prefix = value
+            else delete message.prefix
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return Deletion
+  })()
+
+  coracle.DeletionsResponse = (function () {
+    const DeletionsResponse = function (properties) {
+      this.deletions = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    DeletionsResponse.prototype.deletions = $util.emptyArray
+
+    DeletionsResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.deletions != null && message.deletions.length)
+        for (let i = 0; i < message.deletions.length; ++i)
+          $root.coracle.Deletion.encode(
+            message.deletions[i],
+            writer.uint32(10).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    DeletionsResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.DeletionsResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if (!(message.deletions && message.deletions.length)) message.deletions = []
+            message.deletions.push(
+              $root.coracle.Deletion.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return DeletionsResponse
+  })()
+
+  coracle.VersionsRequest = (function () {
+    const VersionsRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    VersionsRequest.prototype.key = $util.newBuffer([])
+    VersionsRequest.prototype.limit = 0
+    VersionsRequest.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    VersionsRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.key != null && $Object.hasOwnProperty.call(message, 'key') && message.key.length)
+        writer.uint32(10).bytes(message.key)
+      if (
+        message.limit != null &&
+        $Object.hasOwnProperty.call(message, 'limit') &&
+        message.limit !== 0
+      )
+        writer.uint32(16).uint32(message.limit)
+      if (
+        message.revision != null &&
+        $Object.hasOwnProperty.call(message, 'revision') &&
+        (typeof message.revision === 'object'
+          ? message.revision.low || message.revision.high
+          : message.revision !== 0)
+      )
+        writer.uint32(24).int64(message.revision)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    VersionsRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.VersionsRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.key = value
+            else delete message.key
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.limit = value
+            else delete message.limit
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revision = value
+            else delete message.revision
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return VersionsRequest
+  })()
+
+  coracle.KeyVersion = (function () {
+    const KeyVersion = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    KeyVersion.prototype.revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    KeyVersion.prototype.is_deletion = false
+
+    KeyVersion.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.revision != null &&
+        $Object.hasOwnProperty.call(message, 'revision') &&
+        (typeof message.revision === 'object'
+          ? message.revision.low || message.revision.high
+          : message.revision !== 0)
+      )
+        writer.uint32(8).int64(message.revision)
+      if (
+        message.is_deletion != null &&
+        $Object.hasOwnProperty.call(message, 'is_deletion') &&
+        message.is_deletion !== false
+      )
+        writer.uint32(16).bool(message.is_deletion)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    KeyVersion.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.KeyVersion()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revision = value
+            else delete message.revision
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if ((value = reader.bool())) message.is_deletion = value
+            else delete message.is_deletion
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return KeyVersion
+  })()
+
+  coracle.VersionsResponse = (function () {
+    const VersionsResponse = function (properties) {
+      this.versions = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    VersionsResponse.prototype.versions = $util.emptyArray
+    VersionsResponse.prototype.compact_revision = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    VersionsResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.versions != null && message.versions.length)
+        for (let i = 0; i < message.versions.length; ++i)
+          $root.coracle.KeyVersion.encode(
+            message.versions[i],
+            writer.uint32(10).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (
+        message.compact_revision != null &&
+        $Object.hasOwnProperty.call(message, 'compact_revision') &&
+        (typeof message.compact_revision === 'object'
+          ? message.compact_revision.low || message.compact_revision.high
+          : message.compact_revision !== 0)
+      )
+        writer.uint32(16).int64(message.compact_revision)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    VersionsResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.VersionsResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if (!(message.versions && message.versions.length)) message.versions = []
+            message.versions.push(
+              $root.coracle.KeyVersion.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.compact_revision = value
+            else delete message.compact_revision
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return VersionsResponse
+  })()
+
+  coracle.InspectMemberRequest = (function () {
+    const InspectMemberRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    InspectMemberRequest.prototype.member_id = $util.Long ? $util.Long.fromBits(0, 0, true) : 0
+
+    InspectMemberRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.member_id != null &&
+        $Object.hasOwnProperty.call(message, 'member_id') &&
+        (typeof message.member_id === 'object'
+          ? message.member_id.low || message.member_id.high
+          : message.member_id !== 0)
+      )
+        writer.uint32(8).uint64(message.member_id)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    InspectMemberRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.InspectMemberRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.uint64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.member_id = value
+            else delete message.member_id
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return InspectMemberRequest
+  })()
+
+  coracle.LeaderChange = (function () {
+    const LeaderChange = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    LeaderChange.prototype.leader = $util.Long ? $util.Long.fromBits(0, 0, true) : 0
+    LeaderChange.prototype.term = $util.Long ? $util.Long.fromBits(0, 0, true) : 0
+    LeaderChange.prototype.age_ms = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    LeaderChange.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.leader != null &&
+        $Object.hasOwnProperty.call(message, 'leader') &&
+        (typeof message.leader === 'object'
+          ? message.leader.low || message.leader.high
+          : message.leader !== 0)
+      )
+        writer.uint32(8).uint64(message.leader)
+      if (
+        message.term != null &&
+        $Object.hasOwnProperty.call(message, 'term') &&
+        (typeof message.term === 'object'
+          ? message.term.low || message.term.high
+          : message.term !== 0)
+      )
+        writer.uint32(16).uint64(message.term)
+      if (
+        message.age_ms != null &&
+        $Object.hasOwnProperty.call(message, 'age_ms') &&
+        (typeof message.age_ms === 'object'
+          ? message.age_ms.low || message.age_ms.high
+          : message.age_ms !== 0)
+      )
+        writer.uint32(24).int64(message.age_ms)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    LeaderChange.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.LeaderChange()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.uint64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.leader = value
+            else delete message.leader
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.uint64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.term = value
+            else delete message.term
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.age_ms = value
+            else delete message.age_ms
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return LeaderChange
+  })()
+
+  coracle.ReportResponse = (function () {
+    const ReportResponse = function (properties) {
+      this.members = []
+      this.leader_changes = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ReportResponse.prototype.status = null
+    ReportResponse.prototype.members = $util.emptyArray
+    ReportResponse.prototype.version = ''
+    ReportResponse.prototype.fsync_micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    ReportResponse.prototype.leader_changes = $util.emptyArray
+
+    ReportResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.status != null && $Object.hasOwnProperty.call(message, 'status'))
+        $root.etcdserverpb.StatusResponse.encode(
+          message.status,
+          writer.uint32(10).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (message.members != null && message.members.length)
+        for (let i = 0; i < message.members.length; ++i)
+          $root.etcdserverpb.Member.encode(
+            message.members[i],
+            writer.uint32(18).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (
+        message.version != null &&
+        $Object.hasOwnProperty.call(message, 'version') &&
+        message.version !== ''
+      )
+        writer.uint32(26).string(message.version)
+      if (
+        message.fsync_micros != null &&
+        $Object.hasOwnProperty.call(message, 'fsync_micros') &&
+        (typeof message.fsync_micros === 'object'
+          ? message.fsync_micros.low || message.fsync_micros.high
+          : message.fsync_micros !== 0)
+      )
+        writer.uint32(32).int64(message.fsync_micros)
+      if (message.leader_changes != null && message.leader_changes.length)
+        for (let i = 0; i < message.leader_changes.length; ++i)
+          $root.coracle.LeaderChange.encode(
+            message.leader_changes[i],
+            writer.uint32(42).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ReportResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ReportResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            message.status = $root.etcdserverpb.StatusResponse.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.status,
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if (!(message.members && message.members.length)) message.members = []
+            message.members.push(
+              $root.etcdserverpb.Member.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 3: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.version = value
+            else delete message.version
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.fsync_micros = value
+            else delete message.fsync_micros
+            continue
+          }
+          case 5: {
+            if (wireType !== 2) break
+            if (!(message.leader_changes && message.leader_changes.length))
+              message.leader_changes = []
+            message.leader_changes.push(
+              $root.coracle.LeaderChange.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ReportResponse
+  })()
+
+  coracle.RequestSummary = (function () {
+    const RequestSummary = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    RequestSummary.prototype.count = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    RequestSummary.prototype.median_micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    RequestSummary.prototype.p99_micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    RequestSummary.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.count != null &&
+        $Object.hasOwnProperty.call(message, 'count') &&
+        (typeof message.count === 'object'
+          ? message.count.low || message.count.high
+          : message.count !== 0)
+      )
+        writer.uint32(8).int64(message.count)
+      if (
+        message.median_micros != null &&
+        $Object.hasOwnProperty.call(message, 'median_micros') &&
+        (typeof message.median_micros === 'object'
+          ? message.median_micros.low || message.median_micros.high
+          : message.median_micros !== 0)
+      )
+        writer.uint32(16).int64(message.median_micros)
+      if (
+        message.p99_micros != null &&
+        $Object.hasOwnProperty.call(message, 'p99_micros') &&
+        (typeof message.p99_micros === 'object'
+          ? message.p99_micros.low || message.p99_micros.high
+          : message.p99_micros !== 0)
+      )
+        writer.uint32(24).int64(message.p99_micros)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    RequestSummary.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.RequestSummary()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.count = value
+            else delete message.count
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.median_micros = value
+            else delete message.median_micros
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.p99_micros = value
+            else delete message.p99_micros
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return RequestSummary
+  })()
+
+  coracle.ActivityInterval = (function () {
+    const ActivityInterval = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ActivityInterval.prototype.reads = null
+    ActivityInterval.prototype.writes = null
+    ActivityInterval.prototype.failures = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    ActivityInterval.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.reads != null && $Object.hasOwnProperty.call(message, 'reads'))
+        $root.coracle.RequestSummary.encode(
+          message.reads,
+          writer.uint32(10).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (message.writes != null && $Object.hasOwnProperty.call(message, 'writes'))
+        $root.coracle.RequestSummary.encode(
+          message.writes,
+          writer.uint32(18).fork(),
+          _depth + 1,
+        ).ldelim()
+      if (
+        message.failures != null &&
+        $Object.hasOwnProperty.call(message, 'failures') &&
+        (typeof message.failures === 'object'
+          ? message.failures.low || message.failures.high
+          : message.failures !== 0)
+      )
+        writer.uint32(24).int64(message.failures)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ActivityInterval.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ActivityInterval()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            message.reads = $root.coracle.RequestSummary.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.reads,
+            )
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            message.writes = $root.coracle.RequestSummary.decode(
+              reader,
+              reader.size(),
+              $undefined,
+              _depth + 1,
+              message.writes,
+            )
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.failures = value
+            else delete message.failures
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ActivityInterval
+  })()
+
+  coracle.ClientLoad = (function () {
+    const ClientLoad = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ClientLoad.prototype.client = ''
+    ClientLoad.prototype.prefix = $util.newBuffer([])
+    ClientLoad.prototype.reads = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    ClientLoad.prototype.writes = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    ClientLoad.prototype.written_bytes = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    ClientLoad.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.client != null &&
+        $Object.hasOwnProperty.call(message, 'client') &&
+        message.client !== ''
+      )
+        writer.uint32(10).string(message.client)
+      if (
+        message.prefix != null &&
+        $Object.hasOwnProperty.call(message, 'prefix') &&
+        message.prefix.length
+      )
+        writer.uint32(18).bytes(message.prefix)
+      if (
+        message.reads != null &&
+        $Object.hasOwnProperty.call(message, 'reads') &&
+        (typeof message.reads === 'object'
+          ? message.reads.low || message.reads.high
+          : message.reads !== 0)
+      )
+        writer.uint32(24).int64(message.reads)
+      if (
+        message.writes != null &&
+        $Object.hasOwnProperty.call(message, 'writes') &&
+        (typeof message.writes === 'object'
+          ? message.writes.low || message.writes.high
+          : message.writes !== 0)
+      )
+        writer.uint32(32).int64(message.writes)
+      if (
+        message.written_bytes != null &&
+        $Object.hasOwnProperty.call(message, 'written_bytes') &&
+        (typeof message.written_bytes === 'object'
+          ? message.written_bytes.low || message.written_bytes.high
+          : message.written_bytes !== 0)
+      )
+        writer.uint32(40).int64(message.written_bytes)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ClientLoad.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ClientLoad()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.client = value
+            else delete message.client
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.prefix = value
+            else delete message.prefix
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.reads = value
+            else delete message.reads
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.writes = value
+            else delete message.writes
+            continue
+          }
+          case 5: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.written_bytes = value
+            else delete message.written_bytes
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ClientLoad
+  })()
+
+  coracle.SlowRequest = (function () {
+    const SlowRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    SlowRequest.prototype.client = ''
+    SlowRequest.prototype.method = ''
+    SlowRequest.prototype.key = $util.newBuffer([])
+    SlowRequest.prototype.micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+    SlowRequest.prototype.age_ms = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    SlowRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.client != null &&
+        $Object.hasOwnProperty.call(message, 'client') &&
+        message.client !== ''
+      )
+        writer.uint32(10).string(message.client)
+      if (
+        message.method != null &&
+        $Object.hasOwnProperty.call(message, 'method') &&
+        message.method !== ''
+      )
+        writer.uint32(18).string(message.method)
+      if (message.key != null && $Object.hasOwnProperty.call(message, 'key') && message.key.length)
+        writer.uint32(26).bytes(message.key)
+      if (
+        message.micros != null &&
+        $Object.hasOwnProperty.call(message, 'micros') &&
+        (typeof message.micros === 'object'
+          ? message.micros.low || message.micros.high
+          : message.micros !== 0)
+      )
+        writer.uint32(32).int64(message.micros)
+      if (
+        message.age_ms != null &&
+        $Object.hasOwnProperty.call(message, 'age_ms') &&
+        (typeof message.age_ms === 'object'
+          ? message.age_ms.low || message.age_ms.high
+          : message.age_ms !== 0)
+      )
+        writer.uint32(40).int64(message.age_ms)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    SlowRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.SlowRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.client = value
+            else delete message.client
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.method = value
+            else delete message.method
+            continue
+          }
+          case 3: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.key = value
+            else delete message.key
+            continue
+          }
+          case 4: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.micros = value
+            else delete message.micros
+            continue
+          }
+          case 5: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.age_ms = value
+            else delete message.age_ms
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return SlowRequest
+  })()
+
+  coracle.LaggingWatcher = (function () {
+    const LaggingWatcher = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    LaggingWatcher.prototype.client = ''
+    LaggingWatcher.prototype.key = $util.newBuffer([])
+    LaggingWatcher.prototype.revisions = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    LaggingWatcher.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.client != null &&
+        $Object.hasOwnProperty.call(message, 'client') &&
+        message.client !== ''
+      )
+        writer.uint32(10).string(message.client)
+      if (message.key != null && $Object.hasOwnProperty.call(message, 'key') && message.key.length)
+        writer.uint32(18).bytes(message.key)
+      if (
+        message.revisions != null &&
+        $Object.hasOwnProperty.call(message, 'revisions') &&
+        (typeof message.revisions === 'object'
+          ? message.revisions.low || message.revisions.high
+          : message.revisions !== 0)
+      )
+        writer.uint32(24).int64(message.revisions)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    LaggingWatcher.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.LaggingWatcher()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 2) break
+            if ((value = reader.stringVerify()).length) message.client = value
+            else delete message.client
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if ((value = reader.bytes()).length) message.key = value
+            else delete message.key
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.revisions = value
+            else delete message.revisions
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return LaggingWatcher
+  })()
+
+  coracle.ActivityResponse = (function () {
+    const ActivityResponse = function (properties) {
+      this.intervals = []
+      this.loads = []
+      this.slow_requests = []
+      this.lagging_watchers = []
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    ActivityResponse.prototype.interval_ms = 0
+    ActivityResponse.prototype.intervals = $util.emptyArray
+    ActivityResponse.prototype.window_ms = 0
+    ActivityResponse.prototype.loads = $util.emptyArray
+    ActivityResponse.prototype.slow_requests = $util.emptyArray
+    ActivityResponse.prototype.lagging_watchers = $util.emptyArray
+
+    ActivityResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.interval_ms != null &&
+        $Object.hasOwnProperty.call(message, 'interval_ms') &&
+        message.interval_ms !== 0
+      )
+        writer.uint32(8).uint32(message.interval_ms)
+      if (message.intervals != null && message.intervals.length)
+        for (let i = 0; i < message.intervals.length; ++i)
+          $root.coracle.ActivityInterval.encode(
+            message.intervals[i],
+            writer.uint32(18).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (
+        message.window_ms != null &&
+        $Object.hasOwnProperty.call(message, 'window_ms') &&
+        message.window_ms !== 0
+      )
+        writer.uint32(24).uint32(message.window_ms)
+      if (message.loads != null && message.loads.length)
+        for (let i = 0; i < message.loads.length; ++i)
+          $root.coracle.ClientLoad.encode(
+            message.loads[i],
+            writer.uint32(34).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.slow_requests != null && message.slow_requests.length)
+        for (let i = 0; i < message.slow_requests.length; ++i)
+          $root.coracle.SlowRequest.encode(
+            message.slow_requests[i],
+            writer.uint32(42).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.lagging_watchers != null && message.lagging_watchers.length)
+        for (let i = 0; i < message.lagging_watchers.length; ++i)
+          $root.coracle.LaggingWatcher.encode(
+            message.lagging_watchers[i],
+            writer.uint32(50).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    ActivityResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.ActivityResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.interval_ms = value
+            else delete message.interval_ms
+            continue
+          }
+          case 2: {
+            if (wireType !== 2) break
+            if (!(message.intervals && message.intervals.length)) message.intervals = []
+            message.intervals.push(
+              $root.coracle.ActivityInterval.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 3: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.window_ms = value
+            else delete message.window_ms
+            continue
+          }
+          case 4: {
+            if (wireType !== 2) break
+            if (!(message.loads && message.loads.length)) message.loads = []
+            message.loads.push(
+              $root.coracle.ClientLoad.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 5: {
+            if (wireType !== 2) break
+            if (!(message.slow_requests && message.slow_requests.length)) message.slow_requests = []
+            message.slow_requests.push(
+              $root.coracle.SlowRequest.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 6: {
+            if (wireType !== 2) break
+            if (!(message.lagging_watchers && message.lagging_watchers.length))
+              message.lagging_watchers = []
+            message.lagging_watchers.push(
+              $root.coracle.LaggingWatcher.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return ActivityResponse
+  })()
+
   return coracle
 })())
 
@@ -13732,4 +15564,21 @@ export const codecs = {
   'coracle.TransitionRequest': coracle.TransitionRequest,
   'coracle.ReplayRequest': coracle.ReplayRequest,
   'coracle.ReplayResponse': coracle.ReplayResponse,
+  'coracle.PrefixRequest': coracle.PrefixRequest,
+  'coracle.PrefixUsage': coracle.PrefixUsage,
+  'coracle.UsageResponse': coracle.UsageResponse,
+  'coracle.Deletion': coracle.Deletion,
+  'coracle.DeletionsResponse': coracle.DeletionsResponse,
+  'coracle.VersionsRequest': coracle.VersionsRequest,
+  'coracle.KeyVersion': coracle.KeyVersion,
+  'coracle.VersionsResponse': coracle.VersionsResponse,
+  'coracle.InspectMemberRequest': coracle.InspectMemberRequest,
+  'coracle.LeaderChange': coracle.LeaderChange,
+  'coracle.ReportResponse': coracle.ReportResponse,
+  'coracle.RequestSummary': coracle.RequestSummary,
+  'coracle.ActivityInterval': coracle.ActivityInterval,
+  'coracle.ClientLoad': coracle.ClientLoad,
+  'coracle.SlowRequest': coracle.SlowRequest,
+  'coracle.LaggingWatcher': coracle.LaggingWatcher,
+  'coracle.ActivityResponse': coracle.ActivityResponse,
 }

@@ -808,6 +808,132 @@ export interface ReplayResponse {
   readonly header: ResponseHeader | null
 }
 
+export interface PrefixRequest {
+  /** Empty for all keys. */
+  readonly prefix: Uint8Array
+  /** The maximum number of results: 1000 at most, and if 0. */
+  readonly limit: number
+}
+
+export interface PrefixUsage {
+  /** A key, or a prefix that ends with the next `/`. */
+  readonly key: Uint8Array
+  readonly keys: Int64
+  readonly live_bytes: Int64
+  /** Of earlier versions and deleted keys. */
+  readonly history_bytes: Int64
+}
+
+export interface UsageResponse {
+  readonly total: PrefixUsage | null
+  /** The largest first. */
+  readonly children: readonly PrefixUsage[]
+}
+
+/** Keys that one revision deleted, and that were not created again. */
+export interface Deletion {
+  readonly revision: Int64
+  readonly keys: Int64
+  /** The longest prefix that they share. */
+  readonly prefix: Uint8Array
+}
+
+export interface DeletionsResponse {
+  /** The newest first. */
+  readonly deletions: readonly Deletion[]
+}
+
+export interface VersionsRequest {
+  readonly key: Uint8Array
+  /** The maximum number of results: 1000 at most, and if 0. */
+  readonly limit: number
+  /** Later versions are left out. 0 for the current revision. */
+  readonly revision: Int64
+}
+
+export interface KeyVersion {
+  readonly revision: Int64
+  readonly is_deletion: boolean
+}
+
+export interface VersionsResponse {
+  /** The newest first. */
+  readonly versions: readonly KeyVersion[]
+  /** A version before this revision is read at this revision. */
+  readonly compact_revision: Int64
+}
+
+export interface InspectMemberRequest {
+  /** Another member is asked at its peer URL. 0 for the member that is called. */
+  readonly member_id: Int64
+}
+
+export interface LeaderChange {
+  readonly leader: Int64
+  readonly term: Int64
+  readonly age_ms: Int64
+}
+
+/** The local view of a member, also without a leader. */
+export interface ReportResponse {
+  readonly status: StatusResponse | null
+  readonly members: readonly Member[]
+  /** The server's own version; the status has that of the API. */
+  readonly version: string
+  /** An upper bound of the 99th percentile of the last minute's log writes; 0 if there were none. */
+  readonly fsync_micros: Int64
+  /** Since the member started, the newest first. */
+  readonly leader_changes: readonly LeaderChange[]
+}
+
+export interface RequestSummary {
+  readonly count: Int64
+  readonly median_micros: Int64
+  readonly p99_micros: Int64
+}
+
+export interface ActivityInterval {
+  readonly reads: RequestSummary | null
+  readonly writes: RequestSummary | null
+  readonly failures: Int64
+}
+
+/** The requests of one client below one prefix; under load, estimated from a sample. */
+export interface ClientLoad {
+  readonly client: string
+  readonly prefix: Uint8Array
+  readonly reads: Int64
+  readonly writes: Int64
+  readonly written_bytes: Int64
+}
+
+export interface SlowRequest {
+  readonly client: string
+  readonly method: string
+  /** The start of its first key. */
+  readonly key: Uint8Array
+  readonly micros: Int64
+  readonly age_ms: Int64
+}
+
+export interface LaggingWatcher {
+  readonly client: string
+  readonly key: Uint8Array
+  readonly revisions: Int64
+}
+
+/** The requests to the KV service that one member has received over the network. */
+export interface ActivityResponse {
+  readonly interval_ms: number
+  /** Of the last hour, the newest first. */
+  readonly intervals: readonly ActivityInterval[]
+  /** The time that `loads` and `slow_requests` cover. */
+  readonly window_ms: number
+  readonly loads: readonly ClientLoad[]
+  readonly slow_requests: readonly SlowRequest[]
+  readonly lagging_watchers: readonly LaggingWatcher[]
+}
+
 /** Every message, by its full name. */
 export interface Messages {
   readonly 'mvccpb.KeyValue': KeyValue
@@ -953,6 +1079,23 @@ export interface Messages {
   readonly 'coracle.TransitionRequest': TransitionRequest
   readonly 'coracle.ReplayRequest': ReplayRequest
   readonly 'coracle.ReplayResponse': ReplayResponse
+  readonly 'coracle.PrefixRequest': PrefixRequest
+  readonly 'coracle.PrefixUsage': PrefixUsage
+  readonly 'coracle.UsageResponse': UsageResponse
+  readonly 'coracle.Deletion': Deletion
+  readonly 'coracle.DeletionsResponse': DeletionsResponse
+  readonly 'coracle.VersionsRequest': VersionsRequest
+  readonly 'coracle.KeyVersion': KeyVersion
+  readonly 'coracle.VersionsResponse': VersionsResponse
+  readonly 'coracle.InspectMemberRequest': InspectMemberRequest
+  readonly 'coracle.LeaderChange': LeaderChange
+  readonly 'coracle.ReportResponse': ReportResponse
+  readonly 'coracle.RequestSummary': RequestSummary
+  readonly 'coracle.ActivityInterval': ActivityInterval
+  readonly 'coracle.ClientLoad': ClientLoad
+  readonly 'coracle.SlowRequest': SlowRequest
+  readonly 'coracle.LaggingWatcher': LaggingWatcher
+  readonly 'coracle.ActivityResponse': ActivityResponse
 }
 
 /** Every method, by its path. */
@@ -1128,4 +1271,16 @@ export interface Methods {
   readonly 'coracle.Migration/State': { request: MigrationStateRequest; response: MigrationState }
   readonly 'coracle.Migration/Transition': { request: TransitionRequest; response: MigrationState }
   readonly 'coracle.Migration/Replay': { request: ReplayRequest; response: ReplayResponse }
+  readonly 'coracle.Inspection/Usage': { request: PrefixRequest; response: UsageResponse }
+  readonly 'coracle.Inspection/Deletions': { request: PrefixRequest; response: DeletionsResponse }
+  readonly 'coracle.Inspection/Versions': { request: VersionsRequest; response: VersionsResponse }
+  readonly 'coracle.Inspection/Report': { request: InspectMemberRequest; response: ReportResponse }
+  readonly 'coracle.Inspection/Activity': {
+    request: InspectMemberRequest
+    response: ActivityResponse
+  }
+  readonly 'coracle.Inspection/MoveLeader': {
+    request: MoveLeaderRequest
+    response: MoveLeaderResponse
+  }
 }

@@ -18,6 +18,7 @@ import type {
   TxnResult,
 } from '../commands/types.ts'
 import type { KvHash } from '../snapshot/hash.ts'
+import type { KvInspection } from '../kv/inspection.ts'
 import type { Pairs } from '../engine/mvcc/read-views.ts'
 
 /** The result of a range whose pairs are read lazily, as of its revision. */
@@ -48,6 +49,8 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /** A frozen view of the whole state, for conversion to other formats. */
   contents(): KvContents
+  /** Sizes, versions and deletions of the keys as they are now. */
+  readonly inspect?: () => KvInspection
 }
 
 /** The operations of the state machine as tasks. */
@@ -63,6 +66,7 @@ export interface StateMachineTasks {
   compactionHash(revision: number): Promise<KvHash | null>
   snapshot(): AsyncIterable<Uint8Array>
   contents(): KvContents
+  inspect(): KvInspection
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>
 }
 
@@ -78,6 +82,7 @@ export function cooperative(
     snapshot: () => work.snapshot(),
     restore: (chunks) => work.restore(chunks),
     contents: () => work.contents(),
+    inspect: () => work.inspect(),
     range: (request, cancellable) => run(work.range(request), cancellable),
     readTxn: (request, cancellable) => run(work.readTxn(request), cancellable),
     hash: (cancellable) => run(work.hash(), cancellable),

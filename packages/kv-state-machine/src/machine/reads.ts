@@ -16,6 +16,7 @@ import {
   hashStore,
   type KvHash,
 } from '../snapshot/hash.ts'
+import { inspect } from '../kv/inspection.ts'
 import { ReadViews } from '../engine/mvcc/read-views.ts'
 import type { RangeReading, StateMachineTasks, TxnReading } from './cooperative-state-machine.ts'
 import { CompactionHashes } from '../snapshot/compaction-hashes.ts'
@@ -113,6 +114,7 @@ export class Reads {
       compactionHash: (revision) => this.#compactionHash(revision, scheduler),
       snapshot: () => this.snapshot(scheduler),
       contents: () => this.contents(scheduler),
+      inspect: () => inspect(this.#freezeKeys(), scheduler),
     }
   }
 

@@ -57,6 +57,8 @@ export interface Watcher {
    * null if it is behind, waits for a start in the future, or has ended.
    */
   readonly bookmark: number | null
+  /** The first revision that the watcher has yet to read from the history; null unless it is behind. */
+  readonly behindFrom?: number | null
   /** Cancels the watcher: its sink is not called again. Idempotent. */
   cancel(): void
 }

@@ -116,6 +116,10 @@ export class Watch implements Watcher {
     return isCurrent && !this.isEnded ? bookmark : null
   }
 
+  get behindFrom(): number | null {
+    return this.isBehind ? this.next : null
+  }
+
   excludes(isDelete: boolean): boolean {
     if (this.#excluded === 'none') return false
     return this.#excluded === 'all' || (this.#excluded === 'deletes') === isDelete

@@ -1,0 +1,36 @@
+/** The latency of the disk in the last minute, from the histogram that counts since the start. */
+import type { Environment } from '@coracle/raft-core'
+import type { Registry } from 'prom-client'
+import { SHORT_SECONDS } from '../metrics/histograms.ts'
+
+export interface RecentFsyncs extends Disposable {
+  /** The upper bound of the bucket with the 99th percentile, in microseconds; 0 without writes. */
+  p99Micros(): Promise<number>
+}
+
+const HALF_WINDOW_MS = 30_000
+
+export function recentFsyncs(registry: Registry, environment: Environment): RecentFsyncs {
+  /** Cumulative, with the unbounded bucket last. */
+  const counts = async (): Promise<readonly number[]> => {
+    const metric = await registry.getSingleMetric('coracle_raft_append_duration_seconds')?.get()
+    return metric?.values.filter(({ labels }) => 'le' in labels).map(({ value }) => value) ?? []
+  }
+  let older = counts()
+  let newer = older
+  return {
+    async p99Micros() {
+      const before = await older
+      const recent = (await counts()).map((count, at) => count - (before[at] ?? 0))
+      const total = recent.at(-1) ?? 0
+      if (total === 0) return 0
+      // Rounded down, so that one slow write of an idle member is not taken for a slow disk.
+      const bucket = recent.findIndex((count) => count >= Math.max(Math.floor(0.99 * total), 1))
+      return Math.round(1e6 * (SHORT_SECONDS[bucket] ?? Math.max(...SHORT_SECONDS)))
+    },
+    [Symbol.dispose]: environment.every(HALF_WINDOW_MS, () => {
+      older = newer
+      newer = counts()
+    }),
+  }
+}

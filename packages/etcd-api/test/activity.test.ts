@@ -1,0 +1,77 @@
+import { METHODS } from '@coracle/etcd-protocol'
+import { expect, test } from 'vitest'
+import type { Call } from '../src/call/call.ts'
+import type { Rpc } from '../src/call/method.ts'
+import { Activity } from '../src/inspection/activity.ts'
+import { LoadTable, prefixOf } from '../src/inspection/load-table.ts'
+import { stagedTime } from './staged-time.ts'
+
+function recording() {
+  let draws = 0
+  // Multiples of the golden ratio are evenly spread.
+  const time = { ...stagedTime(), random: () => (++draws * 0.618_033_988_7) % 1 }
+  const activity = new Activity(time, ({ peer }) => peer!)
+  const schema = METHODS.find(({ method }) => method === 'Put')!
+  const put = (key: string, execute = (): object => ({})) => {
+    const rpc = activity.record({ kind: 'unary', schema, call: execute }) as Extract<
+      Rpc,
+      { kind: 'unary' }
+    >
+    return rpc.call({ key: Buffer.from(key), value: new Uint8Array(0) }, { peer: 'host' } as Call)
+  }
+  return { time, activity, put }
+}
+
+test('an interval has counts, failures and percentiles, and the slowest request is named', async () => {
+  const { time, activity, put } = recording()
+  for (const ms of [2, 2, 2, 300]) await put(`k${ms}`, async () => time.advance(ms))
+  await expect(put('k', () => Promise.reject(new Error('refused')))).rejects.toThrow('refused')
+  time.advance(5_000)
+  const { intervals, slow_requests } = activity.report()
+  expect(intervals).toMatchObject([{ reads: { count: 0 }, writes: { count: 5 }, failures: 1 }])
+  expect(Number(intervals[0]!.writes!.median_micros) / 2_000).toBeCloseTo(1, 1)
+  expect(Number(intervals[0]!.writes!.p99_micros) / 300_000).toBeCloseTo(1, 1)
+  expect(slow_requests[0]).toEqual({
+    client: 'host',
+    method: 'Put',
+    key: Buffer.from('k300'),
+    micros: 300_000,
+    age_ms: 5_000,
+  })
+})
+
+test('a sample estimates the load, which is forgotten after minutes, and the rates after an hour', async () => {
+  const { time, activity, put } = recording()
+  for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
+  expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 2_000))).toEqual([
+    5, 15,
+  ])
+  for (let i = 0; i < 800; i++) time.advance(5_000)
+  expect(activity.report()).toMatchObject({
+    loads: [],
+    slow_requests: [],
+    intervals: { length: 720 },
+  })
+})
+
+test.each([
+  [
+    'prefixes',
+    (i: number) => ({ client: 'c', prefix: `/users/${i}/` }),
+    { client: 'c', prefix: '/users/' },
+  ],
+  ['clients', (i: number) => ({ client: `c${i}`, prefix: '/a/' }), { client: '' }],
+])('countless %s are summed up, and a busy row stays', (_, nameOf, sum) => {
+  const table = new LoadTable()
+  const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
+  table.add(busy)
+  for (let i = 0; i < 10_000; i++) table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
+  expect(table.rows.length).toBeLessThanOrEqual(512)
+  expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
+  expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
+  expect(table.rows).toContainEqual(busy)
+})
+
+test('keys are counted by their first three parts', () => {
+  expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(prefixOf)).toEqual(['/a/b/c/', 'a/', '/a', 'a'])
+})

@@ -1,0 +1,154 @@
+/** Sizes, versions and deletions of keys, from the index and the columns of the log: no value is read. */
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import { type Cancellable, type Task, type TaskScheduler, untilCancelled } from '../tasks/task.ts'
+import { locate, type Located, endOfRevision, newestBefore } from '../engine/log/change-log.ts'
+import { type Key, keyOf } from '../engine/key.ts'
+import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
+import type { KeysView } from '../engine/mvcc/store.ts'
+import { newestOf, scan } from '../engine/index/tree.ts'
+
+/** Bytes are those of the records: key, value and a few bytes of revisions. */
+export interface KvUsage {
+  /** Keys that exist. */
+  readonly keys: number
+  /** Of their newest versions. */
+  readonly liveBytes: number
+  /** Of earlier versions and deleted keys: what a compaction would free. */
+  readonly historyBytes: number
+}
+
+export interface KvUsageByChild {
+  readonly total: KvUsage
+  /** The largest first. A child is a key, or a prefix that ends with the next `/`. */
+  readonly children: readonly (KvUsage & { readonly key: Uint8Array })[]
+}
+
+export interface KvVersion {
+  readonly revision: number
+  readonly isDeletion: boolean
+}
+
+/** Keys that one revision deleted, and that were not created again. */
+export interface KvDeletion {
+  readonly revision: number
+  readonly keys: number
+  /** The longest prefix that they share. */
+  readonly prefix: Uint8Array
+}
+
+/** A frozen view of the keys. What is below a prefix is scanned in batches, between which other work runs. */
+export interface KvInspection {
+  /** The usage of a prefix, and of its `limit` largest children. */
+  usage(prefix: Uint8Array, limit: number, cancellable: Cancellable): Promise<KvUsageByChild>
+  /** The `limit` newest deletions below a prefix whose previous revision can still be read. */
+  deletions(
+    prefix: Uint8Array,
+    limit: number,
+    cancellable: Cancellable,
+  ): Promise<readonly KvDeletion[]>
+  /** The versions of a key up to a revision that are not compacted, the newest first. */
+  versions(key: Uint8Array, revision: number): Iterable<KvVersion>
+}
+
+export function inspect(view: KeysView, scheduler: TaskScheduler): KvInspection {
+  return {
+    usage: async (prefix, limit, cancellable) =>
+      scheduler.run(untilCancelled(usage(view, keyOf(prefix), limit), cancellable)),
+    deletions: async (prefix, limit, cancellable) =>
+      scheduler.run(untilCancelled(deletions(view, keyOf(prefix), limit), cancellable)),
+    versions: (key, revision) => versions(view, keyOf(key), revision),
+  }
+}
+
+function* usage(view: KeysView, prefix: Key, limit: number): Task<KvUsageByChild> {
+  const total = { keys: 0, liveBytes: 0, historyBytes: 0 }
+  const children: (typeof total & { readonly key: Key })[] = []
+  const keepLargest = (): void => {
+    children
+      .sort((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes)
+      .splice(limit)
+  }
+  let steps = 0
+  for (const { key, ref } of entriesBelow(view, prefix)) {
+    const name = key.slice(0, key.indexOf('/', prefix.length) + 1 || key.length)
+    let child = children.at(-1)
+    if (child?.key !== name) {
+      if (children.length > limit + BATCH_SIZE) keepLargest()
+      child = { key: name, keys: 0, liveBytes: 0, historyBytes: 0 }
+      children.push(child)
+    }
+    child.keys += Number(isLive(ref))
+    total.keys += Number(isLive(ref))
+    let part: keyof KvUsage = isLive(ref) ? 'liveBytes' : 'historyBytes'
+    for (let at = retained(view, ref); at !== null; at = before(view, at)) {
+      const bytes = at.segment.recordBytes(at.slot)
+      child[part] += bytes
+      total[part] += bytes
+      part = 'historyBytes'
+      if (++steps % BATCH_SIZE === 0) yield
+    }
+    if (++steps % BATCH_SIZE === 0) yield
+  }
+  keepLargest()
+  const used = children.filter((child) => child.liveBytes + child.historyBytes > 0)
+  return { total, children: used.map((child) => ({ ...child, key: bytesOf(child.key) })) }
+}
+
+function* deletions(view: KeysView, prefix: Key, limit: number): Task<readonly KvDeletion[]> {
+  let found = new Map<number, { readonly first: Key; last: Key; keys: number }>()
+  const newest = () => [...found].sort(([a], [b]) => b - a).slice(0, limit)
+  let steps = 0
+  for (const { key, ref } of entriesBelow(view, prefix)) {
+    if (++steps % BATCH_SIZE === 0) yield
+    const at = isLive(ref) ? null : retained(view, ref)
+    if (at === null) continue
+    const revision = at.segment.main(at.slot)
+    const deletion = found.get(revision) ?? { first: key, last: key, keys: 0 }
+    deletion.last = key
+    deletion.keys += 1
+    found.set(revision, deletion)
+    if (found.size > limit + BATCH_SIZE) found = new Map(newest())
+  }
+  return newest().map(([revision, { first, last, keys }]) => {
+    let shared = 0
+    while (shared < first.length && first[shared] === last[shared]) shared += 1
+    return { revision, keys, prefix: bytesOf(first.slice(0, shared)) }
+  })
+}
+
+function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersion> {
+  if (revision < view.compactRevision) return
+  const newest = newestOf(view.root, key)?.ref ?? NO_REF
+  const ref = newestBefore(view.log, newest, endOfRevision(view.log, revision))
+  for (let at = retained(view, ref); at !== null; at = before(view, at))
+    yield { revision: at.segment.main(at.slot), isDeletion: at.segment.isTombstone(at.slot) }
+}
+
+/** Compacted records are swept in the background, so those that are left must be told by their revision. */
+function retained(view: KeysView, ref: Ref): Located | null {
+  const at = ref === NO_REF ? null : locate(view.log, ref)
+  return at !== null && (isLive(ref) || at.segment.main(at.slot) > view.compactRevision) ? at : null
+}
+
+function before(view: KeysView, { segment, slot }: Located): Located | null {
+  return segment.main(slot) > view.compactRevision ? retained(view, segment.previous(slot)) : null
+}
+
+/** The keys with a prefix, deleted ones too, in order. */
+function* entriesBelow(view: KeysView, prefix: Key): Iterable<{ key: Key; ref: Ref }> {
+  for (let from = prefix; ;) {
+    const batch: { key: Key; ref: Ref }[] = []
+    scan(view.root, { from, to: null }, (page, slot) => {
+      const key = page.key(slot)
+      return key.startsWith(prefix) && batch.push({ key, ref: page.ref(slot) }) < BATCH_SIZE
+    })
+    yield* batch
+    const last = batch[BATCH_SIZE - 1]
+    if (last === undefined) return
+    from = `${last.key}\0`
+  }
+}
+
+function bytesOf(key: Key): Uint8Array {
+  return Uint8Array.from(key, (character) => character.charCodeAt(0))
+}

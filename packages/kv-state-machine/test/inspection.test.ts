@@ -1,0 +1,65 @@
+import { systemEnvironment } from '@coracle/raft-core'
+import { expect, test } from 'vitest'
+import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
+import { applyCompact, applyDelete, applyPut, bytes, text } from './requests.ts'
+
+const WANTED = { cancelled: false }
+const VALUE = 'v'.repeat(1_000)
+const inspect = (machine: KvStateMachine) => machine.cooperative(systemEnvironment()).inspect!()
+
+/** Each child with its keys, and the numbers of its live and earlier values. */
+async function usageOf(machine: KvStateMachine, prefix: string): Promise<string[]> {
+  const { children } = await inspect(machine).usage(bytes(prefix), 10, WANTED)
+  return children.map(
+    ({ key, keys, liveBytes, historyBytes }) =>
+      `${text(key)} ${keys} ${Math.floor(liveBytes / 1_000)}+${Math.floor(historyBytes / 1_000)}`,
+  )
+}
+
+test('usage tells live bytes from history, and omits what is compacted but not yet swept', async () => {
+  const machine = kvStateMachine({ sweepAtOnce: 1, sweepPerCommand: 1 })
+  for (const key of ['/a/1', '/a/1', '/a/1', '/a/x/2', '/a', '/\xff/1', '/\xff/2', '0'])
+    applyPut(machine, key, VALUE)
+  applyDelete(machine, '/\xff', '0')
+  expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+2', '/\xff/ 0 0+2', '/a 1 1+0'])
+  applyCompact(machine, machine.revision)
+  expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
+})
+
+test('of many children the largest are kept, and writes during the scan are not seen', async () => {
+  const machine = kvStateMachine()
+  for (let i = 0; i < 9_000; i++) applyPut(machine, `k${i}`, i === 17 ? VALUE : '')
+  const usage = inspect(machine).usage(bytes(''), 1, WANTED)
+  applyDelete(machine, 'k', 'l')
+  expect(await usage).toMatchObject({ total: { keys: 9_000 }, children: [{ key: bytes('k17') }] })
+})
+
+test('versions lead across a deletion, back to the compaction', () => {
+  const machine = kvStateMachine({ sweepAtOnce: 1 })
+  for (const key of ['a', 'a', 'b']) applyPut(machine, key)
+  applyDelete(machine, 'a')
+  applyPut(machine, 'a')
+  const upTo = (revision: number) =>
+    [...inspect(machine).versions(bytes('a'), revision)].map((each) =>
+      each.isDeletion ? -each.revision : each.revision,
+    )
+  expect([upTo(6), upTo(4)]).toEqual([
+    [6, -5, 3, 2],
+    [3, 2],
+  ])
+  applyCompact(machine, 4)
+  expect([upTo(6), upTo(3)]).toEqual([[6, -5, 3], []])
+})
+
+test('deletions are listed while their keys are missing and can be put back', async () => {
+  const machine = kvStateMachine()
+  for (const key of ['a/1', 'a/2', 'a/3', 'b']) applyPut(machine, key)
+  applyDelete(machine, 'a/', 'a0')
+  applyDelete(machine, 'b')
+  applyPut(machine, 'a/2')
+  const ofB = { revision: 7, keys: 1, prefix: bytes('b') }
+  const deletions = () => inspect(machine).deletions(bytes(''), 10, WANTED)
+  expect(await deletions()).toEqual([ofB, { revision: 6, keys: 2, prefix: bytes('a/') }])
+  applyCompact(machine, 6)
+  expect(await deletions()).toEqual([ofB])
+})
