@@ -25,6 +25,12 @@ export interface StateMachine<Result = unknown> {
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
   /**
+   * Whether the state can be written now. If it returns true, `snapshot` is the next call. While it
+   * returns false the log grows, and the node asks again in every turn. Default: always.
+   */
+  canSnapshot?(): boolean
+
+  /**
    * The state after the last `apply`, not affected by later ones. The call must not block: the work
    * is done while the chunks are read.
    *

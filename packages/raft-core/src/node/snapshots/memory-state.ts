@@ -29,6 +29,10 @@ export class MemoryState implements StateSnapshots {
     return this.#isReadingState
   }
 
+  canTake(): boolean {
+    return this.#machine.canSnapshot?.() ?? true
+  }
+
   take(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const { chunks, isLive } = beginSnapshot(this.#machine)
     this.#isReadingState = isLive

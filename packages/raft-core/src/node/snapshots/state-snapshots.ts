@@ -14,6 +14,8 @@ export type SnapshotInterval = number
 export interface StateSnapshots {
   /** `take` is reading the current state, which must not change meanwhile. */
   readonly isReadingState: boolean
+  /** Whether `take` is possible now. Default: always. */
+  canTake?(): boolean
   /**
    * Makes the current state the newest snapshot. Called between two calls of the state machine;
    * later commands are applied meanwhile, unless `isReadingState`.

@@ -12,6 +12,7 @@ import type { Writes } from '../writes.ts'
 import type { SnapshotReceiver } from './receive-snapshots.ts'
 import type { SnapshotSender } from './send-snapshots.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
+import type { StateSnapshots } from './state-snapshots.ts'
 
 /** The progress of the state machine. */
 export interface AppliedState {
@@ -25,6 +26,7 @@ export interface AppliedState {
 export class SnapshotTaker {
   readonly #raft: Raft
   readonly #applier: AppliedState
+  readonly #snapshots: Pick<StateSnapshots, 'canTake'>
   readonly #store: SnapshotStore
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
@@ -44,6 +46,7 @@ export class SnapshotTaker {
   constructor(parts: {
     readonly raft: Raft
     readonly applier: AppliedState
+    readonly snapshots: Pick<StateSnapshots, 'canTake'>
     readonly store: SnapshotStore
     readonly sender: SnapshotSender
     readonly receiver: SnapshotReceiver
@@ -56,6 +59,7 @@ export class SnapshotTaker {
   }) {
     this.#raft = parts.raft
     this.#applier = parts.applier
+    this.#snapshots = parts.snapshots
     this.#store = parts.store
     this.#sender = parts.sender
     this.#receiver = parts.receiver
@@ -86,7 +90,11 @@ export class SnapshotTaker {
       throw new RaftError('UNAVAILABLE', 'no entry is applied yet, so there is nothing to snapshot')
     this.#requestedIndex = appliedIndex
     const store = this.#store
-    return this.#turns.eventually(() => (store.index >= appliedIndex ? store.newest : null), signal)
+    return this.#turns.eventually(() => {
+      if (store.index >= appliedIndex) return store.newest
+      if (this.#requestedIndex >= appliedIndex) return null
+      throw new RaftError('UNAVAILABLE', 'the state machine cannot take a snapshot now')
+    }, signal)
   }
 
   /** The applied index and the total size up to it. */
@@ -105,6 +113,10 @@ export class SnapshotTaker {
     if (this.#store.unfinished !== null) {
       // Only one snapshot is written at a time, so the received part of another one goes first.
       this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
+      return false
+    }
+    if (this.#snapshots.canTake?.() === false) {
+      this.#requestedIndex = 0
       return false
     }
     this.#lifetime.spawn(this.#take())

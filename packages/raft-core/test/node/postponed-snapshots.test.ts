@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { text } from '../support/messages.ts'
+import { ListMachine, World } from '../support/world.ts'
+
+test('a snapshot waits while the state machine cannot take one, and commands do not', async () => {
+  const stateMachine = Object.assign(new ListMachine(), {
+    canSnapshot: (): boolean => stateMachine.state.includes('y'),
+  })
+  await using world = await World.of(['a'], { stateMachine, snapshotEntries: 1 })
+  const { node } = world.at('a')
+  await Promise.all([node.propose(text('x')), world.settle()])
+  await Promise.all([
+    expect(node.snapshot()).rejects.toMatchObject({ code: 'UNAVAILABLE' }),
+    world.settle(),
+  ])
+  expect(node.status().snapshotIndex).toBe(0)
+
+  const [{ index }] = await Promise.all([node.propose(text('y')), world.settle()])
+  expect(node.status().snapshotIndex).toBe(index)
+})
