@@ -18,6 +18,7 @@ import type { Disk } from '../disk/disk.ts'
 import type { VirtualFiles } from '../disk/virtual-files.ts'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
+import { virtualEnvironment } from '../environment/virtual-environment.ts'
 import type { Network, Endpoint } from '../network/network.ts'
 import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
 import { DurableMachine, LogStorage } from '../workload/durable-machine.ts'
@@ -365,36 +366,7 @@ export class Host {
   }
 
   #environment(isAlive: () => boolean): Environment {
-    const { clock, random, drift, turnMs } = this.#parts
-    const whenFree = (run: () => void): void => {
-      const wait = this.#stalledUntil - clock.now
-      if (!isAlive()) return
-      if (wait > 0) clock.after(wait, () => whenFree(run))
-      else run()
-    }
-    return {
-      now: () => clock.now / drift,
-      random: () => random.next(),
-      schedule: (turn) =>
-        clock.after(turnMs === 0 ? 0 : random.exponential(turnMs), () => whenFree(turn)),
-      every: (intervalMs, beat) => {
-        let isOver = false
-        const next = (delayMs: number): void =>
-          clock.afterSync(delayMs, () => {
-            if (isOver || !isAlive()) return
-            // A timer that expires during a stall fires once, afterwards.
-            const wait = this.#stalledUntil - clock.now
-            if (wait > 0) return next(wait)
-            this.#parts.ticked()
-            beat()
-            next(intervalMs * drift)
-          })
-        next(intervalMs * drift * random.next())
-        return () => {
-          isOver = true
-        }
-      },
-    }
+    return virtualEnvironment({ ...this.#parts, isAlive, stalledUntil: () => this.#stalledUntil })
   }
 }
 

@@ -1,0 +1,10 @@
+/** The parts of a simulation, for protocols above a node. They may change in a minor release. */
+export type { DiskConditions } from './disk/conditions.ts'
+export { VirtualDisk } from './disk/virtual-disk.ts'
+export { createRandom, type Random } from './environment/random.ts'
+export { VirtualClock } from './environment/virtual-clock.ts'
+export { virtualEnvironment, type VirtualProcess } from './environment/virtual-environment.ts'
+export { Coverage } from './faults/faults.ts'
+export { type NetworkConditions, VirtualNetwork } from './network/virtual-network.ts'
+export { Fingerprint } from './observers/fingerprint.ts'
+export { Trace } from './observers/trace.ts'
