@@ -39,6 +39,9 @@ catalogs:
     bcryptjs:
       specifier: ^3.0.3
       version: 3.0.3
+    cborg:
+      specifier: ^6.2.1
+      version: 6.2.1
     classic-level:
       specifier: ^3.0.0
       version: 3.0.0
@@ -217,6 +220,22 @@ importers:
 
   apps/console: {}
 
+  apps/demo-booking:
+    dependencies:
+      '@coracle/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../../packages/transport-grpc
+    devDependencies:
+      '@coracle/tooling-ports':
+        specifier: workspace:*
+        version: link:../../tooling/ports
+
   apps/demo-counter:
     dependencies:
       '@coracle/raft-core':
@@ -349,6 +368,9 @@ importers:
 
   apps/sim:
     dependencies:
+      '@coracle/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
@@ -358,6 +380,9 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
+      '@coracle/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
       '@coracle/simulator':
         specifier: workspace:*
         version: link:../../packages/simulator
@@ -372,6 +397,40 @@ importers:
         version: 0.27.7
 
   packages/bolt-file: {}
+
+  packages/cluster:
+    dependencies:
+      '@coracle/raft-core':
+        specifier: workspace:^
+        version: link:../raft-core
+      '@coracle/storage-file':
+        specifier: workspace:^
+        version: link:../storage-file
+      '@coracle/transport-tcp':
+        specifier: workspace:^
+        version: link:../transport-tcp
+      '@peculiar/asn1-schema':
+        specifier: 'catalog:'
+        version: 3.1.0(asn1js@4.1.0)
+      '@peculiar/asn1-x509':
+        specifier: 'catalog:'
+        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+    devDependencies:
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
+      '@coracle/tooling-certificates':
+        specifier: workspace:*
+        version: link:../../tooling/certificates
+      '@coracle/tooling-ports':
+        specifier: workspace:*
+        version: link:../../tooling/ports
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../transport-grpc
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
 
   packages/coordination:
     dependencies:
@@ -468,6 +527,40 @@ importers:
 
   packages/raft-core: {}
 
+  packages/replica:
+    dependencies:
+      '@coracle/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@coracle/raft-core':
+        specifier: workspace:^
+        version: link:../raft-core
+      cborg:
+        specifier: 'catalog:'
+        version: 6.2.1
+    devDependencies:
+      '@coracle/storage-file':
+        specifier: workspace:*
+        version: link:../storage-file
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../storage-level
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
+      '@coracle/tooling-ports':
+        specifier: workspace:*
+        version: link:../../tooling/ports
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../transport-grpc
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
+      '@coracle/transport-tcp':
+        specifier: workspace:*
+        version: link:../transport-tcp
+
   packages/simulator:
     dependencies:
       '@coracle/linearizability':
@@ -547,6 +640,8 @@ importers:
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
 
   tooling/generators: {}
+
+  tooling/ports: {}
 
   tooling/schema:
     devDependencies:
@@ -2282,6 +2377,10 @@ packages:
   catharsis@0.9.0:
     resolution: {integrity: sha512-prMTQVpcns/tzFgFVkVp6ak6RykZyWb3gu8ckUpd6YkTlacOd3DXGJjIpD4Q6zJirizvaiAjSSHlOsA+6sNh2A==}
     engines: {node: '>= 10'}
+
+  cborg@6.2.1:
+    resolution: {integrity: sha512-DwiF3Jd5RW6kJuTQMzQb/sdZD03utp15EcQNOMTvE/ZYCdDPzETsGOY5lj8imKxbsEuYvOzcMSiKLiT4C2/2Lw==}
+    hasBin: true
 
   chai@6.3.0:
     resolution: {integrity: sha512-XWAtwJ6OHO+tj0EKCs0Y2UamnyOxseZWltU4x2U2wh8g4AigdjwvtUjvLP2tqkA/avxHEtzxNaqGq/YGNwckKg==}
@@ -4807,6 +4906,8 @@ snapshots:
   catharsis@0.9.0:
     dependencies:
       lodash: 4.18.1
+
+  cborg@6.2.1: {}
 
   chai@6.3.0: {}
 

@@ -17,6 +17,7 @@ catalog:
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
   '@typescript/native': npm:typescript@7.0.2
   bcryptjs: ^3.0.3
+  cborg: ^6.2.1
   classic-level: ^3.0.0
   commander: ^14.0.3
   croner: ^11.2.0

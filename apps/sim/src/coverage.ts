@@ -1,11 +1,13 @@
-import { FAULTS, type Report } from '@coracle/simulator'
+import type { Report } from './report.ts'
 
 /** Injected faults and events: how often they occurred, and in how many seeds. */
 export class CoverageTable {
   readonly #rows = new Map<string, { times: number; seeds: number }>()
+  readonly #faults: readonly string[]
 
-  constructor() {
-    for (const fault of FAULTS) this.#rows.set(`fault: ${fault}`, { times: 0, seeds: 0 })
+  constructor(faults: readonly string[]) {
+    this.#faults = faults
+    for (const fault of faults) this.#rows.set(`fault: ${fault}`, { times: 0, seeds: 0 })
   }
 
   add({ coverage }: Report): void {
@@ -17,7 +19,7 @@ export class CoverageTable {
 
   /** Faults that were never injected. */
   get missing(): readonly string[] {
-    return FAULTS.filter((fault) => this.#rows.get(`fault: ${fault}`)?.times === 0)
+    return this.#faults.filter((fault) => this.#rows.get(`fault: ${fault}`)?.times === 0)
   }
 
   toString(): string {

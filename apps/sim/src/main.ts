@@ -3,7 +3,8 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
-import type { Report } from '@coracle/simulator'
+import { FAULTS } from '@coracle/simulator'
+import type { Report } from './report.ts'
 import { type Arguments, parseArguments, USAGE } from './arguments.ts'
 import { CoverageTable } from './coverage.ts'
 import { Progress } from './progress.ts'
@@ -35,7 +36,7 @@ async function main(): Promise<number> {
     return BROKEN
   }
   if (first === undefined) return OK
-  console.error(tellFailure(first))
+  console.error(tellFailure(first, args))
   if (args.keepGoing)
     console.error(`${broken.length} failing seeds: ${broken.map(({ seed }) => seed).join(' ')}`)
   return BROKEN
@@ -57,7 +58,7 @@ interface Outcome {
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)
   const deadline = performance.now() + seconds * 1000
-  const coverage = new CoverageTable()
+  const coverage = new CoverageTable(how.machine === 'replica' ? [] : FAULTS)
   const broken: Report[] = []
   const prints: string[] = []
   let seed = from
@@ -92,7 +93,7 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   return { broken, missing: isWhole ? coverage.missing : [] }
 }
 
-function tellFailure({ seed, violation, trace, plan }: Report): string {
+function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
   return [
     '',
     ...trace,
@@ -101,7 +102,7 @@ function tellFailure({ seed, violation, trace, plan }: Report): string {
     violation?.why ?? '',
     '',
     `plan: ${JSON.stringify({ ...plan, troubles: undefined })}`,
-    `replay: pnpm sim --seed ${seed} --lines 1000`,
+    `replay: pnpm sim --seed ${seed}${machine === 'kv' ? '' : ` --machine ${machine}`} --lines 1000`,
   ].join('\n')
 }
 

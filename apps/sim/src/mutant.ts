@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
+import type { Machine } from './arguments.ts'
 import { copyWorkspace } from './workspace-copy.ts'
 
 const run = promisify(execFile)
@@ -26,6 +27,8 @@ export interface Mutation {
   readonly origin: string
   /** The test that must kill the mutant; null for the simulation. */
   readonly test: TestPlace | null
+  /** What the simulation runs: replicas if the id begins with R. */
+  readonly machine: Machine
 }
 
 export interface TestPlace {
@@ -53,7 +56,8 @@ async function readMutation(file: string): Promise<Mutation> {
     throw new TypeError(`${file} must begin with a line for the bug and a line "As in: …"`)
   const [, path, name = null] = /^Test: (\S+)(?: (.+))?$/.exec(which) ?? []
   const test = path === undefined ? null : { file: path, name }
-  return { name: file.slice(0, -'.patch'.length), description, origin, test }
+  const machine = file.startsWith('R') ? 'replica' : 'simple'
+  return { name: file.slice(0, -'.patch'.length), description, origin, test, machine }
 }
 
 /** A simulation worker with the bug. Disposal removes it. */
@@ -77,6 +81,8 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       platform: 'node',
       target: 'node20.19',
       conditions: ['@coracle/source'],
+      // The copy has only the packages of the workspace.
+      nodePaths: ['cluster', 'replica'].map((name) => join(root, 'packages', name, 'node_modules')),
       logLevel: 'silent',
     })
     return { worker: new URL(`file://${worker}`), [Symbol.asyncDispose]: dispose }

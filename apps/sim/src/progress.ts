@@ -1,4 +1,4 @@
-import type { Report } from '@coracle/simulator'
+import type { Report } from './report.ts'
 
 /** The interval between progress lines if the output is no terminal, in milliseconds. */
 const LINE_EVERY_MS = 30_000

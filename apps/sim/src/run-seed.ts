@@ -1,6 +1,6 @@
 /** Simulates a seed on a worker thread. */
 import type { Worker } from 'node:worker_threads'
-import type { Report } from '@coracle/simulator'
+import type { Report } from './report.ts'
 
 /** A seed without a report: its thread crashed, or exceeded its time. */
 export class SeedFailure extends Error {

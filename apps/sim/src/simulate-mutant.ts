@@ -25,7 +25,7 @@ export async function simulateMutant(
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
   const broken: { readonly seed: number; readonly rule: string }[] = []
   const work = async (): Promise<void> => {
-    const thread = new Worker(worker, { workerData: 0 })
+    const thread = new Worker(worker, { workerData: { machine: mutation.machine, traceLines: 0 } })
     try {
       while (broken.length === 0 && next <= seeds) {
         const seed = next

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import type { Report } from '@coracle/simulator'
+import type { Report } from './report.ts'
 import type { Machine } from './arguments.ts'
 import { runSeed } from './run-seed.ts'
 

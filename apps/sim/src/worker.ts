@@ -4,6 +4,8 @@ import { simulate, type StorageWorld, type TransportWorld } from '@coracle/simul
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { kvWorkload } from './kv-workload.ts'
+import { simulateReplicas } from './replicas/simulate.ts'
+import type { Report } from './report.ts'
 import type { Setting } from './threads.ts'
 
 // Thousands of nodes fail as intended, and their stack traces are never read.
@@ -17,8 +19,13 @@ const how = {
   ...(memoryTransport ? { transport: (world: TransportWorld) => memoryNetwork(world) } : {}),
 }
 
+function run(seed: number): Promise<Report> {
+  if (machine === 'replica') return simulateReplicas({ seed, traceLines })
+  return simulate(machine === 'kv' ? { seed, ...how, workload: kvWorkload() } : { seed, ...how })
+}
+
 parentPort?.on('message', (seed: number) => {
-  simulate(machine === 'kv' ? { seed, ...how, workload: kvWorkload() } : { seed, ...how }).then(
+  run(seed).then(
     (report) => parentPort?.postMessage(report),
     // An unhandled rejection ends this thread, and its parent receives the error.
     (error: unknown) => {

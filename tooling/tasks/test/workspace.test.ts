@@ -27,7 +27,7 @@ const libraries = folders
 test('what others may import names its layer, so that the arrows are checked', () => {
   const layers: Record<string, RegExp> = {
     apps: /^$/,
-    packages: /^(core|adapter|composition)$/,
+    packages: /^(core|adapter|composition|high-level)$/,
     tooling: /^tooling$/,
   }
   const wrong = folders.filter((folder) => {
@@ -85,6 +85,7 @@ test('npm, which knows no catalog, installs the same by the URL of the repositor
 function importsOfServer(): string[] {
   const sources = folders
     .filter((folder) => folder === 'apps/kv-server' || dirname(folder) === 'packages')
+    .filter((folder) => folder !== 'packages/replica')
     .flatMap((folder) =>
       readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' }).map((file) =>
         join(root, folder, 'src', file),

@@ -1,0 +1,120 @@
+import { ReplicaError } from '@coracle/replica'
+import type { Fleet } from './fleet.ts'
+import type { LedgerReplica, Operation } from './ledger.ts'
+import { ELECTION_MS } from './plan.ts'
+import type { World } from './world.ts'
+
+/** Calls and reads at random replicas, and checks every answer. */
+export class Clients {
+  /** Calls and reads that begin now must succeed. */
+  expectsSuccess = false
+  readonly #world: World
+  readonly #fleet: Fleet
+  /** The operations whose error said that they were not applied. */
+  readonly #refused: number[] = []
+  /** The operations with an idempotency key, which may be repeated at any time. */
+  readonly #keyed: Operation[] = []
+  #nextId = 0
+  /** Every later read must see this many operations. */
+  #acknowledged = 0
+  #isStopped = false
+
+  constructor(world: World, fleet: Fleet) {
+    this.#world = world
+    this.#fleet = fleet
+    world.spawn(this.#run())
+  }
+
+  /** Ends the load, and checks that all replicas reach the final state. */
+  async finish(): Promise<void> {
+    const world = this.#world
+    const { hosts, ledger } = this.#fleet
+    this.#isStopped = true
+    let unfinished = hosts.length
+    const follow = async (replica: LedgerReplica): Promise<void> => {
+      const progress = replica.watch(({ ids, timers }) => ({
+        applied: ids.length,
+        timers: timers.size,
+      }))
+      for await (const { applied, timers } of progress)
+        if (applied >= this.#acknowledged && timers === 0) break
+      unfinished -= 1
+    }
+    for (const { replica } of hosts) if (replica !== null) world.spawn(follow(replica))
+    await world.eventually(
+      'all replicas have every operation, and every timer has fired',
+      () => unfinished === 0,
+    )
+    const applied = this.#refused.find((id) => ledger.history.includes(id))
+    if (applied !== undefined)
+      world.violated('call outcome', `operation ${applied} was refused, but applied`)
+  }
+
+  async #run(): Promise<void> {
+    const { clock, random } = this.#world
+    while (!this.#isStopped) {
+      const { replica } = random.pick(this.#fleet.hosts)
+      if (replica !== null)
+        for (let burst = random.pick([1, 1, 3]); burst > 0; burst--)
+          this.#world.spawn(this.#request(replica))
+      await clock.sleep(random.exponential(ELECTION_MS / 3))
+    }
+  }
+
+  #request(replica: LedgerReplica): Promise<void> {
+    const { random } = this.#world
+    if (random.chance(0.2)) return this.#read(replica)
+    if (this.#keyed.length > 0 && random.chance(0.15))
+      return this.#call(replica, random.pick(this.#keyed))
+    const delayMs = random.chance(0.3) ? null : random.whole(0, 3 * ELECTION_MS)
+    const operation = { id: this.#nextId++, timer: `timer ${random.whole(1, 8)}`, delayMs }
+    if (random.chance(0.15)) this.#keyed.push(operation)
+    return this.#call(replica, operation)
+  }
+
+  async #call(replica: LedgerReplica, operation: Operation): Promise<void> {
+    const world = this.#world
+    const { id } = operation
+    const idempotencyKey = this.#keyed.includes(operation) ? `key ${id}` : undefined
+    const position = await this.#answerOf(
+      'call',
+      replica.commands.append(operation, { idempotencyKey }),
+    )
+    if (position === 'UNAVAILABLE' && idempotencyKey === undefined) this.#refused.push(id)
+    if (typeof position !== 'number') return
+    world.tally.acknowledged += 1
+    this.#acknowledged = Math.max(this.#acknowledged, position + 1)
+    if (this.#fleet.ledger.history[position] !== id)
+      world.violated('call outcome', `operation ${id} resolved with ${position}, where it is not`)
+  }
+
+  async #read(replica: LedgerReplica): Promise<void> {
+    const least = this.#acknowledged
+    const seen = await this.#answerOf(
+      'read',
+      replica.read(({ ids }) => ids.length),
+    )
+    if (typeof seen !== 'number') return
+    this.#world.tally.reads += 1
+    if (seen < least)
+      this.#world.violated('no stale read', `a read saw ${seen} of ${least} operations`)
+  }
+
+  async #answerOf(
+    kind: string,
+    request: Promise<number>,
+  ): Promise<number | 'UNAVAILABLE' | 'OUTCOME_UNKNOWN'> {
+    const { expectsSuccess } = this
+    try {
+      const answer = await request
+      this.#world.fingerprint.addData(answer)
+      return answer
+    } catch (error) {
+      const code = error instanceof ReplicaError ? error.code : null
+      if (code !== 'UNAVAILABLE' && code !== 'OUTCOME_UNKNOWN') throw error
+      this.#world.coverage.add(`ending: ${kind} ${code}`)
+      if (expectsSuccess) this.#world.violated('no failed call', String(error))
+      return code
+    }
+  }
+}

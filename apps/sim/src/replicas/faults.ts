@@ -1,0 +1,93 @@
+import { RaftError } from '@coracle/raft-core'
+import type { Fleet } from './fleet.ts'
+import type { Host } from './host.ts'
+import { ELECTION_MS } from './plan.ts'
+import type { World } from './world.ts'
+
+/** Injects faults that the cluster must survive, and then ends them. */
+export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
+  const { clock, random, plan, network } = world
+  const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
+  /** The cluster survives the loss of one member at a time: the next waits for its successor. */
+  let lost: { readonly host: Host; readonly id: string } | null = null
+  const mayLose = (host: Host): boolean => {
+    if (lost !== null && (lost.host.replica === null || lost.host.id === lost.id)) return false
+    lost = { host, id: host.id }
+    return true
+  }
+  const faults: Readonly<Record<string, (host: Host) => void>> = {
+    restart: (host) => host.restart(),
+    stall: (host) => host.stall(duration()),
+    crash(host) {
+      host.crash()
+      clock.after(duration(), () => fleet.hosts.includes(host) && host.start())
+    },
+    'power loss of all'() {
+      for (const host of fleet.hosts) host.crash()
+      for (const host of fleet.hosts) host.start()
+    },
+    partition(host) {
+      const isOneWay = random.chance(0.3)
+      for (const { id } of fleet.hosts) {
+        network.cut(id, host.id)
+        if (!isOneWay) network.cut(host.id, id)
+      }
+      clock.after(duration(), () => network.heal())
+    },
+    'disk lost'(host) {
+      if (!mayLose(host)) return
+      host.loseDisk()
+      host.start()
+    },
+    leave(host) {
+      // A removal with an unknown outcome may still happen, and disturb the scenario that follows.
+      if (plan.scenario !== 'recovery' || host.replica === null || !mayLose(host)) return
+      fleet.minVoters = plan.founders.length - 1
+      world.spawn(host.replica.leave().catch(unlessOperational))
+    },
+  }
+  while (clock.now < plan.faultsMs) {
+    await clock.sleep(random.exponential(plan.meanFaultMs))
+    const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
+    const [name, inject] = random.pick(Object.entries(faults))
+    if (plan.upgrades) host.release = random.chance(0.8) ? 'v2' : 'v1'
+    world.record(`fault: ${name}`, host.address)
+    inject(host)
+  }
+  network.heal()
+  network.endFaults()
+  for (const host of fleet.hosts) {
+    host.disk.endFaults()
+    host.start()
+  }
+  // The other scenarios begin when all stalls have ended, and all held messages have arrived.
+  if (plan.scenario !== 'recovery')
+    await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
+}
+
+/** Founders crash or lose their disks just after a reply, which arrives much later. */
+export async function disturbFounding(world: World, fleet: Fleet): Promise<void> {
+  const { clock, random, plan, network } = world
+  const loseDisk = (host: Host): void => {
+    world.record('fault: disk lost', host.address)
+    // Its connections end. Raft's own messages must not outlive a majority of the disks.
+    for (const { id } of fleet.hosts) network.cut(host.id, id)
+    host.loseDisk()
+  }
+  const lossRate = random.pick([0.5, 0.9])
+  fleet.requests.onReply = (address, reply) => {
+    const host = fleet.hosts.find((each) => each.address === address)
+    if (host !== undefined && random.chance(reply.includes('"member"') ? lossRate : 0.05))
+      clock.after(0, () => {
+        if (random.chance(0.8)) loseDisk(host)
+        else host.crash()
+        host.start()
+      })
+    return random.chance(0.3) ? random.next() * 2 * ELECTION_MS : 0
+  }
+  await clock.sleep(3 * plan.faultsMs)
+}
+
+function unlessOperational(error: unknown): void {
+  if (!(error instanceof RaftError)) throw error
+}

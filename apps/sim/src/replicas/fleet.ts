@@ -1,0 +1,67 @@
+import type { Entry } from '@coracle/raft-core'
+import { decodeMembership } from '@coracle/raft-core/codec'
+import type { VirtualDisk } from '@coracle/simulator/world'
+import { Host } from './host.ts'
+import { Ledger } from './ledger.ts'
+import { Requests } from './requests.ts'
+import type { World } from './world.ts'
+
+/** All hosts, and the properties of the memberships on their disks. */
+export class Fleet {
+  readonly ledger: Ledger
+  readonly requests: Requests
+  hosts: readonly Host[]
+  /** Only a member that leaves may reduce the number of voters. */
+  minVoters: number
+  readonly #world: World
+  /** The voters in the first entry of each disk. */
+  readonly #foundings = new Map<VirtualDisk, string>()
+
+  constructor(world: World) {
+    const { founders, joiners } = world.plan
+    this.#world = world
+    this.ledger = new Ledger(world)
+    this.requests = new Requests(world)
+    this.minVoters = founders.length
+    const { ledger, requests } = this
+    const persisted = (host: Host, entry: Entry): void => this.#checkMembership(host, entry)
+    this.hosts = [...founders, ...joiners].map(
+      (address) => new Host(address, { world, ledger, requests, persisted }),
+    )
+  }
+
+  get leader(): Host | undefined {
+    return this.hosts.find(({ replica }) => replica?.status().role === 'leader')
+  }
+
+  /** Resolves when all hosts serve, they alone are the members, and no voter is missing. */
+  whole(): Promise<void> {
+    return this.#world.eventually('the cluster is whole', () =>
+      this.hosts.every(({ replica }) => {
+        const members = replica?.status().members ?? []
+        return (
+          members.filter(({ isVoter }) => isVoter).length === this.#world.plan.founders.length &&
+          members.length === this.hosts.length &&
+          members.every(({ id }) => this.hosts.some((host) => host.id === id))
+        )
+      }),
+    )
+  }
+
+  #checkMembership(host: Host, { index, data }: Entry): void {
+    const { voters } = decodeMembership(data)
+    if (voters.length < this.minVoters)
+      this.#world.violated('voters never shrink', `entry ${index} has ${voters.length} voters`)
+    if (index !== 1) return
+    const founding = voters.join()
+    this.#foundings.set(host.disk, founding)
+    const other = this.hosts.find(
+      ({ disk }) => (this.#foundings.get(disk) ?? founding) !== founding,
+    )
+    if (other !== undefined)
+      this.#world.violated(
+        'one founding',
+        `${host.address} and ${other.address} have different first entries`,
+      )
+  }
+}

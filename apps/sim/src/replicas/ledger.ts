@@ -1,0 +1,104 @@
+/** The machine under test. It reports what it applies, so that the properties see every replica. */
+import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
+import type { World } from './world.ts'
+
+interface State {
+  /** The ids of all applied operations. */
+  readonly ids: number[]
+  readonly timers: Map<string, Operation>
+  version: number
+  /** Depends on time, randomness and the running version. */
+  checksum: number
+}
+
+export interface Operation {
+  readonly id: number
+  readonly timer: string
+  /** Sets the timer, or with null cancels it. */
+  readonly delayMs: number | null
+}
+
+type Commands = { readonly append: (context: Context<State>, operation: Operation) => number }
+
+export type LedgerReplica = Replica<State, Commands>
+
+export type Release = 'v1' | 'v2' | 'v2 without v1'
+
+export class Ledger {
+  /** The id of the operation at each position, as the first replica applied it. */
+  readonly history: number[] = []
+  readonly #world: World
+  readonly #appliedAtMs = new Map<number, number>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** While `isFaulty`, the machine computes another state than the others. */
+  machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
+    const [v1, v2] = [this.#version(1, isFaulty), this.#version(2, isFaulty)]
+    const migrate = (state: State): State => ({ ...state, version: state.version + 1 })
+    return { v1, v2: defineMachine({ ...v2, previous: v1, migrate }), 'v2 without v1': v2 }[release]
+  }
+
+  #version(version: number, isFaulty: () => boolean): Machine<State, Commands> {
+    return {
+      version,
+      initial: () => ({ ids: [], timers: new Map(), version, checksum: 0 }),
+      commands: {
+        append: (context, operation) => {
+          if (isFaulty()) context.state.checksum += 1
+          return this.#append(context, operation, version)
+        },
+      },
+      onTimer: (context, name) => this.#fire(context, name),
+    }
+  }
+
+  #append(
+    { state, timers, now, random }: Context<State>,
+    operation: Operation,
+    version: number,
+  ): number {
+    const world = this.#world
+    const { id, timer, delayMs } = operation
+    if (state.version !== version)
+      world.violated(
+        'one version',
+        `version ${version} runs on a state of version ${state.version}`,
+      )
+    if (state.ids.includes(id)) world.violated('at most once', `operation ${id} is applied again`)
+    const position = state.ids.push(id) - 1
+    if ((this.history[position] ??= id) !== id)
+      world.violated(
+        'one history',
+        `operations ${id} and ${this.history[position]} are both at ${position}`,
+      )
+    if (!this.#appliedAtMs.has(id)) this.#appliedAtMs.set(id, world.clock.now)
+    state.checksum += version * now * random()
+    if (delayMs === null) {
+      timers.delete(timer)
+      state.timers.delete(timer)
+    } else {
+      timers.set(timer, delayMs)
+      state.timers.set(timer, operation)
+    }
+    return position
+  }
+
+  #fire({ state, now, random }: Context<State>, name: string): void {
+    const world = this.#world
+    const operation = state.timers.get(name)
+    if (operation === undefined)
+      return world.violated('timers fire once', `${name} fires, but is not set`)
+    world.coverage.add('event: timer fired')
+    const elapsedMs = world.clock.now - (this.#appliedAtMs.get(operation.id) ?? 0)
+    if (elapsedMs < (operation.delayMs ?? 0))
+      world.violated(
+        'no early timer',
+        `${name} fires after ${elapsedMs} of ${operation.delayMs} ms`,
+      )
+    state.timers.delete(name)
+    state.checksum += now * random()
+  }
+}

@@ -1,0 +1,73 @@
+import type { ReplicaOptions } from '@coracle/replica'
+import type { DiskConditions, NetworkConditions, Random } from '@coracle/simulator/world'
+
+export const TICK_MS = 20
+export const ELECTION_MS = 80
+
+/** What a seed simulates. */
+export interface Plan {
+  /**
+   * - `founding`: founders lose any number of disks while they found, so only safety is required.
+   * - The others: faults under load and a recovery, followed by this.
+   */
+  readonly scenario: 'founding' | 'rolling restart' | 'divergence' | 'dead voter' | 'recovery'
+  readonly founders: readonly string[]
+  readonly joiners: readonly string[]
+  /** Members restart with the second version of the machine, and sometimes with the first again. */
+  readonly upgrades: boolean
+  readonly faultsMs: number
+  readonly meanFaultMs: number
+  readonly network: NetworkConditions
+  readonly disk: DiskConditions
+  readonly options: ReplicaOptions
+}
+
+export function drawPlan(random: Random): Plan {
+  const scenario = random.pick([
+    'founding',
+    'rolling restart',
+    'divergence',
+    'dead voter',
+    'recovery',
+  ] as const)
+  const hasJoiner = scenario === 'dead voter' || (scenario !== 'founding' && random.chance(0.3))
+  return {
+    scenario,
+    founders: ['a', 'b', 'c', 'd', 'e'].slice(0, random.chance(0.1) ? 5 : 3),
+    joiners: hasJoiner ? ['j'] : [],
+    upgrades: scenario !== 'founding' && random.chance(0.5),
+    faultsMs: random.whole(8, 20) * ELECTION_MS,
+    meanFaultMs: random.pick([1, 2, 4]) * ELECTION_MS,
+    network: {
+      minDelayMs: 0.1,
+      meanDelayMs: random.pick([0.5, 2, 5]),
+      loss: random.pick([0, 0.02, 0.1]),
+      duplication: random.pick([0, 0.05]),
+      reorders: random.chance(0.7),
+      hold: random.pick([0, 0.02, 0.1]),
+      holdMs: random.pick([1, 8]) * ELECTION_MS,
+      streamBreak: 0.1,
+      notice: 0.5,
+    },
+    disk: {
+      meanLatencyMs: random.pick([0.5, 2, 8]),
+      immediateProbability: random.pick([0, 0.9]),
+      stallProbability: random.pick([0, 0.01]),
+      stallMs: 2 * ELECTION_MS,
+      failureProbability: 0,
+      corruption: 0,
+    },
+    options: {
+      tickMs: TICK_MS,
+      electionTicks: ELECTION_MS / TICK_MS,
+      requestTimeoutTicks: random.pick([6, 12]),
+      snapshotEntries: random.pick([0, 10, 40]),
+      keepEntries: random.pick([0, 5, 1_000]),
+      replaceAfterMs: 3 * ELECTION_MS,
+      removeAfterMs: 8 * ELECTION_MS,
+      timeoutMs: (scenario === 'rolling restart' ? 20 : random.pick([3, 10])) * ELECTION_MS,
+      checkIntervalMs: 5 * ELECTION_MS,
+      handOver: true,
+    },
+  }
+}

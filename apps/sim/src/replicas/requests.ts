@@ -1,0 +1,58 @@
+import type { Endpoint } from '@coracle/cluster'
+import type { World } from './world.ts'
+
+/** Carries the requests between members, with the delays, losses and cuts of the virtual network. */
+export class Requests {
+  /** The running members, by address. */
+  readonly endpoints: Map<string, Endpoint> = new Map()
+  /** Called when a reply has left its sender. Returns its additional delay. */
+  onReply: (address: string, reply: string) => number = () => 0
+  readonly #world: World
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  send(from: Endpoint, address: string, request: string): Promise<string> {
+    const { clock, network } = this.#world
+    return new Promise((resolve, reject) => {
+      const unlessDead = (settle: () => void) => (): void => {
+        if (this.#isRunning(from)) settle()
+      }
+      const deliver = async (): Promise<void> => {
+        const to = this.endpoints.get(address)
+        if (to === undefined)
+          return this.#carry(
+            0,
+            unlessDead(() => reject(new Error('refused'))),
+          )
+        if (network.isCut(from.id, to.id)) return
+        const reply = await to.reply(request)
+        if (!this.#isRunning(to) || network.isCut(to.id, from.id)) return
+        this.#carry(
+          this.onReply(address, reply),
+          unlessDead(() => resolve(reply)),
+        )
+      }
+      if (!this.#isRunning(from)) return
+      clock.after(
+        from.timeoutMs,
+        unlessDead(() => reject(new Error('timed out'))),
+      )
+      this.#carry(0, () => this.#world.spawn(deliver()))
+    })
+  }
+
+  #isRunning(endpoint: Endpoint): boolean {
+    return this.endpoints.get(endpoint.address) === endpoint
+  }
+
+  #carry(extraMs: number, arrive: () => void): void {
+    const { clock, network, random } = this.#world
+    const { loss, hold, holdMs } = network.conditions
+    // At the full rates, founders would rarely complete two rounds before the faults end.
+    if (random.chance(loss / 4)) return
+    const heldMs = random.chance(hold / 4) ? random.next() * holdMs : 0
+    clock.after(network.delay() + heldMs + extraMs, arrive)
+  }
+}

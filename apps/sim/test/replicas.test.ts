@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { simulateReplicas } from '../src/replicas/simulate.ts'
+
+test('replicas keep their properties in every scenario', async () => {
+  const scenarios = new Set<unknown>()
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation, plan } = await simulateReplicas({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine replica --seed ${seed}`).toBeNull()
+    scenarios.add(Reflect.get(plan, 'scenario'))
+  }
+  expect(scenarios.size).toBe(5)
+}, 180_000)
+
+test('a seed replays', async () => {
+  const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
+  expect(await run()).toEqual(await run())
+})

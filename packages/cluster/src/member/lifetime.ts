@@ -1,0 +1,80 @@
+import { type Environment, RaftError } from '@coracle/raft-core'
+
+/** The resources and the background work of a member. */
+export class Lifetime {
+  /** Resolves when all resources are disposed: with the cause of the end, or null. */
+  readonly stopped: Promise<Error | null>
+  readonly #environment: Environment
+  readonly #ended = new AbortController()
+  readonly #resources: AsyncDisposable[] = []
+  /** Each rejects one wait. */
+  readonly #waits = new Set<(reason: unknown) => void>()
+  #stop: (cause: Error | null) => void = () => {}
+
+  constructor(environment: Environment) {
+    this.#environment = environment
+    const ended = new Promise<Error | null>((resolve) => (this.#stop = resolve))
+    this.stopped = ended.then((cause) => this.#dispose(cause))
+  }
+
+  get signal(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  /** Resources are disposed in reverse order. */
+  own<Resource extends AsyncDisposable>(resource: Resource): Resource {
+    this.#resources.unshift(resource)
+    return resource
+  }
+
+  /** The member ends if the work fails. */
+  spawn(work: Promise<unknown>): void {
+    work.catch((error: Error) => this.end(error))
+  }
+
+  /** Settles like `work`, or rejects when waits are interrupted. */
+  wait<Value>(work: () => Promise<Value>): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      this.signal.throwIfAborted()
+      this.#waits.add(reject)
+      work()
+        .finally(() => this.#waits.delete(reject))
+        .then(resolve, reject)
+    })
+  }
+
+  async sleep(ms: number): Promise<void> {
+    let cancel = (): void => {}
+    try {
+      await this.wait(
+        () => new Promise<void>((wake) => (cancel = this.#environment.every(ms, wake))),
+      )
+    } finally {
+      cancel()
+    }
+  }
+
+  /** Rejects all waits, now and later, but keeps the resources: a start may be acquiring one. */
+  interrupt(reason: unknown): void {
+    this.#ended.abort(reason)
+    for (const reject of this.#waits) reject(this.signal.reason)
+  }
+
+  /** Only the first cause counts. */
+  end(cause: Error | null): void {
+    this.#stop(cause)
+    this.interrupt(cause ?? new RaftError('STOPPED', 'the member was closed'))
+  }
+
+  async #dispose(cause: Error | null): Promise<Error | null> {
+    const errors = cause === null ? [] : [cause]
+    for (const resource of this.#resources) {
+      try {
+        await resource[Symbol.asyncDispose]()
+      } catch (error) {
+        errors.push(error as Error)
+      }
+    }
+    return errors.length > 1 ? new AggregateError(errors, errors[0]?.message) : (errors[0] ?? null)
+  }
+}

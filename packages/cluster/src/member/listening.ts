@@ -1,0 +1,25 @@
+import { RaftError, type Transport, type TransportHandlers } from '@coracle/raft-core'
+
+/**
+ * Starts a transport before its node, since an empty member must reply to requests. Returns the
+ * transport for `startNode`; until that starts it, messages are dropped.
+ */
+export async function startListening(transport: Transport): Promise<Transport> {
+  let node: TransportHandlers | null = null
+  await transport.start({
+    onMessage: (message) => node?.onMessage(message),
+    onUnreachable: (peer) => node?.onUnreachable(peer),
+    onSnapshot: (message, open) =>
+      node?.onSnapshot(message, open) ??
+      Promise.reject(new RaftError('UNAVAILABLE', 'the node has not started yet')),
+  })
+  return {
+    async start(handlers) {
+      node = handlers
+    },
+    setPeers: transport.setPeers.bind(transport),
+    send: transport.send.bind(transport),
+    sendSnapshot: transport.sendSnapshot.bind(transport),
+    [Symbol.asyncDispose]: () => transport[Symbol.asyncDispose](),
+  }
+}

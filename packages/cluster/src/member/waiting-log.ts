@@ -1,0 +1,44 @@
+import type { Peer } from '@coracle/raft-core'
+import type { Settings } from '../options.ts'
+
+/** A normal start takes less than this many election timeouts. */
+const NORMAL_TIMEOUTS = 4
+const REPEAT_MS = 30_000
+
+/** Logs for whom a member waits: when that changes, when it takes long, and then periodically. */
+export class WaitingLog {
+  readonly #self: Peer
+  readonly #settings: Settings
+  readonly #sinceMs: number
+  #last = { level: '', awaited: '', atMs: 0 }
+
+  constructor(self: Peer, settings: Settings) {
+    this.#self = self
+    this.#settings = settings
+    this.#sinceMs = settings.environment.now()
+  }
+
+  /** The pause before the next request: it grows from a tick to an election timeout. */
+  get backoffMs(): number {
+    const { environment, electionMs, node } = this.#settings
+    return Math.min(electionMs, node.tickMs + (environment.now() - this.#sinceMs) / 4)
+  }
+
+  report(awaited: string): void {
+    const { environment, electionMs, log } = this.#settings
+    const atMs = environment.now()
+    const level = atMs - this.#sinceMs < NORMAL_TIMEOUTS * electionMs ? 'info' : 'warn'
+    const last = this.#last
+    if (level === last.level && awaited === last.awaited && atMs - last.atMs < REPEAT_MS) return
+    this.#last = { level, awaited, atMs }
+    log({
+      level,
+      type: 'waiting',
+      message: `${describePeer(this.#self)} is waiting for ${awaited}`,
+    })
+  }
+}
+
+export function describePeer({ id, address }: Peer): string {
+  return `${address} (${id})`.trimStart()
+}

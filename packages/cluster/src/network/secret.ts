@@ -1,0 +1,86 @@
+/**
+ * Mutual TLS from a shared secret. Every member derives the same Ed25519 key and self-signed
+ * certificate from it, and trusts no other. Unlike a pre-shared key, that works with any transport
+ * that takes certificates.
+ */
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hkdfSync,
+  sign,
+  X509Certificate,
+} from 'node:crypto'
+import type { TlsMaterial } from '@coracle/transport-tcp'
+import { AsnConvert } from '@peculiar/asn1-schema'
+import * as x509 from '@peculiar/asn1-x509'
+
+/** At least 32 random bytes or characters: `openssl rand -hex 32`. */
+export type Secret = string | Uint8Array
+
+/** The certificate is public, so a short secret could be guessed offline. */
+const MIN_SECRET_LENGTH = 32
+
+const COMMON_NAME = '2.5.4.3'
+const ED25519 = '1.3.101.112'
+/** An Ed25519 private key in PKCS #8, up to its 32 bytes (RFC 8410, section 7). */
+const PKCS8_PREFIX = '302e020100300506032b657004220420'
+
+/** Authenticates with the first secret, and accepts peers with any of them. */
+export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
+  const identities = secrets.map(identityOf)
+  if (identities.length === 0) throw new RangeError('secret must not be an empty list')
+  return {
+    ...identities[0],
+    ca: identities.map(({ cert }) => cert),
+    minVersion: 'TLSv1.3',
+    // The certificate names no host. `ca` replaces the system's CAs, so only the secret passes.
+    checkServerIdentity: () => undefined,
+    // gRPC would send the host instead, but an IP address is not allowed there (RFC 6066).
+    servername: 'coracle.invalid',
+  }
+}
+
+function identityOf(secret: Secret): { readonly key: string; readonly cert: string } {
+  if (typeof secret !== 'string' && !(secret instanceof Uint8Array))
+    throw new TypeError('secret must be a string, a Uint8Array, or a list of them')
+  if (secret.length < MIN_SECRET_LENGTH)
+    throw new RangeError(
+      `secret must have at least ${MIN_SECRET_LENGTH} random bytes or characters, not ` +
+        `${secret.length}: make one with \`openssl rand -hex 32\``,
+    )
+  const seed = new Uint8Array(hkdfSync('sha256', secret, '', 'coracle peer key', 32))
+  const pkcs8 = Buffer.concat([Buffer.from(PKCS8_PREFIX, 'hex'), seed])
+  const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' })
+  const tbsCertificate = unsigned(createPublicKey(key).export({ type: 'spki', format: 'der' }))
+  const signature = sign(null, new Uint8Array(AsnConvert.serialize(tbsCertificate)), key)
+  const certificate = new x509.Certificate({
+    tbsCertificate,
+    signatureAlgorithm: tbsCertificate.signature,
+    signatureValue: Uint8Array.from(signature).buffer,
+  })
+  return {
+    key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    cert: new X509Certificate(new Uint8Array(AsnConvert.serialize(certificate))).toString(),
+  }
+}
+
+/** Peers compare certificates byte for byte, so nothing here may ever change. */
+function unsigned(publicKey: Uint8Array): x509.TBSCertificate {
+  // OpenSSL finds a trusted certificate by its name, so each secret needs its own.
+  const utf8String = createHash('sha256').update(publicKey).digest('hex')
+  const value = new x509.AttributeValue({ utf8String })
+  const commonName = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })
+  const subject = new x509.Name([new x509.RelativeDistinguishedName([commonName])])
+  // eslint-disable-next-line no-restricted-globals -- constants, not the clock
+  const validity = { notBefore: new Date(0), notAfter: new Date('9999-12-31T23:59:59Z') }
+  return new x509.TBSCertificate({
+    version: x509.Version.v3,
+    serialNumber: Uint8Array.of(1).buffer,
+    signature: new x509.AlgorithmIdentifier({ algorithm: ED25519 }),
+    issuer: subject,
+    subject,
+    validity: new x509.Validity(validity),
+    subjectPublicKeyInfo: AsnConvert.parse(publicKey, x509.SubjectPublicKeyInfo),
+  })
+}

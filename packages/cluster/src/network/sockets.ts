@@ -1,0 +1,128 @@
+/** The network of members in separate processes: one authenticated port each. */
+import { lookup } from 'node:dns/promises'
+import { isIP } from 'node:net'
+import type { Transport } from '@coracle/raft-core'
+import { formatAddress, parseAddress, type TransportEvent } from '@coracle/raft-core/transport'
+import { tcpTransport, type TcpTransportOptions, type TlsMaterial } from '@coracle/transport-tcp'
+import type { Log } from '../log.ts'
+import { HttpClient, serveRequests } from './http.ts'
+import type { Network } from './network.ts'
+import { type Secret, tlsFromSecrets } from './secret.ts'
+
+/** A member with an address requires exactly one of `secret`, `tls` and `insecure`. */
+export interface SocketOptions {
+  /**
+   * Authenticates peers and encrypts their traffic. With a list, the member authenticates with the
+   * first secret and accepts all.
+   */
+  readonly secret?: Secret | readonly Secret[] | undefined
+  /** Mutual TLS: this member's `cert` and `key`, and the `ca` of its peers. */
+  readonly tls?: TlsMaterial
+  /** No authentication: whoever reaches the port can read and change the state. */
+  readonly insecure?: boolean
+  /** The `host:port` to listen on, such as `0.0.0.0:7000`. Default: `address`. */
+  readonly listen?: string
+  /** Creates the transport, for example `grpcTransport`. Default: `tcpTransport`. */
+  readonly transport?: (options: TcpTransportOptions) => Transport
+}
+
+interface Cluster {
+  readonly name: string
+  readonly address: string
+  readonly founders: readonly string[]
+  readonly join: readonly string[]
+  readonly log: Log
+}
+
+/** Throws a TypeError or a RangeError for an invalid option or address. */
+export function socketNetwork(options: SocketOptions, cluster: Cluster): Network {
+  for (const address of [cluster.address, ...cluster.founders, ...cluster.join]) placeOf(address)
+  if (['0.0.0.0', '::'].includes(placeOf(cluster.address).host))
+    throw new RangeError(`peers cannot reach the address ${cluster.address}: pass it as listen`)
+  const listen = placeOf(options.listen ?? cluster.address)
+  const tls = tlsOf(options)
+  return {
+    attach(endpoint) {
+      const client = new HttpClient(tls, endpoint.timeoutMs)
+      const names = new Names()
+      const transport = (options.transport ?? tcpTransport)({
+        id: endpoint.id,
+        cluster: cluster.name,
+        listen,
+        ...(tls === undefined ? {} : { tls }),
+        onHttp: serveRequests(endpoint),
+        trace: (event) =>
+          cluster.log({ level: 'info', type: event.type, message: describe(event) }),
+      })
+      return {
+        transport,
+        async request(address, request) {
+          const to = { ...placeOf(address), servername: names.hostOf(address) }
+          return await client.post(to, request).catch((cause: NodeJS.ErrnoException) => {
+            throw new Error(explain(cause), { cause })
+          })
+        },
+        resolve: (name) => names.resolve(name),
+        async [Symbol.asyncDispose]() {
+          client.close()
+          await transport[Symbol.asyncDispose]()
+        },
+      }
+    },
+  }
+}
+
+/** The latest addresses of DNS names. A certificate is checked against the name, not the address. */
+class Names {
+  readonly #addresses = new Map<string, readonly string[]>()
+
+  async resolve(name: string): Promise<readonly string[]> {
+    const { host, port } = placeOf(name)
+    if (isIP(host) !== 0) return [name]
+    const found = await lookup(host, { all: true })
+    const addresses = found.map(({ address }) => formatAddress(address, port))
+    this.#addresses.set(name, addresses)
+    return addresses
+  }
+
+  hostOf(address: string): string | undefined {
+    for (const [name, addresses] of this.#addresses)
+      if (addresses.includes(address)) return placeOf(name).host
+    return undefined
+  }
+}
+
+function tlsOf({ secret, tls, insecure }: SocketOptions): TlsMaterial | undefined {
+  if ([secret !== undefined, tls !== undefined, insecure === true].filter(Boolean).length !== 1)
+    throw new TypeError('exactly one of secret, tls and insecure: true is required')
+  if (secret !== undefined) return tlsFromSecrets([secret].flat())
+  if (tls !== undefined && tls.ca === undefined)
+    throw new TypeError('tls requires ca: otherwise any publicly trusted certificate could join')
+  return tls
+}
+
+function placeOf(address: string): { readonly host: string; readonly port: number } {
+  const place = parseAddress(address)
+  if (place === null || 'path' in place || place.secure !== null)
+    throw new RangeError(`invalid address ${JSON.stringify(address)}: expected host:port`)
+  return { host: place.host, port: place.port }
+}
+
+function explain({ code, message }: NodeJS.ErrnoException): string {
+  if (code === undefined) return message
+  const isHandshake = /CERT|SSL|TLS|VERIFY|EPROTO|ECONNRESET/.test(code)
+  return isHandshake ? `${code}: check that its secret or certificates match` : code
+}
+
+function describe(event: TransportEvent): string {
+  switch (event.type) {
+    case 'peer-connected':
+      return `connected to ${event.address}`
+    case 'peer-unreachable':
+      return `cannot reach ${event.address}: ${event.why}`
+    case 'connection-refused':
+      return `refused a connection from ${event.remote}: ${event.why}`
+    case 'message-refused':
+      return `cannot send a message to ${event.peer}: ${event.why}`
+  }
+}

@@ -1,0 +1,110 @@
+import { type Token, Tokenizer, Type } from 'cborg'
+import { TAGS } from './tags.ts'
+
+/** A container whose children are being decoded. */
+interface Frame {
+  readonly container: object
+  /** The number of children to come; keys and values count separately. */
+  missing: number
+  key: unknown
+}
+
+/** The inverse of `encode`. The value shares no memory with `bytes`. */
+export function decode(bytes: Uint8Array): unknown {
+  return new Decoder(bytes).decode()
+}
+
+class Decoder {
+  readonly #tokens: Tokenizer
+  readonly #frames: Frame[] = []
+  readonly #shared: unknown[] = []
+
+  constructor(bytes: Uint8Array) {
+    this.#tokens = new Tokenizer(bytes)
+  }
+
+  decode(): unknown {
+    const frames = this.#frames
+    const root = this.#value()
+    for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1))
+      if (frame.missing === 0) frames.pop()
+      else addChild(frame, this.#value())
+    if (!this.#tokens.done()) throw new RangeError('unexpected bytes after a CBOR value')
+    return root
+  }
+
+  /** A container is returned empty, so that its children can refer to it. */
+  #value(): unknown {
+    const { type, value } = this.#tokens.next()
+    switch (type) {
+      case Type.array:
+        return this.#enter([], value)
+      case Type.map:
+        return this.#enter({}, 2 * value)
+      case Type.bytes:
+        return Buffer.from(value)
+      case Type.tag:
+        return value === TAGS.shared ? this.#share() : this.#tagged(value, this.#tokens.next())
+      default:
+        return value
+    }
+  }
+
+  #share(): unknown {
+    const value = this.#value()
+    this.#shared.push(value)
+    return value
+  }
+
+  #tagged(tag: number, { value }: Token): unknown {
+    switch (tag) {
+      case TAGS.reference:
+        return this.#shared[value]
+      case TAGS.map:
+        return this.#enter(new Map(), 2 * value)
+      case TAGS.set:
+        return this.#enter(new Set(), value)
+      case TAGS.uint8Array:
+        return new Uint8Array(value)
+      case TAGS.utf16:
+        return Buffer.from(value).toString('utf16le')
+      case TAGS.bigint:
+        return magnitudeOf(value)
+      case TAGS.negativeBigint:
+        return -1n - magnitudeOf(value)
+      case TAGS.date:
+        // One multiplication would round the most distant dates to the wrong millisecond.
+        // eslint-disable-next-line no-restricted-globals -- a stored time, not the clock
+        return new Date(Math.trunc(value) * 1_000 + Math.round((value % 1) * 1_000))
+      default:
+        throw new RangeError(`unknown CBOR tag ${tag}`)
+    }
+  }
+
+  #enter(container: object, missing: number): object {
+    this.#frames.push({ container, missing, key: null })
+    return container
+  }
+}
+
+function addChild(frame: Frame, value: unknown): void {
+  const { container, key } = frame
+  frame.missing -= 1
+  if (Array.isArray(container)) container.push(value)
+  else if (container instanceof Set) container.add(value)
+  else if (frame.missing % 2 === 1) frame.key = value
+  else if (container instanceof Map) container.set(key, value)
+  // An assignment would set the prototype.
+  else if (key === '__proto__')
+    Object.defineProperty(container, key, {
+      value,
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    })
+  else (container as Record<string, unknown>)[key as string] = value
+}
+
+function magnitudeOf(bytes: Uint8Array): bigint {
+  return BigInt(`0x${Buffer.from(bytes).toString('hex')}`)
+}

@@ -1,0 +1,170 @@
+/**
+ * Values as CBOR. cborg writes the bytes; this file chooses the tokens, since a restored state must
+ * behave exactly like the original: with its order, its shared references, -0 and 1n.
+ */
+import { encode as encodeCbor, type EncodeOptions, Token, Type } from 'cborg'
+import { childrenOf, stepTo } from './children.ts'
+import { TAGS } from './tags.ts'
+
+/** A container whose children are being encoded. */
+interface Frame {
+  readonly container: object
+  readonly children: readonly unknown[]
+  next: number
+}
+
+const OPTIONS: EncodeOptions = {
+  float64: true,
+  typeEncoders: { Array: (tokens: Token[]) => tokens },
+}
+const LONE_SURROGATE = /\p{Surrogate}/u
+
+/**
+ * Equal values give equal bytes. Throws a TypeError for a value that the format cannot keep, with
+ * its path below `root`.
+ */
+export function encode(value: unknown, root: string): Uint8Array {
+  return encodeCbor(new Encoder(root).tokensOf(value), OPTIONS)
+}
+
+/** Not recursive: whether a deep value overflows the stack would differ between replicas. */
+class Encoder {
+  readonly #root: string
+  readonly #tokens: (Token | Token[])[] = []
+  readonly #frames: Frame[] = []
+  /** The position of the first token of every object. */
+  readonly #positions = new Map<object, number>()
+  /** Until the end, each holds the position of its object instead of its number. */
+  readonly #references: Token[] = []
+
+  constructor(root: string) {
+    this.#root = root
+  }
+
+  tokensOf(value: unknown): readonly (Token | Token[])[] {
+    const frames = this.#frames
+    this.#value(value)
+    for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
+      const at = frame.next++
+      if (at === frame.children.length) frames.pop()
+      else if (at in frame.children) this.#value(frame.children[at])
+      else this.#refuse('a hole in an array')
+    }
+    if (this.#references.length > 0) this.#numberShared()
+    return this.#tokens
+  }
+
+  #value(value: unknown): void {
+    switch (typeof value) {
+      case 'string':
+        if (!LONE_SURROGATE.test(value)) return this.#add(Type.string, value)
+        return this.#tagged(TAGS.utf16, Type.bytes, Buffer.from(value, 'utf16le'))
+      case 'number':
+        return this.#number(value)
+      case 'bigint':
+        if (value >= 0n) return this.#tagged(TAGS.bigint, Type.bytes, bytesOf(value))
+        return this.#tagged(TAGS.negativeBigint, Type.bytes, bytesOf(-1n - value))
+      case 'boolean':
+        return this.#add(value ? Type.true : Type.false, value)
+      case 'undefined':
+        return this.#add(Type.undefined, value)
+      case 'object':
+        return value === null ? this.#add(Type.null, value) : this.#object(value)
+      case 'function':
+      case 'symbol':
+        return this.#refuse(`a ${typeof value}`)
+    }
+  }
+
+  #number(value: number): void {
+    if (Number.isSafeInteger(value) && !Object.is(value, -0))
+      this.#add(value < 0 ? Type.negint : Type.uint, value)
+    // The bits of a computed NaN depend on the processor.
+    else this.#add(Type.float, Number.isNaN(value) ? Number.NaN : value)
+  }
+
+  #object(value: object): void {
+    const position = this.#positions.get(value)
+    if (position !== undefined) return this.#reference(position)
+    this.#positions.set(value, this.#tokens.length)
+    switch (builtInOf(value)) {
+      case 'Object':
+        if (Object.getOwnPropertySymbols(value).length > 0)
+          this.#refuse('an object with a symbol as key')
+        return this.#add(Type.map, this.#enter(value) / 2)
+      case 'Array':
+        return this.#add(Type.array, this.#enter(value))
+      case 'Map':
+        return this.#tagged(TAGS.map, Type.map, this.#enter(value) / 2)
+      case 'Set':
+        return this.#tagged(TAGS.set, Type.array, this.#enter(value))
+      case 'Buffer':
+        return this.#add(Type.bytes, value)
+      case 'Uint8Array':
+        return this.#tagged(TAGS.uint8Array, Type.bytes, value)
+      case 'Date':
+        this.#add(Type.tag, TAGS.date)
+        return this.#number(Number(value) / 1_000)
+      default:
+        if (Object.getPrototypeOf(value) === null) this.#refuse('an object without a prototype')
+        return this.#refuse(`an instance of ${value.constructor?.name || 'a class'}`)
+    }
+  }
+
+  /** Returns the number of children. */
+  #enter(container: object): number {
+    const children = childrenOf(container)
+    this.#frames.push({ container, children, next: 0 })
+    return children.length
+  }
+
+  #reference(position: number): void {
+    const reference = new Token(Type.uint, position)
+    this.#references.push(reference)
+    this.#tokens.push(new Token(Type.tag, TAGS.reference), reference)
+  }
+
+  #numberShared(): void {
+    const positions = new Set(this.#references.map(({ value }) => value as number))
+    const numbers = new Map(
+      [...positions].sort((a, b) => a - b).map((position, number) => [position, number]),
+    )
+    for (const position of positions)
+      this.#tokens[position] = [new Token(Type.tag, TAGS.shared), this.#tokens[position] as Token]
+    for (const reference of this.#references) reference.value = numbers.get(reference.value)
+  }
+
+  #tagged(tag: number, type: Type, value: unknown): void {
+    this.#add(Type.tag, tag)
+    this.#add(type, value)
+  }
+
+  #add(type: Type, value: unknown): void {
+    this.#tokens.push(new Token(type, value))
+  }
+
+  #refuse(what: string): never {
+    const steps = this.#frames.map(({ container, children, next }) =>
+      stepTo(container, children, next - 1),
+    )
+    throw new TypeError(
+      `${this.#root}${steps.join('')} is ${what}, which cannot be replicated: use primitives, ` +
+        'plain objects, arrays, Map, Set, Date, Uint8Array or Buffer',
+    )
+  }
+}
+
+/** The name of the value's class if that is built in, also in another realm such as Jest's; or ''. */
+function builtInOf(value: object): string {
+  const prototype = Object.getPrototypeOf(value) as object | null
+  if (prototype === Object.prototype) return 'Object'
+  if (prototype === Array.prototype) return 'Array'
+  if (prototype === Buffer.prototype) return 'Buffer'
+  const type = prototype?.constructor
+  return type?.prototype === prototype && String(type).includes('[native code]') ? type.name : ''
+}
+
+function bytesOf(magnitude: bigint): Uint8Array {
+  const digits = magnitude.toString(16)
+  return Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, 'hex')
+}

@@ -1,0 +1,20 @@
+/**
+ * Typed replicated state, with exactly-once commands, timers and rolling upgrades.
+ *
+ * @packageDocumentation
+ */
+export type { CallOptions, Calls } from './calls.ts'
+export { ReplicaError, type ReplicaErrorCode } from './errors.ts'
+export {
+  type Commands,
+  type Context,
+  defineMachine,
+  type Machine,
+  type Timers,
+  type Upgrade,
+} from './machine.ts'
+export type { ReplicaLimits, ReplicaOptions } from './options.ts'
+export type { Alarm } from './replica/alarms.ts'
+export type { MemberStatus, Replica, ReplicaStatus } from './replica/replica.ts'
+export { startReplica } from './replica/start-replica.ts'
+export { type TestOptions, testReplicas, type TestReplicas } from './testing/test-replicas.ts'

@@ -1,0 +1,136 @@
+/** The definition of a machine: its state, its commands and its versions. */
+import { ReplicaError } from './errors.ts'
+
+/** All that a command may use besides its argument. It is the same on every replica. */
+export interface Context<State> {
+  /** Changed in place. */
+  readonly state: State
+  /**
+   * The wall clock of the proposing replica, in milliseconds since 1970. It may go backwards from
+   * one command to the next: use timers for durations.
+   */
+  readonly now: number
+  /** Uniform in [0, 1), seeded from the log. Not for secrets. */
+  readonly random: () => number
+  readonly timers: Timers
+}
+
+/** Named timers, which are part of the replicated state. */
+export interface Timers {
+  /**
+   * Calls `onTimer` with `name` once, after at least `delayMs`. Replaces a timer of that name.
+   * Throws a RangeError unless the delay is a finite number from 0.
+   */
+  set(name: string, delayMs: number): void
+  /** Cancels a timer. Returns whether it was set. */
+  delete(name: string): boolean
+  has(name: string): boolean
+}
+
+/** Synchronous, deterministic functions with at most one argument. */
+export type Commands<State> = Record<string, (context: Context<State>, argument: never) => unknown>
+
+export interface Machine<State extends object = object, Own = unknown> {
+  /** A whole number from 1. Raise it whenever a command behaves differently. Default 1. */
+  readonly version?: number
+  /** The state of a new cluster. */
+  readonly initial: () => State
+  readonly commands: Own
+  /** Runs like a command when a timer expires. */
+  onTimer?(context: Context<State>, name: string): void
+}
+
+/** The upgrade from the version before. It can be dropped in the release after the upgrade. */
+export interface Upgrade<Previous extends object, State> {
+  /** Runs until all members have this version. */
+  readonly previous?: Machine<Previous>
+  /** Turns the state of `previous` into that of this version, deterministically. */
+  readonly migrate?: (state: Previous) => State
+}
+
+/** A machine as the library sees it. */
+export type AnyMachine = Machine<object, Commands<object>> & Upgrade<object, object>
+
+/**
+ * Checks a machine and infers its types. Throws a TypeError or a RangeError that says what is
+ * invalid.
+ *
+ * @example
+ * const counter = defineMachine({
+ *   initial: () => ({ count: 0 }),
+ *   commands: { add: ({ state }, by: number) => (state.count += by) },
+ * })
+ */
+export function defineMachine<
+  State extends object,
+  Own extends Commands<State>,
+  Previous extends object = object,
+>(
+  machine: Machine<State, Own & Commands<State>> & Upgrade<Previous, NoInfer<State>>,
+): Machine<State, Own> {
+  check(machine as unknown as AnyMachine)
+  return machine
+}
+
+/** A machine and its predecessors. */
+export class Versions {
+  readonly newest: number
+  readonly #machines = new Map<number, AnyMachine>()
+
+  constructor(machine: Machine) {
+    let next = machine as AnyMachine | undefined
+    do {
+      check(next)
+      this.#machines.set(versionOf(next), next)
+      next = next.previous as AnyMachine | undefined
+    } while (next !== undefined)
+    this.newest = versionOf(machine)
+  }
+
+  /** Throws `VERSION_MISSING`, which stops a replica: other code would reach another state. */
+  get(version: number): AnyMachine {
+    const machine = this.#machines.get(version)
+    if (machine !== undefined) return machine
+    const remedy = version > this.newest ? 'start newer code' : 'keep it as `previous`'
+    throw new ReplicaError(
+      'VERSION_MISSING',
+      `the log needs version ${version} of the machine, which this code lacks: ${remedy}`,
+    )
+  }
+}
+
+const FIELDS = new Set(['version', 'initial', 'commands', 'onTimer', 'previous', 'migrate'])
+
+function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
+  if (typeof machine?.commands !== 'object')
+    throw new TypeError('a machine requires initial and commands')
+  const { initial, commands, previous, migrate } = machine
+  const unknown = Object.keys(machine).find((field) => !FIELDS.has(field))
+  if (unknown !== undefined) throw new TypeError(`a machine has no field ${unknown}`)
+  checkFunction('initial', initial)
+  for (const [name, command] of Object.entries(commands)) {
+    checkFunction(`command ${name}`, command)
+    if (command.length > 2)
+      throw new TypeError(`command ${name} has several arguments: pass one object`)
+  }
+  if (machine.onTimer !== undefined) checkFunction('onTimer', Reflect.get(machine, 'onTimer'))
+  const version = versionOf(machine)
+  if (!Number.isSafeInteger(version) || version < 1)
+    throw new RangeError(`version must be a whole number from 1, not ${version}`)
+  if (previous === undefined && migrate === undefined) return
+  if (previous === undefined) throw new TypeError('migrate requires previous')
+  checkFunction('migrate', migrate)
+  if (version !== versionOf(previous) + 1)
+    throw new RangeError(
+      `version must be ${versionOf(previous) + 1}, one more than that of previous`,
+    )
+}
+
+function checkFunction(name: string, value: unknown): void {
+  if (typeof value !== 'function' || Symbol.toStringTag in value)
+    throw new TypeError(`${name} must be a synchronous function`)
+}
+
+function versionOf({ version = 1 }: Machine): number {
+  return version
+}

@@ -1,0 +1,80 @@
+/** The options of a replica, with their defaults. */
+import { type ClusterOptions, consoleLog, type Log } from '@coracle/cluster'
+import {
+  type Environment,
+  type NodeOptions,
+  resolveOptions,
+  systemEnvironment,
+} from '@coracle/raft-core'
+import { resolveNumbers } from '@coracle/raft-core/transport'
+import type { Stamp } from './state/entries.ts'
+
+export interface ReplicaLimits {
+  /** How long a call or a read is retried. Default 30 s. */
+  readonly timeoutMs: number
+  /** The most calls since the oldest one without an outcome; more are rejected. Default 100000. */
+  readonly maxPendingCalls: number
+  /** The least time for which an idempotency key is remembered. Default 5 min. */
+  readonly idempotencyMs: number
+  /** While keys and their results take this much, calls with a new key are rejected. Default 8 MiB. */
+  readonly maxIdempotencyBytes: number
+  /** The interval at which replicas compare a state that changes. Default 1 min. */
+  readonly checkIntervalMs: number
+  /** An encoded state of this size raises the alarm `state-large`. Default 8 MiB, half the limit. */
+  readonly warnStateBytes: number
+}
+
+export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
+  /** What a replica does if its state differs from the majority's. Default `stop`. */
+  readonly onDivergence?: 'stop' | 'alarm'
+  /** The source of `now`, in milliseconds since 1970. Default: the system's. */
+  readonly wallClock?: () => number
+}
+
+export interface Settings extends ReplicaLimits {
+  readonly onDivergence: 'stop' | 'alarm'
+  readonly node: NodeOptions
+  readonly electionMs: number
+  readonly environment: Environment
+  readonly log: Log
+  readonly stamp: () => Stamp
+}
+
+export const DEFAULT_LIMITS: ReplicaLimits = {
+  timeoutMs: 30_000,
+  maxPendingCalls: 100_000,
+  idempotencyMs: 300_000,
+  maxIdempotencyBytes: 8 << 20,
+  checkIntervalMs: 60_000,
+  warnStateBytes: 8 << 20,
+}
+
+/** A start repeats every check since the last snapshot, and each encodes the state. */
+const CHECKS_PER_SNAPSHOT = 10
+
+/** Separates the options of the member. Throws a RangeError that names an invalid option. */
+export function resolveSettings(options: ReplicaOptions): {
+  readonly settings: Settings
+  readonly cluster: ClusterOptions
+} {
+  // eslint-disable-next-line no-restricted-globals -- the default of an injected clock
+  const { onDivergence = 'stop', wallClock = Date.now, ...others } = options
+  const { environment = systemEnvironment(), log = consoleLog } = options
+  if (onDivergence !== 'stop' && onDivergence !== 'alarm')
+    throw new RangeError("onDivergence must be 'stop' or 'alarm'")
+  const limits = resolveNumbers(options, DEFAULT_LIMITS)
+  const cluster: ClusterOptions = {
+    snapshotAgeMs: CHECKS_PER_SNAPSHOT * limits.checkIntervalMs,
+    ...Object.fromEntries(Object.entries(others).filter(([name]) => !(name in limits))),
+  }
+  const node = resolveOptions(cluster)
+  const electionMs = node.electionTicks * node.tickMs
+  const stamp = (): Stamp => ({
+    now: wallClock(),
+    seed: Math.floor(environment.random() * 2 ** 53),
+  })
+  return {
+    settings: { ...limits, onDivergence, node, electionMs, environment, log, stamp },
+    cluster,
+  }
+}

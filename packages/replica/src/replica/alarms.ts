@@ -1,0 +1,39 @@
+import type { Log, LogEvent } from '@coracle/cluster'
+
+/** A lasting condition that needs an operator. */
+export interface Alarm extends LogEvent {
+  readonly type:
+    | 'state-large'
+    | 'state-invalid'
+    | 'diverged'
+    | 'migration-failed'
+    | 'upgrade-waiting'
+}
+
+const WARNINGS: readonly Alarm['type'][] = ['state-large', 'upgrade-waiting']
+
+/** Logs an alarm when it is raised or its message changes, and when it ends. */
+export class Alarms {
+  readonly #log: Log
+  readonly #raised = new Map<Alarm['type'], Alarm>()
+
+  constructor(log: Log) {
+    this.#log = log
+  }
+
+  get raised(): readonly Alarm[] {
+    return [...this.#raised.values()]
+  }
+
+  raise(type: Alarm['type'], message: string): void {
+    if (this.#raised.get(type)?.message === message) return
+    const alarm: Alarm = { level: WARNINGS.includes(type) ? 'warn' : 'error', type, message }
+    this.#raised.set(type, alarm)
+    this.#log(alarm)
+  }
+
+  clear(type: Alarm['type']): void {
+    if (this.#raised.delete(type))
+      this.#log({ level: 'info', type: 'alarm-cleared', message: `the alarm ${type} has ended` })
+  }
+}

@@ -1,0 +1,21 @@
+/** Wakes all waiters at once. */
+export class Notifier {
+  readonly #waiters = new Set<() => void>()
+
+  /** Resolves at the next `notify`, or rejects with the signal's reason. */
+  async next(signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted()
+    let wake = (): void => {}
+    const woken = new Promise<void>((resolve) => (wake = resolve))
+    this.#waiters.add(wake)
+    signal?.addEventListener('abort', wake)
+    await woken
+    this.#waiters.delete(wake)
+    signal?.removeEventListener('abort', wake)
+    signal?.throwIfAborted()
+  }
+
+  notify(): void {
+    for (const wake of this.#waiters) wake()
+  }
+}

@@ -1,0 +1,58 @@
+import type { Member } from '@coracle/cluster'
+import type { NodeId, Peer, ReadOptions, Role, Waiting } from '@coracle/raft-core'
+import type { Calls } from '../calls.ts'
+import type { Alarm } from './alarms.ts'
+
+/** One copy of a replicated state. Everything works on every replica, leader or not. */
+export interface Replica<State, Own> extends Omit<Member, 'node'> {
+  /**
+   * The commands of the machine. A call resolves with a copy of the result when the command is
+   * committed and this replica has applied it. It is applied exactly once if it resolves, and at most
+   * once otherwise. Calls that overlap may be applied in any order.
+   *
+   * Rejects with a {@link ReplicaError}; with a TypeError or a RangeError for an argument that cannot
+   * be encoded or is too large, which is not applied; with a TypeError for such a result.
+   */
+  readonly commands: Calls<Own>
+
+  /**
+   * Resolves with a copy of what `selector` returns, which must not change the state. By default
+   * the read is linearizable: it sees every call that had resolved, at any replica. Rejects with
+   * `UNAVAILABLE` without a majority, or with the error of the selector.
+   */
+  read<Value>(selector: (state: State) => Value, options?: ReadOptions): Promise<Value>
+
+  /**
+   * A copy of what `selector` returns, now and whenever it differs, as this replica applies the log.
+   * A slow reader skips to the newest value. Ends when the replica is closed, and throws if it fails.
+   */
+  watch<Value>(selector: (state: State) => Value, options?: Waiting): AsyncIterable<Value>
+
+  /** The current status of this replica, without contacting others. */
+  status(): ReplicaStatus
+
+  /**
+   * Rejects new calls, waits up to five election timeouts for pending ones, hands leadership over
+   * and stops. The replica stays a member: this is for restarts. The same as disposal.
+   */
+  close(): Promise<void>
+}
+
+export interface ReplicaStatus {
+  readonly id: NodeId
+  readonly role: Role
+  /** The id of the leader; null if this replica knows none. */
+  readonly leader: NodeId | null
+  readonly members: readonly MemberStatus[]
+  /** The running version of the machine. */
+  readonly version: number
+  /** The encoded size of the state, with timers and idempotency keys, at the last check or snapshot. */
+  readonly stateBytes: number
+  readonly alarms: readonly Alarm[]
+}
+
+export interface MemberStatus extends Peer {
+  readonly isVoter: boolean
+  /** The newest version in its code; null until it has started. */
+  readonly version: number | null
+}

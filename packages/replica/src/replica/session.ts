@@ -1,0 +1,194 @@
+import type { LogIndex, NodeStatus, RaftError, RaftNode, Term } from '@coracle/raft-core'
+import { encode } from '../codec/encode.ts'
+import { bytesOf } from '../codec/packed.ts'
+import { ReplicaError } from '../errors.ts'
+import type { Settings } from '../options.ts'
+import type { Batch, Call } from '../state/entries.ts'
+import type { Result } from '../state/interpreter.ts'
+import { resultOf } from '../state/outcome.ts'
+
+interface Caller {
+  readonly resolve: (result: unknown) => void
+  readonly reject: (reason: unknown) => void
+}
+
+/** A batch without an outcome. */
+interface Pending {
+  readonly sequence: number
+  /** The number of calls in all earlier batches. */
+  readonly offset: number
+  readonly entry: Uint8Array
+  readonly callers: readonly Caller[]
+  readonly deadlineMs: number
+  /** The number of its proposals that the node has not settled. */
+  proposals: number
+  /** It has left this replica or entered its log, so it may be applied. */
+  wasSent: boolean
+  lastError: RaftError | null
+}
+
+const MAX_BATCH_BYTES = 64 << 10
+
+/** The client side of a session (thesis 6.3): numbers batches of calls, and retries them. */
+export class Session {
+  readonly #id: LogIndex
+  readonly #node: RaftNode<Result>
+  readonly #settings: Settings
+  /** By sequence number. */
+  readonly #pending = new Map<number, Pending>()
+  #pendingBytes = 0
+  /** The calls since the last microtask: they share one entry. */
+  #open: { readonly calls: Call[]; readonly callers: Caller[]; bytes: number } | null = null
+  #callCount = 0
+  #nextSequence = 0
+  #floor = 0
+  #term: Term
+
+  constructor(id: LogIndex, node: RaftNode<Result>, settings: Settings) {
+    this.#id = id
+    this.#node = node
+    this.#settings = settings
+    this.#term = node.status().term
+  }
+
+  get isIdle(): boolean {
+    return this.#open === null && this.#pending.size === 0
+  }
+
+  submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
+    const bytes = bytesOf(call[0]) + bytesOf(call[1]) + bytesOf(call[2])
+    // A call that is too large must fail alone.
+    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#settings.node.maxCommandBytes / 4)
+    if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
+    this.#checkRoom()
+    if (this.#open === null) queueMicrotask(() => this.#flush())
+    const open = (this.#open ??= { calls: [], callers: [], bytes: 0 })
+    open.calls.push(call)
+    open.bytes += bytes
+    this.#callCount += 1
+    return new Promise((resolve, reject) => {
+      open.callers.push(
+        signal === undefined ? { resolve, reject } : abortable({ resolve, reject }, signal),
+      )
+    })
+  }
+
+  /** Gives up batches after their deadline, and proposes those again that may be lost. */
+  retry({ term, leader }: NodeStatus): void {
+    const { environment, timeoutMs } = this.#settings
+    const nowMs = environment.now()
+    // The node would wait for its request timeout before it gave up on the previous leader.
+    const isNewLeader = leader !== null && term !== this.#term
+    if (isNewLeader) this.#term = term
+    for (const batch of this.#pending.values())
+      if (nowMs >= batch.deadlineMs)
+        this.#giveUp(batch, `no majority replied within ${timeoutMs} ms`)
+      else if (batch.proposals === 0 || (isNewLeader && batch.wasSent)) this.#propose(batch)
+  }
+
+  stop(): void {
+    this.#flush()
+    for (const batch of this.#pending.values()) this.#giveUp(batch, 'the replica has stopped')
+  }
+
+  /** Counts from the oldest pending call, since every replica keeps all outcomes from there on. */
+  #checkRoom(): void {
+    const { maxPendingCalls, node } = this.#settings
+    const oldest = this.#pending.get(this.#floor)
+    const calls =
+      oldest === undefined ? (this.#open?.calls.length ?? 0) : this.#callCount - oldest.offset
+    if (calls >= maxPendingCalls || this.#pendingBytes >= node.maxPendingProposalBytes)
+      throw new ReplicaError('UNAVAILABLE', `${calls} calls are already pending: retry later`)
+  }
+
+  #flush(): void {
+    if (this.#open === null) return
+    const { calls, callers } = this.#open
+    const { environment, timeoutMs, stamp } = this.#settings
+    this.#open = null
+    const sequence = this.#nextSequence++
+    const { now, seed } = stamp()
+    const entry: Batch = {
+      type: 'batch',
+      session: this.#id,
+      sequence,
+      floor: this.#floor,
+      now,
+      seed,
+      calls,
+    }
+    const batch: Pending = {
+      sequence,
+      offset: this.#callCount - calls.length,
+      entry: encode(entry, 'entry'),
+      callers,
+      deadlineMs: environment.now() + timeoutMs,
+      proposals: 0,
+      wasSent: false,
+      lastError: null,
+    }
+    this.#pending.set(sequence, batch)
+    this.#pendingBytes += batch.entry.length
+    this.#propose(batch)
+  }
+
+  #propose(batch: Pending): void {
+    const isWanted = (): boolean => {
+      batch.wasSent = true
+      return this.#pending.has(batch.sequence)
+    }
+    batch.proposals += 1
+    this.#node.propose(batch.entry, { isWanted }).then(
+      ({ result }) => this.#answer(batch, result),
+      (error: RaftError) => {
+        batch.proposals -= 1
+        batch.lastError = error
+        if (error.code === 'PROPOSAL_TOO_LARGE' && !batch.wasSent)
+          this.#reject(batch, new RangeError(`the argument is too large: ${error.message}`))
+      },
+    )
+  }
+
+  #answer(batch: Pending, outcomes: Result): void {
+    // Never sent again under a new session, which would not know whether it was applied.
+    if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
+    if (!this.#settle(batch)) return
+    batch.callers.forEach(({ resolve, reject }, at) => {
+      try {
+        resolve(resultOf(outcomes[at]))
+      } catch (error) {
+        reject(error)
+      }
+    })
+  }
+
+  #giveUp(batch: Pending, why: string): void {
+    const options = batch.lastError === null ? {} : { cause: batch.lastError }
+    const error = batch.wasSent
+      ? new ReplicaError('OUTCOME_UNKNOWN', `${why}: the command may have been applied`, options)
+      : new ReplicaError('UNAVAILABLE', `${why}: the command was not applied`, options)
+    this.#reject(batch, error)
+  }
+
+  #reject(batch: Pending, error: Error): void {
+    if (this.#settle(batch)) for (const { reject } of batch.callers) reject(error)
+  }
+
+  /** Returns false if the batch was settled before. */
+  #settle({ sequence, entry }: Pending): boolean {
+    if (!this.#pending.delete(sequence)) return false
+    this.#pendingBytes -= entry.length
+    while (this.#floor < this.#nextSequence && !this.#pending.has(this.#floor)) this.#floor += 1
+    return true
+  }
+}
+
+function abortable({ resolve, reject }: Caller, signal: AbortSignal): Caller {
+  const abort = (): void => reject(signal.reason)
+  const releasing = (settle: (value: unknown) => void) => (value: unknown) => {
+    signal.removeEventListener('abort', abort)
+    settle(value)
+  }
+  signal.addEventListener('abort', abort, { once: true })
+  return { resolve: releasing(resolve), reject: releasing(reject) }
+}

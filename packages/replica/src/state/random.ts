@@ -1,0 +1,14 @@
+/**
+ * SplitMix64 (Steele, Lea and Flood), uniform in [0, 1). Logs are replayed with it, so it must never
+ * change.
+ */
+export function seededRandom(seed: number): () => number {
+  let count = 0n
+  return () => {
+    count += 1n
+    let bits = BigInt.asUintN(64, BigInt(seed) + count * 0x9e3779b97f4a7c15n)
+    bits = BigInt.asUintN(64, (bits ^ (bits >> 30n)) * 0xbf58476d1ce4e5b9n)
+    bits = BigInt.asUintN(64, (bits ^ (bits >> 27n)) * 0x94d049bb133111ebn)
+    return Number((bits ^ (bits >> 31n)) >> 11n) / 2 ** 53
+  }
+}

@@ -1,0 +1,33 @@
+const DAY_MS = 86_400_000
+
+/**
+ * Runs `work` with a system clock that is `skewDays` ahead, and adds to `used` the sources of time
+ * and randomness that it reads. They do not throw, since a command could catch that.
+ */
+export function withWatchedGlobals<Value>(
+  skewDays: number,
+  used: Set<string>,
+  work: () => Value,
+): Value {
+  const real = { Date, random: Math.random }
+  const read = (source: string): number => {
+    used.add(source)
+    return real.Date.now() + skewDays * DAY_MS
+  }
+  globalThis.Date = new Proxy(real.Date, {
+    get: (target, name) => (name === 'now' ? () => read('Date.now()') : Reflect.get(target, name)),
+    construct: (target, values, subclass) =>
+      Reflect.construct(target, values.length === 0 ? [read('new Date()')] : values, subclass),
+    apply: () => new real.Date(read('Date()')).toString(),
+  })
+  Math.random = () => {
+    used.add('Math.random()')
+    return real.random()
+  }
+  try {
+    return work()
+  } finally {
+    globalThis.Date = real.Date
+    Math.random = real.random
+  }
+}

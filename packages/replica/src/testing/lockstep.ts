@@ -1,0 +1,104 @@
+import { AssertionError } from 'node:assert'
+import type { LogIndex } from '@coracle/raft-core'
+import { copy, unpack } from '../codec/packed.ts'
+import type { Versions } from '../machine.ts'
+import type { Entry } from '../state/entries.ts'
+import { Interpreter, type Result } from '../state/interpreter.ts'
+import { isFailure, type Outcome } from '../state/outcome.ts'
+import { differenceOf } from './difference.ts'
+import { withWatchedGlobals } from './environment.ts'
+
+type Three = readonly [Interpreter, Interpreter, Interpreter]
+
+/** What the user's code can change, by the root of its path. */
+type Visible = Readonly<Record<string, unknown>>
+
+/** Three replicas that apply each entry together. The last is restored from a snapshot after each. */
+export class Lockstep {
+  /** The index of the last entry. */
+  index: LogIndex = 0
+  #all: Three
+
+  constructor(versions: Versions) {
+    this.#all = threeOf(versions)
+  }
+
+  get first(): Interpreter {
+    return this.#all[0]
+  }
+
+  /** Restarts all replicas with other code. */
+  restart(versions: Versions): void {
+    const snapshot = this.first.snapshot()
+    this.#all = threeOf(versions)
+    for (const replica of this.#all) replica.restore(snapshot)
+  }
+
+  /** Returns the outcome of a batch of one call. `subject` names the user's code in a finding. */
+  apply(entry: Entry, subject: string): Outcome {
+    const before = copy(visibleOf(this.first), 'replica')
+    const used = new Set<string>()
+    this.index += 1
+    const outcomes = this.#all.map((replica, at) =>
+      outcomeOf(
+        withWatchedGlobals(at, used, () => replica.apply(copy(entry, 'entry'), this.index)),
+      ),
+    )
+    const [outcome] = outcomes
+    const findings = [
+      ...[...used].map((source) => `it uses ${source}`),
+      ...this.#differences(outcomes)
+        .slice(0, 1)
+        .map((path) => `replicas differ at ${path}`),
+    ]
+    if (findings.length > 0) fail(`${subject} is not deterministic: ${findings.join('; ')}`)
+    if (isFailure(outcome) && outcome.code === 'COMMAND_THREW') {
+      const [changed] = differencesOf([before, visibleOf(this.first)])
+      if (changed !== undefined)
+        fail(`${subject} changed ${changed} before it threw: check first, then change`)
+    }
+    this.#all[2].restore(this.first.snapshot())
+    return outcome
+  }
+
+  /** Fails if the selector changes the state. */
+  select<Value>(selector: (state: object) => Value): Value {
+    const state = this.first.view()
+    const before = copy(state, 'state')
+    const selection = copy(selector(state), 'selection')
+    const changed = differenceOf([before, state], 'state')
+    return changed === null ? selection : fail(`the selector changed ${changed}`)
+  }
+
+  #differences(outcomes: readonly Outcome[]): readonly string[] {
+    const [first = {}, ...others] = this.#all.map((replica, at) => {
+      const outcome = outcomes[at]
+      return {
+        ...visibleOf(replica),
+        result: isFailure(outcome) ? outcome.message : unpack(outcome),
+      }
+    })
+    return others.flatMap((other) => differencesOf([first, other]))
+  }
+}
+
+function threeOf(versions: Versions): Three {
+  const create = (): Interpreter => new Interpreter(versions, (_, message) => fail(message))
+  return [create(), create(), create()]
+}
+
+function visibleOf({ replicated: { state, timers } }: Interpreter): Visible {
+  return { state, timers }
+}
+
+function differencesOf([one, other]: readonly [Visible, Visible]): readonly string[] {
+  return Object.keys(one).flatMap((root) => differenceOf([one[root], other[root]], root) ?? [])
+}
+
+function outcomeOf(result: Result): Outcome {
+  return typeof result === 'boolean' ? result : result[0]
+}
+
+function fail(message: string): never {
+  throw new AssertionError({ message })
+}

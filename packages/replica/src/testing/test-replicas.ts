@@ -1,0 +1,122 @@
+import { type Calls, callsOf } from '../calls.ts'
+import { type Machine, Versions } from '../machine.ts'
+import { DEFAULT_LIMITS } from '../options.ts'
+import type { Call, Stamp } from '../state/entries.ts'
+import { resultOf } from '../state/outcome.ts'
+import { seededRandom } from '../state/random.ts'
+import { Lockstep } from './lockstep.ts'
+
+export interface TestOptions {
+  /** The seed of `random`, a whole number. Default 1. */
+  readonly seed?: number
+  /** The first value of `now`, in milliseconds since 1970. Default 0. */
+  readonly now?: number
+}
+
+export interface TestReplicas<State, Own> {
+  readonly commands: Calls<Own>
+  read<Value>(selector: (state: State) => Value): Promise<Value>
+  /** Advances virtual time, and fires each timer at its time. */
+  advance(ms: number): Promise<void>
+  /** Migrates the state to a later version. Use the returned replicas from then on. */
+  upgrade<Next extends object, NextOwn>(
+    machine: Machine<Next, NextOwn>,
+  ): Promise<TestReplicas<Next, NextOwn>>
+}
+
+/**
+ * Runs a machine on three replicas and virtual time, without disks or sockets. One of them is
+ * restored from a snapshot after every step.
+ *
+ * A step rejects with an AssertionError that names the path if the replicas differ, if a command
+ * changed the state before it threw, or if a selector changed it; also if the machine reads the
+ * system's clock or `Math.random`, or if `onTimer` or `migrate` throws. It rejects with a TypeError
+ * if the state cannot be encoded.
+ *
+ * @example
+ * const { commands, advance, read } = testReplicas(jobs)
+ * await commands.claim()
+ * await advance(30_000)
+ */
+export function testReplicas<State extends object, Own>(
+  machine: Machine<State, Own>,
+  options: TestOptions = {},
+): TestReplicas<State, Own> {
+  return new VirtualCluster(machine, options).replicas()
+}
+
+/** Writes the entries that the members of a cluster would. */
+class VirtualCluster {
+  readonly #random: () => number
+  readonly #startMs: number
+  readonly #lockstep: Lockstep
+  #versions: Versions
+  #session = 0
+  #sequence = 0
+
+  constructor(machine: Machine, { seed = 1, now = 0 }: TestOptions) {
+    this.#random = seededRandom(seed)
+    this.#startMs = now
+    this.#versions = new Versions(machine)
+    this.#lockstep = new Lockstep(this.#versions)
+    this.#register()
+  }
+
+  replicas<State, Own>(): TestReplicas<State, Own> {
+    return {
+      commands: callsOf(this.#versions.get(this.#versions.newest), async (call) =>
+        this.#call(call),
+      ),
+      read: async (selector) => this.#lockstep.select((state) => selector(state as State)),
+      advance: async (ms) => this.#advance(ms),
+      upgrade: async (machine) => {
+        this.#upgrade(machine)
+        return this.replicas()
+      },
+    }
+  }
+
+  #register(): void {
+    const session = { member: 'test', replaces: this.#session, version: this.#versions.newest }
+    this.#lockstep.apply({ type: 'register', ...session, ...DEFAULT_LIMITS }, 'initial')
+    this.#session = this.#lockstep.index
+  }
+
+  #call(call: Call): unknown {
+    const sequence = this.#sequence++
+    const batch = { session: this.#session, sequence, floor: sequence, calls: [call] }
+    return resultOf(this.#lockstep.apply({ type: 'batch', ...batch, ...this.#stamp(0) }, call[0]))
+  }
+
+  #advance(ms: number): void {
+    if (!Number.isFinite(ms) || ms < 0) throw new RangeError(`time cannot advance by ${ms} ms`)
+    let leftMs = ms
+    do {
+      this.#tick(0)
+      // At least a millisecond, or a timer that sets itself without a delay would never end.
+      const stepMs = Math.min(leftMs, Math.max(1, this.#lockstep.first.nextTickInMs))
+      this.#tick(stepMs)
+      leftMs -= stepMs
+    } while (leftMs > 0)
+  }
+
+  #tick(elapsedMs: number): void {
+    const { first, index } = this.#lockstep
+    const tick = { after: first.replicated.tickIndex, elapsedMs, seen: index }
+    this.#lockstep.apply({ type: 'tick', ...tick, ...this.#stamp(elapsedMs) }, 'onTimer')
+  }
+
+  #upgrade(machine: Machine): void {
+    const from = this.#versions.newest
+    this.#versions = new Versions(machine)
+    this.#lockstep.restart(this.#versions)
+    this.#register()
+    for (let version = from + 1; version <= this.#versions.newest; version++)
+      this.#lockstep.apply({ type: 'upgrade', version }, 'migrate')
+  }
+
+  #stamp(inMs: number): Stamp {
+    const { clockMs } = this.#lockstep.first.replicated
+    return { now: this.#startMs + clockMs + inMs, seed: this.#random() * 2 ** 53 }
+  }
+}

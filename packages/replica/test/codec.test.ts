@@ -1,0 +1,92 @@
+import { runInNewContext } from 'node:vm'
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { decode } from '../src/codec/decode.ts'
+import { encode } from '../src/codec/encode.ts'
+import { copy } from '../src/codec/packed.ts'
+
+const hex = (value: unknown) => Buffer.from(encode(value, 'value')).toString('hex')
+const [first, second] = [{}, new Set()]
+const cycle: unknown[] = []
+cycle.push(cycle)
+
+test.each<[string, unknown]>([
+  ['84f4f5f6f7', [false, true, null, undefined]],
+  ['1903e8', 1_000],
+  ['3b001ffffffffffffe', Number.MIN_SAFE_INTEGER],
+  ['fb3ff8000000000000', 1.5],
+  ['fb8000000000000000', -0],
+  ['fb7ff8000000000000', new Float64Array(BigUint64Array.of(0xfff8000000000001n).buffer)[0]],
+  ['c24101', 1n],
+  ['c349010000000000000000', -(2n ** 64n) - 1n],
+  ['67efbbbff09f9a80', '\ufeff🚀'],
+  ['d845423dd8', '🚀'.slice(0, 1)],
+  ['420102', Buffer.of(1, 2)],
+  ['d840420102', Uint8Array.of(1, 2)],
+  ['c1fb3ff8000000000000', new Date(1_500)],
+  ['a2616201616102', { b: 1, a: 2 }],
+  ['a1695f5f70726f746f5f5fa0', JSON.parse('{"__proto__":{}}')],
+  ['d90103a10102', new Map([[1, 2]])],
+  ['d90102820201', new Set([2, 1])],
+  ['84d81ca0d81cd9010280d81d01d81d00', [first, second, second, first]],
+  ['d81c81d81d00', cycle],
+])('the format is fixed: %s', (bytes, value) => {
+  expect(hex(value)).toBe(bytes)
+  const decoded = decode(Buffer.from(bytes, 'hex'))
+  expect(decoded).toStrictEqual(value)
+  expect(hex(decoded)).toBe(bytes)
+})
+
+test('any value survives', () => {
+  const anything = fc.anything({
+    withBigInt: true,
+    withDate: true,
+    withMap: true,
+    withSet: true,
+    maxDepth: 3,
+    maxKeys: 4,
+  })
+  const values = fc.tuple(
+    anything,
+    fc.date(),
+    fc.uint8Array({ size: 'medium' }),
+    fc.string({ unit: 'binary', size: 'medium' }),
+  )
+  fc.assert(
+    fc.property(values, (value) => {
+      expect(copy(value, 'value')).toEqual(value)
+    }),
+    { seed: 1, numRuns: 300 },
+  )
+})
+
+test('depth and the realm do not matter', () => {
+  let list = {}
+  for (let length = 0; length < 30_000; length++) list = { list }
+  expect(hex(copy(list, 'list'))).toBe(hex(list))
+  const foreign = runInNewContext(
+    '[{}, new Map([[1, 2]]), new Set([3]), new Date(0), Uint8Array.of(4)]',
+  )
+  expect(hex(foreign)).toBe(hex(structuredClone(foreign)))
+})
+
+test('encoded bytes share no memory with their value, nor with later ones', () => {
+  const value = Buffer.alloc(100, 1)
+  const bytes = encode(value, 'value')
+  encode(value.fill(2), 'value')
+  ;(decode(bytes) as Buffer).fill(3)
+  expect(decode(bytes)).toEqual(Buffer.alloc(100, 1))
+})
+
+test.each<[string, unknown]>([
+  ['value.a[1] is a function', { a: [0, () => {}] }],
+  ['value.get("k")["a b"] is a symbol', new Map([['k', { 'a b': Symbol() }]])],
+  ['value.keys()[0] is an instance of RegExp', new Map([[/a/, 1]])],
+  ['value.values()[0] is an instance of Index', new Set([new (class Index extends Map {})()])],
+  ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
+  ['value is an object without a prototype', Object.create(null)],
+  ['value is an object with a symbol as key', { [Symbol()]: 1 }],
+])('%s', (message, value) => {
+  expect(() => hex(value)).toThrow(TypeError)
+  expect(() => hex(value)).toThrow(message)
+})

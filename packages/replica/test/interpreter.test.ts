@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest'
+import { defineMachine, Versions } from '../src/machine.ts'
+import type { Call, Entry } from '../src/state/entries.ts'
+import { Interpreter } from '../src/state/interpreter.ts'
+
+const v1 = defineMachine({
+  initial: () => ({ count: 0 }),
+  commands: { add: ({ state }) => ++state.count, roll: ({ random }) => random() },
+})
+const v2 = defineMachine({ ...v1, version: 2, previous: v1, migrate: (state) => state })
+
+const register = (member: string, replaces: number, version: number): Entry => ({
+  type: 'register',
+  member,
+  replaces,
+  version,
+  idempotencyMs: 10,
+  maxIdempotencyBytes: 1,
+})
+const batch = (sequence: number, floor: number, call: Call = ['add', null]): Entry => ({
+  type: 'batch',
+  session: 1,
+  sequence,
+  floor,
+  now: 0,
+  seed: 0,
+  calls: [call],
+})
+const UPGRADE: Entry = { type: 'upgrade', version: 2 }
+
+/** Applies the entries from index 2 on, after member a has registered session 1. */
+function replay(...entries: Entry[]) {
+  const interpreter = new Interpreter(new Versions(v2), (_, message) => expect.fail(message))
+  interpreter.apply(register('a', 0, 1), 1)
+  return { interpreter, results: entries.map((entry, at) => interpreter.apply(entry, at + 2)) }
+}
+
+test('a session keeps only the outcomes that are awaited', () => {
+  const { interpreter, results } = replay(
+    batch(1, 0),
+    batch(0, 0),
+    batch(1, 0),
+    batch(2, 2),
+    batch(0, 0),
+  )
+  expect(results).toEqual([[1], [2], [1], [3], false])
+  expect(interpreter.replicated.sessions.get(1)!.outcomes.size).toBe(1)
+})
+
+test('delayed entries of an earlier process are void', () => {
+  expect(replay(register('a', 1, 1), batch(0, 0), register('a', 0, 1)).results).toEqual([
+    true,
+    false,
+    false,
+  ])
+})
+
+test('an upgrade is void after a rollback, and after itself', () => {
+  const { results } = replay(
+    register('b', 0, 2),
+    register('c', 0, 2),
+    UPGRADE,
+    register('a', 1, 3),
+    register('b', 2, 3),
+    register('c', 3, 3),
+    UPGRADE,
+    UPGRADE,
+  )
+  expect([results[2], ...results.slice(-2)]).toEqual([false, true, false])
+})
+
+test('a full table of keys refuses new ones until old ones expire', () => {
+  const tick = (after: number): Entry => ({
+    type: 'tick',
+    after,
+    elapsedMs: 10,
+    seen: 4,
+    now: 0,
+    seed: 0,
+  })
+  const keyed = (sequence: number, key: string) => batch(sequence, 0, ['add', null, key])
+  const { results } = replay(
+    keyed(0, 'k'),
+    keyed(1, 'l'),
+    keyed(2, 'k'),
+    tick(0),
+    tick(5),
+    keyed(3, 'l'),
+  )
+  expect(results).toMatchObject([[1], [{ code: 'UNAVAILABLE' }], [1], true, true, [2]])
+})
+
+test('the same entries give the same snapshot in every release', () => {
+  const { interpreter } = replay(batch(0, 0), batch(1, 1, ['roll', null, 'k']))
+  expect(Buffer.from(interpreter.snapshot()).toString('base64')).toMatchInlineSnapshot(
+    `"q2Zmb3JtYXQBZ3ZlcnNpb24BZXN0YXRloWVjb3VudAFmdGltZXJzo2dwZW5kaW5n2QEDoGdydW5uaW5n2QEDoGplYXJsaWVzdE1z+3/wAAAAAAAAaHNlc3Npb25z2QEDoQGnYmlkAWZtZW1iZXJhYWd2ZXJzaW9uAW1pZGVtcG90ZW5jeU1zCnNtYXhJZGVtcG90ZW5jeUJ5dGVzAWVmbG9vcgFob3V0Y29tZXPZAQOhAYH7P+xEFQcvY7lka2V5c6NlY2FsbHPZAQOhYWuCcDZyVzRza01CNWRQZGZ0bEf7P+xEFQcvY7lmZXhwaXJ5o2dwZW5kaW5n2QEDoWFromVpbmRleANnZGVsYXlNcwpncnVubmluZ9kBA6BqZWFybGllc3RNc/t/8AAAAAAAAGVieXRlcxg1Z2Nsb2NrTXMAamNvbXBhcmlzb26jZWluZGV4AGZ2b3RlcnOAZ2RpZ2VzdHPZAQOgaXRpY2tJbmRleABsdXBncmFkZUluZGV4AGtjaGFuZ2VJbmRleAM="`,
+  )
+})

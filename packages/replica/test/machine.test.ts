@@ -1,0 +1,137 @@
+import { expect, expectTypeOf, test } from 'vitest'
+import { type Context, defineMachine, testReplicas } from '../src/index.ts'
+
+const jobs = defineMachine({
+  initial: () => ({ running: new Set<string>(), expired: [] as [string, number][] }),
+  commands: {
+    start({ state, timers }, { job, ms }: { job: string; ms: number }) {
+      timers.set(job, ms)
+      return state.running.add(job).size
+    },
+    finish: ({ timers }, job: string) => timers.delete(job),
+    roll: ({ random }) => random(),
+  },
+  onTimer({ state, timers, now }, job) {
+    state.expired.push([job, now])
+    timers.delete(`after ${job}`)
+  },
+})
+
+type Box = { box: Map<string, unknown> }
+const running = (run: (context: Context<Box>) => unknown) =>
+  testReplicas(
+    defineMachine({ initial: (): Box => ({ box: new Map([['a', 0]]) }), commands: { run } }),
+  ).commands.run
+
+test('types are inferred', async () => {
+  const { commands, read } = testReplicas(jobs)
+  expectTypeOf<keyof typeof commands>().toEqualTypeOf<'start' | 'finish' | 'roll'>()
+  expectTypeOf(commands.finish).parameter(0).toEqualTypeOf<string>()
+  expectTypeOf(await commands.roll()).toEqualTypeOf<number>()
+  const selected = await read((state) => state.running)
+  expectTypeOf(selected).toEqualTypeOf<Set<string>>()
+  expect(selected).toEqual(new Set())
+})
+
+test('timers fire at their time, unless they are canceled or set anew', async () => {
+  const { commands, advance, read } = testReplicas(jobs, { now: 1_000 })
+  for (const [job, ms] of Object.entries({ a: 30, 'after a': 30, b: 10, c: 20, d: 20 }))
+    await commands.start({ job, ms })
+  await advance(9)
+  await commands.finish('c')
+  await commands.start({ job: 'd', ms: 50 })
+  await advance(50)
+  expect((await read((state) => state.expired)).join(' ')).toBe('b,1010 a,1030 d,1059')
+  await expect(commands.start({ job: 'e', ms: Number.NaN })).rejects.toThrow('finite number')
+})
+
+test('an idempotency key is remembered for five minutes, with its call', async () => {
+  const { commands, advance } = testReplicas(jobs)
+  const key = { idempotencyKey: 'k' }
+  const rolled = await commands.roll(undefined, key)
+  await advance(299_999)
+  expect(await commands.roll(undefined, key)).toBe(rolled)
+  await expect(commands.finish('a', key)).rejects.toMatchObject({ code: 'KEY_REUSED' })
+  await advance(1)
+  expect(await commands.roll(undefined, key)).not.toBe(rolled)
+  await expect(commands.roll(key as never)).rejects.toThrow('options follow the argument')
+  await expect(commands.finish('a', 'b' as never)).rejects.toThrow('takes one argument')
+})
+
+test('migrations run one after the other', async () => {
+  const v2 = defineMachine({
+    version: 2,
+    previous: jobs,
+    migrate: (state) => ({ list: [...state.running] }),
+    initial: () => ({ list: [''] }),
+    commands: {},
+  })
+  const v3 = defineMachine({
+    version: 3,
+    previous: v2,
+    migrate: ({ list }) => ({ count: list.length }),
+    initial: () => ({ count: 0 }),
+    commands: { next: ({ state }) => ++state.count },
+  })
+  const replicas = testReplicas(jobs)
+  await replicas.commands.start({ job: 'a', ms: 1 })
+  expect(await (await replicas.upgrade(v3)).commands.next()).toBe(2)
+})
+
+let outside = 0
+
+test.each<[string, (context: Context<Box>) => unknown]>([
+  [
+    'Date.now(); replicas differ at state.box.get("a").at',
+    ({ state }) => state.box.set('a', { at: Date.now() }),
+  ],
+  ['it uses new Date()', () => new Date().getTime() > 0],
+  ['Math.random(); replicas differ at result', () => Math.random()],
+  ['replicas differ at state.box.get("a")[1]', ({ state }) => state.box.set('a', [0, outside++])],
+  [
+    'changed state.box.get("a") (0 and 1) before it threw',
+    ({ state }) => state.box.set('a', 1) && JSON.parse(''),
+  ],
+  ['state.box.get("a") is a function', ({ state }) => void state.box.set('a', () => {})],
+  ['run was applied, but its result[0] is a symbol', () => [Symbol()]],
+  ['returned a promise', () => Promise.reject(new Error('late'))],
+  ['timers require onTimer', ({ timers }) => timers.set('a', 1)],
+])('testReplicas reports: %s', async (message, command) => {
+  const globals = [Date, Math.random]
+  await expect(running(command)()).rejects.toThrow(message)
+  expect([Date, Math.random]).toEqual(globals)
+})
+
+test('testReplicas reports what a snapshot loses, and a selector that writes', async () => {
+  const constant = {}
+  const run = running(
+    ({ state }) => state.box.get('a') === constant || void state.box.set('a', constant),
+  )
+  await run()
+  await expect(run()).rejects.toThrow('replicas differ at result')
+  await expect(testReplicas(jobs).read((state) => state.running.add('a'))).rejects.toThrow(
+    'the selector changed state.running',
+  )
+})
+
+test('the caller gets the fields of a thrown error', async () => {
+  const run = running(() => {
+    throw Object.assign(new RangeError('sold out'), { status: 409, retry() {} })
+  })
+  await expect(run()).rejects.toMatchObject({
+    code: 'COMMAND_THREW',
+    message: 'sold out',
+    cause: { name: 'RangeError', status: 409 },
+  })
+})
+
+test.each<[string, object]>([
+  ['command a must be a synchronous function', { commands: { async a() {} } }],
+  ['several arguments', { commands: { a: (_: unknown, b: number, c: number) => b + c } }],
+  ['no field ontimer', { ontimer() {} }],
+  ['version must be 2', { previous: jobs, migrate() {} }],
+  ['migrate must be', { version: 2, previous: jobs }],
+  ['must return an object', { initial: () => 0 }],
+])('an invalid machine is refused: %s', (message, fields) => {
+  expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)
+})

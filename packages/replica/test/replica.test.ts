@@ -1,0 +1,199 @@
+import { inProcessNetwork } from '@coracle/cluster'
+import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, test } from 'vitest'
+import {
+  defineMachine,
+  type Machine,
+  type Replica,
+  type ReplicaOptions,
+  startReplica,
+} from '../src/index.ts'
+import { counter, directory, eventually, start } from './support.ts'
+
+const box = defineMachine({
+  initial: () => ({ value: null as unknown }),
+  commands: {
+    set: ({ state }, value: unknown) => (state.value = value),
+    spoil: ({ state }) => void (state.value = [() => {}]),
+    roll: ({ state }) => void (state.value = Math.random()),
+  },
+})
+
+const total = defineMachine({
+  version: 2,
+  initial: () => ({ total: 0n }),
+  commands: {
+    add: ({ state }, by: number) => Number((state.total += BigInt(by))),
+    double: ({ state }) => (state.total *= 2n),
+  },
+})
+const upgrade = defineMachine({
+  ...total,
+  previous: counter,
+  migrate: ({ count }) => ({ total: BigInt(count) }),
+})
+
+/** Returns a function that starts or restarts a founder. */
+function clusterOf(founders: string[], shared: ReplicaOptions = {}) {
+  const network = inProcessNetwork(memoryNetwork())
+  const hosts = new Map(
+    founders.map((address) => [address, { disk: memoryDisk(), close: async () => {} }]),
+  )
+  return async <State extends object, Own>(
+    address: string,
+    machine: Machine<State, Own>,
+    options: ReplicaOptions = {},
+  ) => {
+    const host = hosts.get(address)!
+    await host.close()
+    host.disk.crash()
+    const replica = await start(machine, {
+      network,
+      founders,
+      address,
+      storage: host.disk.open(),
+      checkIntervalMs: 1,
+      snapshotAgeMs: 0,
+      ...shared,
+      ...options,
+    })
+    host.close = replica.close
+    return replica
+  }
+}
+
+const alarmOf = (replica: Pick<Replica<unknown, unknown>, 'status'>, type: string) =>
+  eventually(() => replica.status().alarms.find((alarm) => alarm.type === type)!.message)
+
+test('one replica needs only a location, and close lets pending calls finish', async () => {
+  const location = await directory()
+  const first = await startReplica(counter, { location })
+  const [count] = await Promise.all([first.commands.add(2), first.close(), first.close()])
+  expect([count, await first.stopped]).toEqual([2, null])
+  await expect(first.commands.add(1)).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  await using second = await startReplica(counter, { location })
+  expect(await second.commands.add(3)).toBe(5)
+})
+
+test('arguments, results and selections are copies', async () => {
+  const { commands, read } = await start(box, { storage: memoryStorage() })
+  const argument = [1]
+  const result = commands.set(argument)
+  argument.push(2)
+  for (const list of [await result, await read((state) => state.value)]) (list as number[]).push(3)
+  expect(await read((state) => state.value)).toEqual([1])
+})
+
+test('a call that is invalid, too large, aborted or one too many fails alone', async () => {
+  const { commands } = await start(box, { storage: memoryStorage(), maxPendingCalls: 4 })
+  const stop = new AbortController()
+  const calls = [
+    commands.set(1),
+    commands.set({ f() {} }),
+    commands.set('x'.repeat(3 << 20)),
+    commands.set(2, { signal: stop.signal }),
+    commands.set(3),
+    commands.set(4),
+  ]
+  stop.abort('enough')
+  expect(await Promise.all(calls.map((call) => call.catch(String)))).toEqual([
+    1,
+    expect.stringContaining('TypeError: set: argument.f is a function'),
+    expect.stringContaining('RangeError: the argument is too large'),
+    'enough',
+    3,
+    expect.stringContaining('4 calls are already pending'),
+  ])
+  expect(await commands.set(5)).toBe(5)
+})
+
+test('watch yields what differs, until it is aborted or the replica is closed', async () => {
+  const replica = await start(counter, { storage: memoryStorage() })
+  const stop = new AbortController()
+  const follow = (options = {}) =>
+    replica.watch(({ count }) => [count > 1], options)[Symbol.asyncIterator]()
+  const [values, aborted] = [follow(), follow({ signal: stop.signal })]
+  expect((await values.next()).value).toEqual([false])
+  const next = values.next()
+  await replica.commands.add(1)
+  await replica.commands.add(1)
+  expect((await next).value).toEqual([true])
+  await aborted.next()
+  const waiting = aborted.next()
+  stop.abort('enough')
+  await expect(waiting).rejects.toBe('enough')
+  expect((await Promise.all([values.next(), replica.close()]))[0].done).toBe(true)
+})
+
+test('a state that is invalid or large raises an alarm, and stops no replica', async () => {
+  const run = clusterOf(['a'], { snapshotEntries: 1, electionTicks: 2, warnStateBytes: 5_000 })
+  await (await run('a', box)).commands.spoil()
+  const replica = await run('a', box)
+  expect(await alarmOf(replica, 'state-invalid')).toContain('state.value[0] is a function')
+  await replica.commands.set('x'.repeat(5_000))
+  await alarmOf(replica, 'state-large')
+  await replica.commands.set(null)
+  await eventually(() => expect(replica.status().alarms).toEqual([]))
+})
+
+test('an upgrade waits for all members, while new code reads and calls the old version', async () => {
+  const run = clusterOf(['a', 'b', 'c'])
+  await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
+  await run('b', upgrade)
+  const a = await run('a', upgrade)
+  expect(await a.commands.add(2)).toBe(2)
+  expect(await a.read((state) => state.total)).toBe(2n)
+  expect(await alarmOf(a, 'upgrade-waiting')).toContain('waiting for c')
+  const double = () => a.commands.double(undefined, { idempotencyKey: 'k' })
+  await expect(double()).rejects.toMatchObject({ code: 'UPGRADE_PENDING' })
+  await run('c', upgrade)
+  expect(await eventually(double)).toBe(4n)
+  await expect(run('c', counter)).rejects.toMatchObject({ code: 'VERSION_MISSING' })
+})
+
+test('a migration that fails changes nothing, and can be corrected', async () => {
+  const run = clusterOf(['a'], { electionTicks: 2 })
+  await (await run('a', counter)).commands.add(1)
+  await expect(run('a', total)).rejects.toThrow('keep it as `previous`')
+  const broken = await run(
+    'a',
+    defineMachine({
+      ...total,
+      previous: counter,
+      migrate: (state) => ({ total: BigInt((state.count += 0.5)) }),
+    }),
+  )
+  expect(await alarmOf(broken, 'migration-failed')).toContain('version 1 keeps running')
+  expect(await broken.commands.add(1)).toBe(2)
+  const { commands } = await run('a', upgrade)
+  expect(await eventually(() => commands.double())).toBe(4n)
+})
+
+test('a replica whose code has changed under the same version stops, unless told otherwise', async () => {
+  const run = clusterOf(['a', 'b', 'c'])
+  const [a] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
+  await a!.commands.add(1)
+  const changed = defineMachine({
+    ...counter,
+    commands: { add: ({ state }, by: number) => (state.count -= by) },
+  })
+  const cause = await run('c', changed).then(
+    ({ stopped }) => stopped,
+    (error: unknown) => error,
+  )
+  expect(cause).toMatchObject({ code: 'DIVERGED' })
+  expect(await alarmOf(await run('c', changed, { onDivergence: 'alarm' }), 'diverged')).toContain(
+    'differs',
+  )
+  expect(await a!.commands.add(1)).toBe(2)
+})
+
+test('replicas that differ without a majority raise an alarm, and run on', async () => {
+  const run = clusterOf(['a', 'b'])
+  const replicas = await Promise.all([run('a', box), run('b', box)])
+  await replicas[0].commands.roll()
+  for (const replica of replicas) await alarmOf(replica, 'diverged')
+  await replicas[1].commands.set(0)
+  await eventually(() => expect(replicas.flatMap((replica) => replica.status().alarms)).toEqual([]))
+})
