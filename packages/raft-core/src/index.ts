@@ -13,6 +13,7 @@ export type { Consistency } from './node/consistency.ts'
 export type { PeerStatus } from './protocol/progress.ts'
 export type { Closable } from './contracts/closable.ts'
 export type { Command, StateMachine } from './contracts/state-machine.ts'
+export { beginSnapshot, type BegunSnapshot } from './contracts/begin-snapshot.ts'
 export type { DurableStateMachine } from './contracts/durable-state-machine.ts'
 export { checkStateFileName, type StateFiles } from './contracts/state-files.ts'
 export {

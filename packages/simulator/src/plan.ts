@@ -1,4 +1,4 @@
-import type { NodeOptions } from '@coracle/raft-core'
+import type { NodeOptions, Position } from '@coracle/raft-core'
 import type { DiskConditions } from './disk/conditions.ts'
 import type { Random } from './environment/random.ts'
 import type { NetworkConditions } from './network/virtual-network.ts'
@@ -38,6 +38,8 @@ export interface Plan {
   /** The largest value written, in characters. */
   readonly maxValueLength: number
   readonly safetyMs: number
+  /** The log of the founders starts after this position. Missing: at index 1. */
+  readonly origin?: Position
 }
 
 /** Rates of fault injection: the mean time between two faults in milliseconds, or 0 for never. */
@@ -86,7 +88,17 @@ export function electionMsOf({ safetyMs }: Pick<Plan, 'safetyMs'>): number {
  */
 export function drawPlan(random: Random): Plan {
   const plan = draw(random)
-  return { ...plan, troubles: plan.faults }
+  return { ...plan, ...drawOrigin(random.derive('origin')), troubles: plan.faults }
+}
+
+/** Where 32 bits end, and near the end of safe integers, with room for a recovery's step of the term. */
+const LIMITS = [2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24]
+
+/** Some runs start just below a limit, and cross it under faults. */
+function drawOrigin(random: Random): Pick<Plan, 'origin'> {
+  if (!random.chance(0.25)) return {}
+  const term = random.pick(LIMITS) - random.whole(1, 4)
+  return { origin: { term, index: random.pick(LIMITS) - random.whole(1, 60) } }
 }
 
 type DrawnPlan = Omit<Plan, 'troubles'>

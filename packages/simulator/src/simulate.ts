@@ -1,4 +1,11 @@
 import type { RaftEvent } from '@coracle/raft-core'
+import {
+  checkArray,
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkOptional,
+} from '@coracle/raft-core/checks'
 import { Cluster } from './cluster/cluster.ts'
 import type { StorageWorld, TestedDisk } from './disk/under-test.ts'
 import { createRandom } from './environment/random.ts'
@@ -87,10 +94,9 @@ export interface Tally {
 export async function simulate<Input, Output>(
   options: SimulateOptions<Input, Output>,
 ): Promise<Report> {
+  checkOptions(options)
   const { seed } = options
   const workload = (options.workload ?? keyValueWorkload()) as AnyWorkload
-  if (!Number.isSafeInteger(seed) || seed < 0)
-    throw new RangeError(`a seed must be a whole number from 0, not ${seed}`)
   const random = createRandom(`coracle ${seed}`)
   const plan = drawPlan(random.derive('plan'))
   const clock = new VirtualClock()
@@ -138,7 +144,7 @@ export async function simulate<Input, Output>(
   observers.add(membershipHistory.observer)
   observers.add(history.observer)
 
-  for (const id of cluster.ids) cluster.start(id)
+  await cluster.found()
   const clients = new Clients({
     cluster,
     plan,
@@ -186,6 +192,18 @@ export async function simulate<Input, Output>(
     tally,
     coverage: coverage.counts,
   }
+}
+
+/** A malformed option would be reported as a violation, or not at all. */
+function checkOptions<Input, Output>(options: SimulateOptions<Input, Output>): void {
+  checkObject('options', options)
+  checkInteger('seed', options.seed)
+  checkOptional(options, { storage: 'function', transport: 'function', traceLines: 'number' })
+  const { workload, properties } = options
+  if (workload) checkMethods('workload', workload, ['open', 'draw', 'encode'])
+  if (workload?.model) checkMethods('workload.model', workload.model, ['step', 'identify'])
+  checkArray('properties', properties ?? [])
+  for (const property of properties ?? []) checkMethods('a property', property, ['watch'])
 }
 
 /** Counts injected faults, events, and the outcomes of requests. */

@@ -68,6 +68,15 @@ describe('a custom state machine', () => {
     expect(await firstViolation(workloadOf(() => new Counter()))).toBeNull()
   })
 
+  test('passes with a generator that reads the current state for its snapshot', async () => {
+    class Live extends Counter {
+      override async *snapshot(): AsyncGenerator<Uint8Array> {
+        yield new TextEncoder().encode(`${this.count}`)
+      }
+    }
+    expect(await firstViolation(workloadOf(() => new Live()))).toBeNull()
+  })
+
   test('fails if it restores a different state than it saved', async () => {
     class Forgetful extends Counter {
       override restored(count: number): number {

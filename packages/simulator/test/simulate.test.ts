@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { createRandom } from '../src/environment/random.ts'
 import { simulate } from '../src/index.ts'
+import { drawPlan } from '../src/plan.ts'
 
 async function violationOf(seed: number): Promise<string | null> {
   const { violation, trace } = await simulate({ seed })
@@ -19,6 +21,16 @@ describe('a simulation is deterministic', () => {
   test('different seeds give different runs', async () => {
     const prints = await Promise.all([11, 12, 13].map((seed) => simulate({ seed })))
     expect(new Set(prints.map(({ fingerprint }) => fingerprint)).size).toBe(3)
+  })
+
+  test('a malformed option is no violation, but a TypeError', async () => {
+    await expect(simulate(1 as never)).rejects.toThrow('options must be an object')
+    await expect(simulate({ seed: 1, workload: {} as never })).rejects.toThrow(
+      'workload.open must be',
+    )
+    await expect(simulate({ seed: 1, storage: {} as never })).rejects.toThrow(
+      'storage must be a function',
+    )
   })
 
   test('a seed must be a whole number', async () => {
@@ -41,6 +53,18 @@ describe('no invariant is violated, and a healthy majority serves', () => {
     expect(plan.losesQuorum).toBe(true)
     expect(coverage['fault: cluster recovered']).toBe(1)
     expect(violation).toBeNull()
+  })
+
+  test.each([2 ** 31, 2 ** 32, 2 ** 53 - 2 ** 24])('the log crosses index %i', async (limit) => {
+    for (let seed = 1; ; seed++) {
+      const { origin } = drawPlan(createRandom(`coracle ${seed}`).derive('plan'))
+      if (origin === undefined || Math.abs(limit - origin.index) > 100) continue
+      const { violation, tally, trace } = await simulate({ seed, traceLines: 1_000_000 })
+      expect(violation).toBeNull()
+      if (origin.index + tally.acknowledged <= limit) continue
+      expect(trace.join(' ')).toContain(String(Math.floor(limit / 1000)))
+      break
+    }
   })
 
   test('nodes of different versions work together', async () => {

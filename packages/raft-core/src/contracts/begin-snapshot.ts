@@ -8,7 +8,10 @@ export interface BegunSnapshot {
 }
 
 /**
- * Calls `snapshot`. A generator function cannot have captured the state then, since its body has not
+ * Calls `snapshot` as a node does. A wrapper of a state machine needs this too, since it hides from the
+ * node what kind of function that is.
+ *
+ * A generator function cannot have captured the state at its call, since its body has not
  * run. Nor is that expected of what plain JavaScript may return: bytes, an iterable, or a promise.
  */
 export function beginSnapshot(machine: {

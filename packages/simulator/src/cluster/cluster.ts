@@ -4,6 +4,7 @@ import {
   type Membership,
   type NodeId,
   type NodeStatus,
+  ORIGIN,
   RaftError,
   type RaftEvent,
   type RaftNode,
@@ -114,6 +115,7 @@ export class Cluster implements WorldView {
       founders,
       contacts: this.ids.map((other) => ({ id: other, address: other })),
       options: plan.options,
+      origin: plan.origin ?? ORIGIN,
       files: new VirtualFiles({ ...hardware, random: own.derive('files') }),
       drift: 1 + (own.next() * 2 - 1) * plan.drift,
       isLaterVersion,
@@ -127,6 +129,21 @@ export class Cluster implements WorldView {
       failed: (cause) => parts.failed(id, cause),
     })
     this.#hosts.set(id, host)
+  }
+
+  /** Starts the founders, at the origin of the plan. */
+  async found(): Promise<void> {
+    if (this.#parts.plan.origin !== undefined) {
+      this.injected('large indexes and terms')
+      const writing = new Set(this.ids)
+      for (const id of this.ids)
+        this.host(id)
+          .writeOrigin(this.founders)
+          .finally(() => writing.delete(id))
+          .catch((cause: unknown) => this.#parts.failed(id, cause))
+      await this.clock.run(() => writing.size === 0)
+    }
+    for (const id of this.ids) this.start(id)
   }
 
   /** Adds a host with an unused id. Its node does not run yet. */

@@ -5,6 +5,7 @@ import {
   type NodeId,
   type NodeOptions,
   type Peer,
+  type Position,
   RaftError,
   type RaftEvent,
   type RaftNode,
@@ -22,9 +23,10 @@ import { virtualEnvironment } from '../environment/virtual-environment.ts'
 import type { Network, Endpoint } from '../network/network.ts'
 import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
 import { DurableMachine, LogStorage } from '../workload/durable-machine.ts'
-import { ObservedMachine } from '../workload/observed-machine.ts'
+import { emptySnapshot, ObservedMachine } from '../workload/observed-machine.ts'
 import { copySnapshot, MachineOnFiles, StateOnFiles } from '../workload/machine-on-files.ts'
 import type { AnyWorkload, TestedMachine } from '../workload/workload.ts'
+import { writeOrigin } from './origin.ts'
 
 export interface HostParts {
   readonly id: NodeId
@@ -37,6 +39,8 @@ export interface HostParts {
   /** Through these peers, a node that waits to be added finds the cluster. */
   readonly contacts: readonly Peer[]
   readonly options: Partial<NodeOptions>
+  /** The position before the founding entry. */
+  readonly origin: Position
   /** Clock drift: how much longer a tick takes here than it should; 1 is exact. */
   readonly drift: number
   /** It speaks a later version of the protocol than the others. */
@@ -92,7 +96,7 @@ export class Host {
     this.#applyMs = parts.applyMs
     this.disk = parts.disk
     this.#parts = parts
-    this.#state = new StateOnFiles(parts.files)
+    this.#state = new StateOnFiles(parts.files, parts.origin.index)
   }
 
   get isOn(): boolean {
@@ -125,12 +129,20 @@ export class Host {
     this.#state.backups.get(this.disk.snapshotIndex)?.()
     this.#copying = null
     const life: Life = { id: this.id, number: this.#lives, disk: this.disk }
-    await using storage = this.disk.open({
+    const storage = this.disk.open({
       persisted: (batch) => observer.persisted(life, batch),
       corrupted: () => {},
     })
     const members = [{ id: this.id, address: this.id }]
-    return await recoverCluster(storage, { id: this.id, members, commitUncertain: true })
+    const recovery = await recoverCluster(storage, { id: this.id, members, commitUncertain: true })
+    await storage[Symbol.asyncDispose]()
+    return recovery
+  }
+
+  /** Prepares the disk of a founder, before its first life. */
+  writeOrigin(founders: Membership): Promise<void> {
+    const { origin, workload } = this.#parts
+    return writeOrigin(this.disk, { origin, founders, chunks: emptySnapshot(workload.open()) })
   }
 
   turnOn(): void {
@@ -160,7 +172,7 @@ export class Host {
           restored: (index, print) => life.isAlive && observer.restored(life, index, print),
           work: () => this.#work(life),
         },
-        random,
+        { random, originIndex: this.#parts.origin.index },
       ),
     }
     this.#running = life
@@ -328,6 +340,7 @@ export class Host {
       stateMachine: isDurable ? this.#durableMachine(life, storage) : life.machine,
       environment: life.environment,
       checkInvariants: true,
+      handOver: true,
       trace: (event) => {
         if (!life.isAlive) return
         if (event.type === 'role-changed') this.#leads = event.role === 'leader'

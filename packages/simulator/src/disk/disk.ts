@@ -1,5 +1,6 @@
 import type { AppendBatch, Storage } from '@coracle/raft-core'
 import type { DiskView } from '../observers/observer.ts'
+import type { DiskConditions } from './conditions.ts'
 
 /** Receives what happens on a disk during one life of its node. */
 export interface DiskHooks {
@@ -11,6 +12,7 @@ export interface DiskHooks {
 
 /** One node's disk, over all of its lives. */
 export interface Disk extends DiskView {
+  conditions: DiskConditions
   /** Called at the moment when a write becomes durable. */
   onDurable: (what: 'batch' | 'snapshot') => void
   open(hooks: DiskHooks): Storage

@@ -1,3 +1,4 @@
+import { checkString } from '@coracle/raft-core/checks'
 import { commandNamed, Run } from './commands.ts'
 
 /** A scenario that cannot run as written. The message names the line. */
@@ -54,6 +55,7 @@ export class ScenarioError extends Error {
  * | `status a …` | prints role, term, and commit index |
  */
 export function runScenario(text: string): string {
+  checkString('a scenario', text)
   const run = new Run()
   const output: string[] = []
   let isCommand = true

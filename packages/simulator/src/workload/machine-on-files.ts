@@ -19,10 +19,13 @@ export class StateOnFiles {
   readonly headers: Map<LogIndex, Header> = new Map()
   /** Each puts the files back as they were with a snapshot. */
   readonly backups: Map<LogIndex, () => void>
+  /** The index of the empty state. */
+  readonly originIndex: LogIndex
 
-  constructor(files: VirtualFiles) {
+  constructor(files: VirtualFiles, originIndex: LogIndex) {
+    this.originIndex = originIndex
     this.files = files
-    this.backups = new Map([[0, files.backUp()]])
+    this.backups = new Map([0, originIndex].map((index) => [index, files.backUp()]))
   }
 }
 
@@ -54,10 +57,15 @@ export class MachineOnFiles implements DurableStateMachine {
   }
 
   async loadSnapshot(waiting: Waiting): Promise<SnapshotMeta | null> {
-    const { inner, observed, disk } = this.#parts
+    const { inner, observed, disk, state } = this.#parts
     const meta = await inner.loadSnapshot(waiting)
     const index = meta?.position.index ?? 0
-    const recorded = (await disk.readSnapshot())?.meta.position.index ?? 0
+    const onDisk = (await disk.readSnapshot())?.meta
+    const recorded = onDisk?.position.index ?? 0
+    if (meta === null && onDisk !== undefined && recorded === state.originIndex) {
+      await this.persist(onDisk, waiting)
+      return onDisk
+    }
     assert(index >= recorded, 'a durable snapshot survives a crash')
     if (meta === null) return null
     if (index > recorded) await this.#record(meta)

@@ -1,4 +1,5 @@
-import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
+import { beginSnapshot, type Command, type LogIndex, type StateMachine } from '@coracle/raft-core'
+import { checkBytes, checkMethods } from '@coracle/raft-core/checks'
 import type { Random } from '../environment/random.ts'
 import { Fingerprint } from '../observers/fingerprint.ts'
 import type { TestedMachine } from './workload.ts'
@@ -7,6 +8,7 @@ import type { TestedMachine } from './workload.ts'
 const NUMBER_BYTES = 4
 
 export function numbered(number: number, input: Uint8Array): Uint8Array {
+  checkBytes('the result of encode', input)
   const bytes = new Uint8Array(NUMBER_BYTES + input.length)
   new DataView(bytes.buffer).setUint32(0, number)
   bytes.set(input, NUMBER_BYTES)
@@ -42,19 +44,28 @@ export class ObservedMachine implements StateMachine {
   readonly inner: TestedMachine<unknown, unknown>
   readonly #hooks: MachineHooks
   readonly #random: Random
+  readonly #originIndex: LogIndex
+  /** A snapshot is reading the current state. */
+  #reading: Promise<unknown> | null = null
   #index: LogIndex = 0
   #fingerprint = ''
 
-  constructor(inner: TestedMachine<unknown, unknown>, hooks: MachineHooks, random: Random) {
-    if (inner.durableIndex !== 0)
+  constructor(
+    inner: TestedMachine<unknown, unknown>,
+    hooks: MachineHooks,
+    { random, originIndex }: { readonly random: Random; readonly originIndex: LogIndex },
+  ) {
+    checkMethods('the result of open', inner, ['apply', 'snapshot', 'restore'])
+    if (inner.durableIndex > 0)
       throw new TypeError('a simulated state machine must be in memory: its durableIndex must be 0')
     this.inner = inner
     this.#hooks = hooks
     this.#random = random
+    this.#originIndex = originIndex
   }
 
   apply(commands: readonly Command[]): readonly unknown[] | Promise<readonly unknown[]> {
-    const work = this.#hooks.work()
+    const work = this.#reading ?? this.#hooks.work()
     return work === null ? this.#apply(commands) : work.then(() => this.#apply(commands))
   }
 
@@ -81,7 +92,7 @@ export class ObservedMachine implements StateMachine {
       this.#hooks.applied(command)
       this.#hooks.reached(this.#index, this.#fingerprint)
     }
-    if (this.#index % strideAt(this.#index) === 0) this.#digest()
+    if (this.#index % strideAt(this.#index - this.#originIndex) === 0) this.#digest()
     return results
   }
 
@@ -91,7 +102,12 @@ export class ObservedMachine implements StateMachine {
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    return this.withHeader(this.header(), this.inner.snapshot())
+    const header = this.header()
+    const { chunks, isLive } = beginSnapshot(this.inner)
+    if (!isLive) return this.withHeader(header, chunks)
+    const all = collect(chunks)
+    this.#reading = Promise.allSettled([all]).then(() => (this.#reading = null))
+    return this.withHeader(header, replay(all))
   }
 
   /** The header of a snapshot of the current state. */
@@ -101,8 +117,7 @@ export class ObservedMachine implements StateMachine {
   }
 
   withHeader(header: Header, body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-    const text = new TextEncoder().encode(JSON.stringify(header))
-    return splitRandomly(numbered(text.length, text), body, this.#random)
+    return splitRandomly(encodeHeader(header), body, this.#random)
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -121,12 +136,33 @@ export class ObservedMachine implements StateMachine {
   }
 }
 
+/** The snapshot that an {@link ObservedMachine} has of a state machine before its first command. */
+export async function* emptySnapshot(inner: StateMachine): AsyncGenerator<Uint8Array> {
+  yield encodeHeader({ index: 0, fingerprint: '' })
+  yield* beginSnapshot(inner).chunks
+}
+
+function encodeHeader(header: Header): Uint8Array {
+  const text = new TextEncoder().encode(JSON.stringify(header))
+  return numbered(text.length, text)
+}
+
+async function collect(chunks: AsyncIterable<Uint8Array>): Promise<readonly Uint8Array[]> {
+  const all: Uint8Array[] = []
+  for await (const chunk of chunks) all.push(chunk)
+  return all
+}
+
+async function* replay(chunks: Promise<readonly Uint8Array[]>): AsyncGenerator<Uint8Array> {
+  yield* await chunks
+}
+
 /** A digest costs as much as the state is large, so a longer history has fewer of them. */
 const DIGESTS_PER_DOUBLING = 256
 
 /** Digests are taken at multiples of this, on all nodes, so that they are comparable. */
-function strideAt(index: LogIndex): number {
-  return 2 ** Math.ceil(Math.log2(Math.max(1, index / DIGESTS_PER_DOUBLING)))
+function strideAt(entries: number): number {
+  return 2 ** Math.ceil(Math.log2(Math.max(1, entries / DIGESTS_PER_DOUBLING)))
 }
 
 async function* splitRandomly(

@@ -1,0 +1,39 @@
+import type { Membership, Position } from '@coracle/raft-core'
+import { encodeMembership } from '@coracle/raft-core/codec'
+import { HEALTHY } from '../disk/conditions.ts'
+import type { Disk } from '../disk/disk.ts'
+
+interface Founding {
+  readonly origin: Position
+  readonly founders: Membership
+  /** The snapshot of an empty state. */
+  readonly chunks: AsyncIterable<Uint8Array>
+}
+
+/**
+ * Writes the disk of a founder as a long life would have left it: a snapshot at `origin`, followed by
+ * the founding entry. No run is long enough to reach large indexes and terms by itself.
+ */
+export async function writeOrigin(
+  disk: Disk,
+  { origin, founders, chunks }: Founding,
+): Promise<void> {
+  const { conditions } = disk
+  disk.conditions = HEALTHY
+  const storage = disk.open({ persisted: () => {}, corrupted: () => {} })
+  await storage.load()
+  await storage.writeSnapshot(
+    { position: origin, membership: founders, membershipIndex: 0 },
+    chunks,
+  )
+  const { term } = origin
+  const index = origin.index + 1
+  await storage.append({
+    reset: origin,
+    entries: [{ index, term, type: 'membership', data: encodeMembership(founders) }],
+    hardState: { term, votedFor: null, commitIndex: index },
+  })
+  // Not `await using`, which throws in a browser without `Symbol.asyncDispose`.
+  await storage[Symbol.asyncDispose]()
+  disk.conditions = conditions
+}
