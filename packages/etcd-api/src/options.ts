@@ -1,12 +1,13 @@
 /** The options of the services, and their defaults. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { type Environment, type Peer, systemEnvironment } from '@coracle/raft-core'
+import { checkMethods, checkObject, checkOptional, wrongType } from '@coracle/raft-core/checks'
 import { systemAuthEnvironment } from './auth/environment.ts'
 import type { Forward } from './call/forwarding.ts'
 import type { EtcdAuthOptions, EtcdLimits, EtcdNode, ResolvedOptions } from './call/settings.ts'
-import type { AutoCompaction } from './maintenance/auto-compaction.ts'
+import { type AutoCompaction, checkAutoCompaction } from './maintenance/auto-compaction.ts'
 import type { EtcdMetrics } from './metrics/etcd-metrics.ts'
-import type { EtcdId } from './protocol/ids.ts'
+import { checkId, type EtcdId } from './protocol/ids.ts'
 
 const DEFAULT_LIMITS: EtcdLimits = {
   maxRequestBytes: 1_572_864,
@@ -81,8 +82,9 @@ export interface EtcdServicesOptions {
   readonly environment?: Environment
 }
 
-/** Applies the defaults and validates all numbers. Throws a RangeError that names the option. */
+/** Applies the defaults. Throws a TypeError or RangeError that names an invalid option. */
 export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
+  checkTypes(options)
   const { node, stateMachine, cluster, member, environment = systemEnvironment() } = options
   const limits = resolveLimits(options.limits ?? {})
   const { electionTimeoutMs = limits.electionTimeoutMs } = options
@@ -108,9 +110,26 @@ export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
   }
 }
 
+function checkTypes(options: EtcdServicesOptions): void {
+  checkObject('options', options)
+  const { node, stateMachine, cluster, member, autoCompaction, environment } = options
+  checkMethods('node', node, ['propose', 'read', 'status', 'watch'])
+  checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream'])
+  checkId('cluster.id', cluster?.id)
+  checkId('member.id', member?.id)
+  checkOptional(cluster, { peerUrls: 'function', strictReconfigCheck: 'boolean' })
+  checkOptional(options, { forward: 'function', defragment: 'function', isDiskFull: 'function' })
+  for (const name of ['limits', 'auth', 'metrics'] as const) checkObject(name, options[name] ?? {})
+  if (autoCompaction !== undefined) checkAutoCompaction(autoCompaction)
+  if (environment) checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
+}
+
 function resolveAuth(options: EtcdAuthOptions): Required<EtcdAuthOptions> {
   const { tokens = 'simple', tokenTtlMs = 300_000, bcryptCost = 10 } = options
   const { clientCertificates = false, environment = systemAuthEnvironment() } = options
+  checkOptional(options, { clientCertificates: 'boolean' })
+  if (tokens !== 'simple' && typeof tokens !== 'object')
+    throw wrongType('auth.tokens', "'simple' or the options of JWT", tokens)
   if (!Number.isSafeInteger(tokenTtlMs) || tokenTtlMs < 1)
     throw new RangeError(`tokenTtlMs must be a whole number of at minimum 1, not ${tokenTtlMs}`)
   if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31)

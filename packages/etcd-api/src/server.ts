@@ -12,6 +12,7 @@ import {
   grpcServer,
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
+import { checkArray, checkOptional } from '@coracle/raft-core/checks'
 import { type InProcessClient, inProcessClient } from './embedded/client.ts'
 import { InProcessCarrier } from './embedded/in-process-carrier.ts'
 import type { EtcdClient } from './embedded/released-types.ts'
@@ -120,12 +121,16 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024
  * state machine.
  */
 export async function etcdServer(options: EtcdServerOptions): Promise<RunningEtcdServer> {
+  checkArray('listen', options?.listen)
   if (options.listen.length === 0) throw new RangeError('listen must have at least one address')
   return serveEtcd(options)
 }
 
 /** The same, but `listen` may be empty for in-process clients only. */
 export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcdServer> {
+  for (const name of ['listenHttp', 'listenMetrics', 'corsOrigins', 'hostWhitelist'] as const)
+    checkArray(name, options[name] ?? [])
+  checkOptional(options, { jsonGateway: 'boolean' })
   const services = createEtcdServices(options)
   const { endpoints } = services
   const { environment } = resolveOptions(options)

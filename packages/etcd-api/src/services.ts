@@ -1,7 +1,7 @@
 /** All methods of the etcd v3 API, for any transport. */
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
-import type { NodeId } from '@coracle/raft-core'
+import type { Closable, NodeId } from '@coracle/raft-core'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './call/context.ts'
 import type { ForwardedAnswer } from './call/forwarding.ts'
@@ -61,10 +61,12 @@ export interface EtcdServices extends AsyncDisposable {
   endStreams(): void
 }
 
-export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
+/** Throws a TypeError or RangeError for an invalid option. */
+export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
+  const resolved = resolveOptions(options)
   const { registry } = options.metrics ?? etcdMetrics(options)
   const counted = rpcMetrics(registry)
-  const context = serviceContext(resolveOptions(options))
+  const context = serviceContext(resolved)
   const { environment } = context.options
   const timed =
     options.metricsDetail === 'extensive'
@@ -115,6 +117,16 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
     ['/version', versionEndpoint()],
     ['/metrics', metricsEndpoint(registry)],
   ])
+  const close = async (): Promise<void> => {
+    memberData[Symbol.dispose]()
+    quotaMonitor[Symbol.dispose]()
+    inspection[Symbol.dispose]()
+    stopCounting()
+    stopMeasuring()
+    compactor?.[Symbol.dispose]()
+    leases[Symbol.dispose]()
+    await Promise.all([auth[Symbol.asyncDispose](), context[Symbol.asyncDispose]()])
+  }
   return {
     rpcs,
     endpoints,
@@ -122,15 +134,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices {
     answerForwarded: (path, request) => calls.answer(path, request),
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),
     endStreams: () => context.streams.endAll(),
-    async [Symbol.asyncDispose]() {
-      memberData[Symbol.dispose]()
-      quotaMonitor[Symbol.dispose]()
-      inspection[Symbol.dispose]()
-      stopCounting()
-      stopMeasuring()
-      compactor?.[Symbol.dispose]()
-      leases[Symbol.dispose]()
-      await Promise.all([auth[Symbol.asyncDispose](), context[Symbol.asyncDispose]()])
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }

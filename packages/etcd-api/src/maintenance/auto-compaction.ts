@@ -17,10 +17,15 @@ const CHECKS_PER_RETENTION = 10
 /** The interval of etcd's revision mode. */
 const REVISION_INTERVAL_MS = 300_000
 
+/** Throws what {@link autoCompactor} would, before anything has started. */
+export function checkAutoCompaction(policy: AutoCompaction): void {
+  targetOf(policy)
+}
+
 /** Compacts periodically until disposal. Throws a RangeError for an invalid retention. */
 export function autoCompactor(context: ServiceContext, policy: AutoCompaction): Disposable {
   const { environment, stateMachine } = context.options
-  const target = policy.mode === 'periodic' ? byAge(policy.retentionMs) : byCount(policy.retention)
+  const target = targetOf(policy)
   let isRunning = false
   const compact = async (revision: number): Promise<void> => {
     isRunning = true
@@ -72,4 +77,10 @@ function byCount(retention: number): Target {
   if (!(Number.isSafeInteger(retention) && retention >= 1))
     throw new RangeError(`retention must be a whole number of at least 1, not ${retention}`)
   return { intervalMs: REVISION_INTERVAL_MS, next: (_now, revision) => revision - retention }
+}
+
+function targetOf(policy: AutoCompaction): Target {
+  if (policy?.mode === 'periodic') return byAge(policy.retentionMs)
+  if (policy?.mode === 'revision') return byCount(policy.retention)
+  throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
 }

@@ -1,6 +1,7 @@
 /** The 64-bit ids of members and clusters, computed as in etcd. */
 import { createHash } from 'node:crypto'
 import type { NodeId } from '@coracle/raft-core'
+import { checkArray, checkString, wrongType } from '@coracle/raft-core/checks'
 
 /** A member or cluster id: an unsigned 64-bit number, never 0. */
 export type EtcdId = bigint
@@ -12,11 +13,15 @@ const MAX = (1n << 64n) - 1n
  * every machine computes the same.
  */
 export function memberId(peerUrls: readonly string[], clusterToken: string): EtcdId {
+  checkArray('peerUrls', peerUrls)
+  checkString('clusterToken', clusterToken)
   return firstEightBytes([...peerUrls].sort().join('') + clusterToken)
 }
 
 /** The id of a cluster with these initial members. */
 export function clusterId(members: readonly EtcdId[]): EtcdId {
+  checkArray('members', members)
+  for (const id of members) checkId('a member id', id)
   const bytes = new DataView(new ArrayBuffer(8 * members.length))
   const ascending = [...members].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
   for (const [index, id] of ascending.entries()) bytes.setBigUint64(8 * index, id)
@@ -25,15 +30,22 @@ export function clusterId(members: readonly EtcdId[]): EtcdId {
 
 /** The member's node id in Raft: lower-case hexadecimal without padding, as etcd prints ids. */
 export function nodeIdOf(id: EtcdId): NodeId {
+  checkId('a member id', id)
   if (id <= 0n || id > MAX) throw new RangeError(`a member id is in (0, 2^64), not ${id}`)
   return id.toString(16)
 }
 
 /** The member id for a node id. Throws a RangeError if it is not the id of a member. */
 export function memberIdOf(node: NodeId): EtcdId {
+  checkString('a node id', node)
   if (!/^[1-9a-f][0-9a-f]{0,15}$/.test(node))
     throw new RangeError(`not a member id in hexadecimal: ${node}`)
   return BigInt(`0x${node}`)
+}
+
+/** A number would have lost the last digits of most ids. */
+export function checkId(name: string, id: EtcdId): void {
+  if (typeof id !== 'bigint') throw wrongType(name, 'a bigint', id)
 }
 
 function firstEightBytes(data: string | Uint8Array): EtcdId {

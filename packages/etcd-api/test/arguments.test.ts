@@ -1,0 +1,44 @@
+import { kvStateMachine } from '@coracle/kv-state-machine'
+import { systemEnvironment } from '@coracle/raft-core'
+import { expect, test, vi } from 'vitest'
+import { clusterId, etcdServer, memberId, memberIdOf, nodeIdOf } from '../src/index.ts'
+
+test.each<[string, object]>([
+  ['listen must be an array', { listen: '127.0.0.1:0' }],
+  ['node must be an object, not Promise', { node: Promise.resolve() }],
+  ['stateMachine must be an object, not function', { stateMachine: kvStateMachine }],
+  ['member.id must be a bigint', { member: { id: 'a' } }],
+  ['hostWhitelist must be an array', { hostWhitelist: '*.example.com' }],
+  ['jsonGateway must be a boolean', { jsonGateway: 'false' }],
+  ['auth must be an object', { auth: true }],
+  ['auth.tokens must be', { auth: { tokens: 'jwt' } }],
+  ['autoCompaction.mode must be', { autoCompaction: { mode: 'hours', retention: 1 } }],
+])('a malformed option starts nothing: %s', async (message, options) => {
+  const used = vi.fn<() => never>()
+  const starting = etcdServer({
+    node: {
+      propose: used,
+      read: used,
+      status: used,
+      watch: used,
+      changeMembership: used,
+      transferLeadership: used,
+    },
+    environment: { ...systemEnvironment(), every: used },
+    stateMachine: kvStateMachine(),
+    cluster: { id: 1n },
+    member: { id: 1n },
+    listen: ['127.0.0.1:0'],
+    ...options,
+  })
+  await expect(starting).rejects.toThrow(message)
+  expect(used).not.toHaveBeenCalled()
+})
+
+test('a wrong type gives no id, instead of another one', () => {
+  expect(() => memberId('http://localhost:2380' as never, 'token')).toThrow(TypeError)
+  expect(() => memberId(['http://localhost:2380'], undefined as never)).toThrow(TypeError)
+  expect(() => clusterId(['10'] as never)).toThrow(TypeError)
+  expect(() => nodeIdOf('10' as never)).toThrow(TypeError)
+  expect(() => memberIdOf(10n as never)).toThrow(TypeError)
+})
