@@ -218,7 +218,7 @@ describe.each(TARGETS)('$name', (target) => {
     })
   })
 
-  if (target.name !== 'in-process') {
+  describe.each(target.name === 'in-process' ? [] : ['behind a proxy'])('%s', () => {
     test('repeats a read whose answer was lost, and never a write', async () => {
       await etcd.put('lost', 'first value')
       cluster.proxies[0]!.dropAnswerWith('first value')
@@ -259,7 +259,7 @@ describe.each(TARGETS)('$name', (target) => {
         },
       ])
     })
-  }
+  })
 
   test('manages users and roles, and logs in again when tokens expire', async () => {
     const [root, app] = [

@@ -111,12 +111,16 @@ export class Attempts implements Disposable {
   }
 
   /** Opens a stream, which lasts until `recover` or the end. Its failures are for `recover`. */
-  async open<P extends Path>(path: P, first?: Request<P>): Promise<OpenStream<P>> {
+  async open<P extends Path>(
+    path: P,
+    first?: Request<P>,
+    { mayFragment = false }: { readonly mayFragment?: boolean } = {},
+  ): Promise<OpenStream<P>> {
     const method = methodOf(path)
     let route!: Pick<OpenStream<P>, 'connection' | 'metadata'>
     const stream = await this.#start(path, traitsOf(path, first ?? {}), (connection, metadata) => {
       route = { connection, metadata }
-      return connection.open(method, metadata)
+      return connection.open(method, metadata, mayFragment)
     })
     const send = (request: Request<P>): void => stream.send(method.requests.encode(request))
     if (first !== undefined) send(first)

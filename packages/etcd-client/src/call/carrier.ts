@@ -22,7 +22,8 @@ export interface Connection {
   readonly endpoint: string
   /** Sends one request for one response, also to a duplex method. */
   call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall
-  open(method: Method, metadata: Metadata): Stream
+  /** With `mayFragment`, the carrier may deliver a long watch response as fragments. */
+  open(method: Method, metadata: Metadata, mayFragment?: boolean): Stream
   /** Asks the carrier to take later calls elsewhere. Calls in progress go on. */
   abandon(): void
 }

@@ -5,7 +5,7 @@ import { canceled, EtcdError } from '@coracle/etcd-protocol/errors'
 import { NotSentError, type PendingCall, type Stream } from '../call/carrier.ts'
 import type { Method } from '../call/methods.ts'
 import { reasonOf } from './dial.ts'
-import { Deframer, framed } from './framing.ts'
+import { Deframer, framed, type Split } from './framing.ts'
 import { type Status, statusOfHeaders, statusOfTrailers } from './status.ts'
 
 export interface ExchangeOwner {
@@ -23,12 +23,18 @@ export abstract class Exchange {
   protected readonly stream: ClientHttp2Stream
   readonly #method: Method
   readonly #owner: ExchangeOwner
-  readonly #deframer = new Deframer()
+  readonly #deframer: Deframer
   #status: Status
   #isFinished = false
 
-  constructor(stream: ClientHttp2Stream, method: Method, owner: ExchangeOwner) {
+  constructor(
+    stream: ClientHttp2Stream,
+    method: Method,
+    owner: ExchangeOwner,
+    split: Split | null = null,
+  ) {
     this.id = stream.id ?? 0
+    this.#deframer = new Deframer(split)
     this.stream = stream
     this.#method = method
     this.#owner = owner
@@ -139,8 +145,13 @@ export class StreamExchange extends Exchange implements Stream {
   #result: Status
   #wake = (): void => {}
 
-  constructor(stream: ClientHttp2Stream, method: Method, owner: ExchangeOwner) {
-    super(stream, method, owner)
+  constructor(
+    stream: ClientHttp2Stream,
+    method: Method,
+    owner: ExchangeOwner,
+    split: Split | null,
+  ) {
+    super(stream, method, owner, split)
     this.isEndless = method.kind === 'duplex'
   }
 

@@ -16,6 +16,7 @@ import type { Endpoint } from './endpoint.ts'
 import { type Exchange, type ExchangeOwner, StreamExchange, UnaryExchange } from './exchange.ts'
 import { Liveness } from './liveness.ts'
 import type { NetworkSettings } from './options.ts'
+import { splitWatchResponse } from './watch-fragments.ts'
 
 interface Listener {
   /** The endpoint should be left. */
@@ -68,8 +69,9 @@ export class Http2Connection implements Connection, ExchangeOwner {
     return this.#track(new UnaryExchange(this.#request(method, metadata), method, this, request))
   }
 
-  open(method: Method, metadata: Metadata): Stream {
-    return this.#track(new StreamExchange(this.#request(method, metadata), method, this))
+  open(method: Method, metadata: Metadata, mayFragment = false): Stream {
+    const split = mayFragment ? splitWatchResponse : null
+    return this.#track(new StreamExchange(this.#request(method, metadata), method, this, split))
   }
 
   abandon(): void {
@@ -130,19 +132,16 @@ export class Http2Connection implements Connection, ExchangeOwner {
   #tick(): void {
     if (this.#exchanges.size === 0 || this.#session.destroyed) return
     const exchanges = [...this.#exchanges]
+    const isCallWaiting = exchanges.some(({ isAnswered }) => !isAnswered)
+    const step = this.#liveness.tick(this.#socket.bytesRead, isCallWaiting)
+    if (step === 'wait') return
     if (this.#session.closed) {
-      // After GOAWAY, Node sends no PING. Streams without an end move to where silence is noticed.
+      // After GOAWAY, Node sends no PING. Streams without an end move to where they can have one.
       for (const exchange of exchanges)
-        if (exchange.isEndless) exchange.finish(this.#lost('the other side is closing it'))
-      return
-    }
-    const step = this.#liveness.tick(
-      this.#socket.bytesRead,
-      exchanges.some(({ isAnswered }) => !isAnswered),
-    )
+        if (exchange.isEndless) exchange.finish(this.#lost('silent after its GOAWAY'))
+    } else if (step === 'dead') this.#lose('no answer to a PING')
     // Any byte counts as the answer.
-    if (step === 'ping') this.#session.ping(() => {})
-    if (step === 'dead') this.#lose('no answer to a PING')
+    else this.#session.ping(() => {})
   }
 
   #lose(reason: string): void {

@@ -27,6 +27,11 @@ export interface WatchOptions extends CallOptions {
   readonly previous?: boolean | undefined
   /** Receive events of this type only. Default: both. */
   readonly only?: 'put' | 'delete' | undefined
+  /**
+   * Ask the member to fragment long responses, for a proxy that limits the size of messages. With many
+   * small events, this costs etcd much CPU. Default: false.
+   */
+  readonly fragment?: boolean | undefined
   /** An idle watch asks for the member's revision this often, in milliseconds. Default 5,000. */
   readonly progressIntervalMs?: number | undefined
 }
@@ -60,13 +65,15 @@ const { NOPUT, NODELETE } = WatchCreateRequest_FilterType
 
 function planOf(keys: Keys, options: WatchOptions): Plan {
   checkCallOptions(options)
+  if ('revision' in options && !('startRevision' in options))
+    throw new TypeError('unknown option revision: use startRevision')
   const { startRevision = 0, previous, only, progressIntervalMs = 5_000 } = options
   return {
     request: {
       ...intervalOf(keys),
       prev_kv: flag('previous', previous),
       filters: only === undefined ? [] : [choice('only', only, { put: NODELETE, delete: NOPUT })],
-      fragment: true,
+      fragment: flag('fragment', options.fragment),
       progress_notify: true,
     },
     startRevision: integer('startRevision', startRevision),
@@ -117,9 +124,7 @@ class Watch {
   async #nextBatch(attempts: Attempts): Promise<WatchBatch> {
     for (;;) {
       try {
-        this.#stream ??= await attempts.open('etcdserverpb.Watch/Watch', {
-          create_request: { ...this.#plan.request, start_revision: this.#cursor.next },
-        })
+        this.#stream ??= await this.#open(attempts)
         const response = await this.#receive(this.#stream)
         if (response.created) {
           await this.#checkHistory(response, attempts)
@@ -133,6 +138,11 @@ class Watch {
         await attempts.recover(error)
       }
     }
+  }
+
+  #open(attempts: Attempts): Promise<WatchStream> {
+    const create_request = { ...this.#plan.request, start_revision: this.#cursor.next }
+    return attempts.open('etcdserverpb.Watch/Watch', { create_request }, { mayFragment: true })
   }
 
   async #receive(stream: WatchStream): Promise<WatchResponse> {

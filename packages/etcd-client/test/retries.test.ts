@@ -1,0 +1,135 @@
+import { getEventListeners } from 'node:events'
+import * as errors from '@coracle/etcd-protocol/errors'
+import { describe, expect, test, vi } from 'vitest'
+import { NotSentError } from '../src/carrier.ts'
+import { Code, type EtcdClient } from '../src/index.ts'
+import { scripted, settled } from './scripted.ts'
+
+type Call = (etcd: EtcdClient) => Promise<unknown>
+
+const READS: Call[] = [(etcd) => etcd.get('k'), (etcd) => etcd.txn({ success: [{ get: 'k' }] })]
+const WRITES: Call[] = [
+  (etcd) => etcd.put('k', ''),
+  (etcd) => etcd.delete('k'),
+  (etcd) => etcd.txn({ failure: [{ txn: { success: [{ delete: 'k' }] } }] }),
+]
+
+test.each([
+  [new NotSentError('never sent'), 'next endpoint', 'next endpoint'],
+  [errors.noLeader, 'next endpoint', 'next endpoint'],
+  [errors.notSupportedForLearner, 'next endpoint', 'next endpoint'],
+  [errors.tooManyRequests, 'again', 'again'],
+  [errors.timeout, 'next endpoint', 'unknown'],
+  [errors.leaderChanged, 'next endpoint', 'unknown'],
+  [errors.stopped, 'next endpoint', 'unknown'],
+  [errors.noSpace, 'not-applied', 'unknown'],
+  [new errors.EtcdError(Code.INTERNAL, 'something new'), 'not-applied', 'unknown'],
+  [errors.permissionDenied, 'not-applied', 'not-applied'],
+  [errors.compacted, 'not-applied', 'not-applied'],
+  [errors.invalidAuthToken, 'not-applied', 'not-applied'],
+])('after %s, a read: %s, a write: %s', async (error, ofReads, ofWrites) => {
+  const { etcd, calls, next } = scripted()
+  for (const call of [...READS, ...WRITES]) {
+    const result = settled(call(etcd))
+    const first = await next()
+    await first.answer(error)
+    const expected = READS.includes(call) ? ofReads : ofWrites
+    if (calls.at(-1) === first) {
+      expect(await result).toMatchObject({
+        code: error.code,
+        message: error.message,
+        outcome: expected,
+      })
+      continue
+    }
+    const second = await next()
+    await second.answer({})
+    expect(second.endpoint === first.endpoint ? 'again' : 'next endpoint').toBe(expected)
+    expect(await result).not.toBeInstanceOf(Error)
+  }
+})
+
+describe('the deadline', () => {
+  test('leaves an unanswered write unknown, cancels it, and moves on to the next endpoint', async () => {
+    const { etcd, next } = scripted()
+    const put = settled(etcd.put('k', ''))
+    await vi.advanceTimersByTimeAsync(10_000)
+    expect(await put).toMatchObject({
+      code: Code.DEADLINE_EXCEEDED,
+      outcome: 'unknown',
+      endpoint: 'member0',
+    })
+    expect(await next()).toMatchObject({ isCanceled: true, metadata: { hasleader: 'true' } })
+    const status = etcd.status()
+    const call = await next()
+    expect([call.endpoint, call.metadata]).toEqual([1, {}])
+    await Promise.all([call.answer({}), status])
+  })
+
+  test.each<[string, Call]>([
+    ['a put', (etcd) => etcd.put('k', '')],
+    ['a lock', (etcd) => etcd.raw.call('v3lockpb.Lock/Lock')],
+  ])('ends the retries of %s, which back off, with the last refusal', async (_, call) => {
+    const { etcd, calls, next } = scripted()
+    const result = settled(call(etcd))
+    await expect(async () => {
+      while (calls.length < 50) await (await next()).answer(errors.noLeader)
+    }).rejects.toThrow('no further call')
+    expect(await result).toMatchObject({ message: errors.noLeader.message, outcome: 'not-applied' })
+  })
+
+  test.each<[string, Call]>([
+    ['a lock that waits', (etcd) => etcd.raw.call('v3lockpb.Lock/Lock')],
+    ['Infinity', (etcd) => etcd.put('k', '', { timeoutMs: Infinity })],
+  ])('never comes for %s, but the end of the client does', async (_, call) => {
+    const { etcd } = scripted()
+    const result = settled(call(etcd))
+    await vi.advanceTimersByTimeAsync(2 ** 33)
+    await etcd.close()
+    expect(await result).toMatchObject({ code: Code.CANCELLED, outcome: 'unknown' })
+    expect(await settled(call(etcd))).toMatchObject({
+      code: Code.CANCELLED,
+      outcome: 'not-applied',
+    })
+  })
+})
+
+test('calls share one listener on a signal, and reject with its reason', async () => {
+  const { etcd, calls } = scripted()
+  const stop = new AbortController()
+  const gets = Array.from({ length: 20 }, () => settled(etcd.get('k', { signal: stop.signal })))
+  expect(getEventListeners(stop.signal, 'abort')).toHaveLength(1)
+  stop.abort('enough')
+  expect(new Set(await Promise.all(gets))).toEqual(new Set(['enough']))
+  expect([
+    getEventListeners(stop.signal, 'abort'),
+    calls.every(({ isCanceled }) => isCanceled),
+  ]).toEqual([[], true])
+})
+
+test('calls share one login, and a late refusal does not discard the new token', async () => {
+  const { etcd, calls, next } = scripted({ user: { name: 'app', password: 'secret' } })
+  const puts = Promise.all([etcd.put('a', ''), etcd.put('b', '')])
+  await (await next()).answer({ token: 'old' })
+  const [a, b] = [await next(), await next()]
+  await a.answer(errors.invalidAuthToken)
+  await (await next()).answer({ token: 'new' })
+  await (await next()).answer({})
+  await b.answer(errors.authOldRevision)
+  await (await next()).answer({})
+  expect(calls.map(({ name, metadata }) => metadata['token'] ?? name).join(' ')).toBe(
+    'Authenticate old old Authenticate new new',
+  )
+  await puts
+})
+
+test('a snapshot starts again only before its first bytes', async () => {
+  const { etcd, next } = scripted()
+  const chunks = etcd.snapshot()[Symbol.asyncIterator]()
+  const second = settled(chunks.next().then(() => chunks.next()))
+  await (await next()).answer(errors.stopped)
+  const again = await next()
+  await again.answer({ blob: Uint8Array.of(1) })
+  await again.answer(errors.stopped)
+  expect(await second).toMatchObject({ code: Code.UNAVAILABLE })
+})

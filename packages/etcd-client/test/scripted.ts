@@ -1,0 +1,103 @@
+/** A client whose members are played by the test, on fake timers. */
+import { complete } from '@coracle/etcd-protocol'
+import { onTestFinished, vi } from 'vitest'
+import { clientOver, type Connection, type Metadata, type Method } from '../src/carrier.ts'
+import type { ClientOptions, EtcdClient } from '../src/index.ts'
+
+export interface SeenCall {
+  /** Without its service: `Put`. */
+  readonly name: string
+  /** Counts up whenever the client abandons a connection. */
+  readonly endpoint: number
+  readonly metadata: Metadata
+  readonly requests: object[]
+  isCanceled: boolean
+  /** Sends a response or fails the call, and lets the client react. */
+  answer(response: object): Promise<void>
+}
+
+export interface Script {
+  readonly etcd: EtcdClient
+  readonly calls: readonly SeenCall[]
+  /** The next call that the client makes; time passes until then. */
+  next(): Promise<SeenCall>
+}
+
+export function scripted(options: ClientOptions = {}): Script {
+  vi.useFakeTimers()
+  const calls: SeenCall[] = []
+  const connectionTo = (endpoint: number): Connection => {
+    const open = (method: Method, metadata: Metadata) => {
+      const { call, stream } = scriptedCall(method, { endpoint, metadata })
+      calls.push(call)
+      return stream
+    }
+    return {
+      endpoint: `member${endpoint}`,
+      open,
+      call(method, request, metadata) {
+        const { send, next, cancel } = open(method, metadata)
+        send(request)
+        return { response: next(), cancel }
+      },
+      abandon: () => (current = connectionTo(endpoint + 1)),
+    }
+  }
+  let current = connectionTo(0)
+  const etcd = clientOver(
+    { endpoint: 'members', ready: () => current, async connect() {}, async close() {} },
+    options,
+  )
+  onTestFinished(async ({ expect }) => {
+    await etcd.close()
+    await vi.advanceTimersByTimeAsync(0)
+    const timers = vi.getTimerCount()
+    vi.useRealTimers()
+    expect(timers, 'timers that outlive the client').toBe(0)
+  })
+  let taken = 0
+  return {
+    etcd,
+    calls,
+    async next() {
+      await vi.advanceTimersByTimeAsync(0)
+      for (let timers = 0; taken === calls.length; timers++) {
+        if (timers === 100) throw new Error('the client makes no further call')
+        await vi.advanceTimersToNextTimerAsync()
+      }
+      return calls[taken++]!
+    },
+  }
+}
+
+function scriptedCall(method: Method, route: Pick<SeenCall, 'endpoint' | 'metadata'>) {
+  const answers: object[] = []
+  let wake = (): void => {}
+  const call: SeenCall = {
+    ...route,
+    name: method.route.split('/')[2]!,
+    requests: [],
+    isCanceled: false,
+    async answer(response) {
+      answers.push(response)
+      wake()
+      await vi.advanceTimersByTimeAsync(0)
+    },
+  }
+  const stream = {
+    send: (request: Uint8Array) => call.requests.push(method.requests.decode(request)),
+    async next() {
+      if (answers.length === 0) await new Promise<void>((resolve) => (wake = resolve))
+      const answer = answers.shift()!
+      if (answer instanceof Error) throw answer
+      return complete(method.responses, answer)
+    },
+    cancel: () => (call.isCanceled = true),
+  }
+  return { call, stream }
+}
+
+/** The value or the error, so that a rejection may come before the test looks. */
+export function settled(promise: Promise<unknown>): Promise<unknown> {
+  return promise.catch((error: unknown) => error)
+}

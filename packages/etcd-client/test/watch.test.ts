@@ -1,0 +1,142 @@
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import * as errors from '@coracle/etcd-protocol/errors'
+import type { WatchRequest } from '@coracle/etcd-protocol/wire'
+import { describe, expect, test, vi } from 'vitest'
+import { Code } from '../src/index.ts'
+import { scripted, type SeenCall, settled } from './scripted.ts'
+
+const at = (revision: number, cluster_id = 1) => ({ header: { revision, cluster_id } })
+const created = (revision: number, cluster?: number) => ({
+  ...at(revision, cluster),
+  created: true,
+})
+const events = (...revisions: number[]) => ({
+  events: revisions.map((mod_revision) => ({ kv: { mod_revision } })),
+})
+const startOf = ({ requests }: SeenCall): number =>
+  toSafeInteger((requests[0] as WatchRequest).create_request?.start_revision)
+
+/** A watch "from now" that was created at revision 10. */
+async function watching() {
+  const script = scripted()
+  const seen: number[] = []
+  const follow = async (): Promise<void> => {
+    for await (const { pair } of script.etcd.watch('k')) seen.push(pair.modRevision)
+  }
+  const ended = settled(follow())
+  const stream = await script.next()
+  await stream.answer(created(10))
+  const reconnect = (lost: SeenCall): Promise<SeenCall> =>
+    lost.answer(errors.stopped).then(script.next)
+  return { ...script, seen, ended, stream, reconnect }
+}
+
+test.each([
+  ['its creation', [], 11, []],
+  ['its last event, whatever the header says', [{ ...at(90), ...events(12, 14) }], 15, [12, 14]],
+  ['progress', [at(2 ** 40)], 2 ** 40 + 1, []],
+  ['its last event, if progress is behind', [events(20), at(15)], 21, [20]],
+  [
+    'the last whole revision of fragments',
+    [{ ...events(12, 13), fragment: true }, { ...events(13), fragment: true }, at(30)],
+    13,
+    [12],
+  ],
+  [
+    'a revision in several fragments',
+    [{ ...events(13), fragment: true }, events(13)],
+    14,
+    [13, 13],
+  ],
+])('a watch resumes after %s', async (_, responses, start, delivered) => {
+  const { stream, reconnect, seen } = await watching()
+  for (const response of responses) await stream.answer(response)
+  const second = await reconnect(stream)
+  await second.answer(created(2 ** 41))
+  const third = await reconnect(second)
+  await third.answer(created(2 ** 41))
+  await third.answer(events(start))
+  expect([startOf(second), startOf(third), seen]).toEqual([start, start, [...delivered, start]])
+})
+
+test.each([
+  ['3.4.30', false],
+  ['3.4.31', true],
+  ['3.5.12', false],
+  ['3.5.13', true],
+  ['3.6.0', true],
+])('an idle watch asks etcd %s for progress: %s', async (version, asks) => {
+  const { stream, next } = await watching()
+  await (await next()).answer({ version })
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect(stream.requests).toHaveLength(asks ? 4 : 1)
+})
+
+test.each([
+  ['throws in another cluster', created(50, 2), null, { code: Code.ABORTED }],
+  ['throws after a restore', created(5), at(6), { code: Code.ABORTED }],
+  ['goes on at a member that lags', created(5), at(10), undefined],
+])('a resumed watch %s', async (_, creation, read, error) => {
+  const { etcd, stream, reconnect, next, ended } = await watching()
+  await (await reconnect(stream)).answer(creation)
+  if (read !== null) await (await next()).answer(read)
+  await etcd.close()
+  expect([await ended]).toMatchObject([error])
+})
+
+test('the timeout applies to the creation of a watch, and not to its resumption', async () => {
+  const { etcd, stream, next, seen } = await watching()
+  await stream.answer(errors.stopped)
+  for (let failures = 0; failures < 100; failures++) await (await next()).answer(errors.noLeader)
+  const resumed = await next()
+  for (const response of [created(11), events(11)]) await resumed.answer(response)
+  const unanswered = settled(etcd.watch('k')[Symbol.asyncIterator]().next())
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect([seen, await unanswered]).toMatchObject([[11], { code: Code.DEADLINE_EXCEEDED }])
+})
+
+test('leaving a watch ends a pending read, and its stream', async () => {
+  const { etcd, next } = scripted()
+  const watch = etcd.watch('k')[Symbol.asyncIterator]()
+  const pending = watch.next()
+  const stream = await next()
+  await watch.return?.()
+  expect([(await pending).done, stream.isCanceled]).toEqual([true, true])
+})
+
+describe('a mirror', () => {
+  const pair = (key: number, value: number) => ({
+    key: Uint8Array.of(key),
+    value: Uint8Array.of(value),
+    mod_revision: 2,
+  })
+
+  test('tells binary keys apart, and follows into another history', async () => {
+    const { etcd, next } = scripted()
+    const starting = etcd.mirror({ prefix: '' })
+    await (await next()).answer({ ...at(10), kvs: [pair(0xfe, 1), pair(0xff, 1)] })
+    const mirror = await starting
+    expect([...mirror.pairs.keys()]).toEqual(['\udcfe', '\udcff'])
+    const stream = await next()
+    for (const response of [created(10), errors.stopped]) await stream.answer(response)
+    await (await next()).answer(created(3, 2))
+    await (await next()).answer({ ...at(3, 2), kvs: [pair(0xfe, 9)], more: true })
+    await (await next()).answer(errors.compacted)
+    expect(mirror.revision).toBe(10)
+    await (await next()).answer({ ...at(4, 2), kvs: [pair(0xff, 7)] })
+    expect([
+      [...mirror.pairs.values()].map(({ value }) => value[0]),
+      startOf(await next()),
+    ]).toEqual([[7], 5])
+  })
+
+  test('ends with the error of its listener, and tells those who wait', async () => {
+    const { etcd, next } = scripted()
+    const starting = etcd.mirror('k', { onChange: ({ events }) => events[0]?.pair.json() })
+    await (await next()).answer(at(10))
+    const waiting = settled((await starting).reached(20))
+    const stream = await next()
+    for (const response of [created(10), events(11)]) await stream.answer(response)
+    expect([await waiting, stream.isCanceled]).toEqual([expect.any(SyntaxError), true])
+  })
+})
