@@ -49,6 +49,14 @@ test.each([
   }
 })
 
+test('without retries, a call fails with the first refusal', async () => {
+  const { etcd, calls, next } = scripted()
+  const put = settled(etcd.put('k', '', { retry: false }))
+  await (await next()).answer(errors.notSupportedForLearner)
+  expect(calls).toHaveLength(1)
+  expect(await put).toMatchObject({ code: Code.FAILED_PRECONDITION, outcome: 'not-applied' })
+})
+
 describe('the deadline', () => {
   test('leaves an unanswered write unknown, cancels it, and moves on to the next endpoint', async () => {
     const { etcd, next } = scripted()

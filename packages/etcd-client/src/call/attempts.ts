@@ -218,7 +218,8 @@ export class Attempts implements Disposable {
     if (failure.outcome === 'unknown' && traits.effect === 'write') return false
     if (connection === null) return this.#waitForReady
     const { remedy } = verdictOf(failure)
-    return remedy === 'login' ? this.#login !== null : remedy !== 'none'
+    if (remedy === 'login') return this.#login !== null
+    return remedy !== 'none' && this.#options.retry !== false
   }
 
   async #sleep(delayMs: number): Promise<void> {

@@ -12,6 +12,8 @@ export interface CallOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined
   /** If false, the call fails as soon as no endpoint can be reached. Default: the client's. */
   readonly waitForReady?: boolean | undefined
+  /** If false, the call fails with the first failure at a member, except for an expired token. Default true. */
+  readonly retry?: boolean | undefined
 }
 
 export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
@@ -19,6 +21,7 @@ export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
   'timeoutMs',
   'metadata',
   'waitForReady',
+  'retry',
 ]
 
 export interface User {
@@ -108,6 +111,7 @@ export function checkCallOptions(options: CallOptions): void {
   if (timeoutMs !== undefined) positive('timeoutMs', timeoutMs)
   if (metadata !== undefined) checkMetadata(metadata)
   flag('waitForReady', waitForReady)
+  flag('retry', options.retry)
 }
 
 function checkMetadata(metadata: Metadata): void {
