@@ -181,6 +181,9 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
       '@coracle/etcd-protocol':
         specifier: workspace:*
         version: link:../../packages/etcd-protocol
@@ -202,6 +205,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
 
   apps/chaos:
     dependencies:

@@ -1,3 +1,4 @@
+import { benchClient } from './client.ts'
 import { benchCapacity, benchEtcd, benchScale } from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
@@ -10,6 +11,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   log: benchGrowingLog,
   node: benchInProcess,
   simulation: benchSimulation,
+  client: benchClient,
   etcd: benchEtcd,
   capacity: benchCapacity,
   scale: benchScale,
