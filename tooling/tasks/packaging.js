@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { atHome, SERVER_WAYS, tryLibraries, tryServer } from './installations.js'
 import { packAll } from './pack.js'
+import { tryRecipes } from './recipes.js'
 import { bin, run } from './steps.js'
 
 const { values } = parseArgs({ options: { all: { type: 'boolean', default: false } } })
@@ -24,6 +25,7 @@ try {
   await mustSucceed(['tooling/tasks/api.js'])
   await atHome(async (home) => {
     await mustInstall('npm install LIBRARIES', () => tryLibraries(libraries, home))
+    await mustInstall('the recipes for Vitest and Jest', () => tryRecipes(libraries, home))
     const packed = { archive: server, clone: process.cwd() }
     for (const way of SERVER_WAYS.filter(({ isRare = false }) => values.all || !isRare))
       await mustInstall(way.name, () => tryServer(way, home, packed))

@@ -189,7 +189,7 @@ describe('the server', () => {
   })
 })
 
-describe('the example in both READMEs', () => {
+describe('the example in the README of the repository', () => {
   afterEach(() => {
     vi.restoreAllMocks()
   })
@@ -197,8 +197,7 @@ describe('the example in both READMEs', () => {
   test('is the program that runs here', async () => {
     const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
     const program = read('embedded-example.ts').replace('../src/index.ts', '@coracle/etcd-api')
-    for (const readme of ['../README.md', '../../../README.md'])
-      expect(read(readme)).toContain(program)
+    expect(read('../../../README.md')).toContain(program)
     const log = vi.spyOn(console, 'log').mockImplementation(() => {})
     await import('./embedded-example.ts')
     expect(log.mock.calls).toEqual([['hello']])
