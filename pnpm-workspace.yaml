@@ -11,16 +11,21 @@ catalog:
   '@microsoft/api-extractor': ^7.61.0
   '@peculiar/asn1-schema': ^3.1.0
   '@peculiar/asn1-x509': ^3.1.0
+  '@preact/signals': ^2.12.0
+  '@types/d3-hierarchy': ^3.1.7
   '@types/node': ^20.19.0
   '@types/ws': ^8.18.1
   '@types/yauzl': ^2.10.3
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
   '@typescript/native': npm:typescript@7.0.2
+  axe-core: ^4.14.1
   bcryptjs: ^3.0.3
   cborg: ^6.2.1
   classic-level: ^3.0.0
   commander: ^14.0.3
   croner: ^11.2.0
+  d3-hierarchy: ^3.1.3
+  diff: ^10.0.1
   dockerfile-ast: ^0.7.1
   esbuild: ^0.27.7
   etcd3: ^1.1.2
@@ -33,6 +38,8 @@ catalog:
   oxlint-tsgolint: 7.0.2007
   picocolors: ^1.1.1
   pino: ^10.4.0
+  playwright-core: ^1.66.1
+  preact: ^11.3.0
   prom-client: ^15.1.3
   protobufjs: ^8.8.1
   protobufjs-cli: ^2.7.1
@@ -40,6 +47,7 @@ catalog:
   tsup: ^8.5.1
   turbo: ^2.11.11
   typescript: npm:@typescript/typescript6@6.0.2
+  uplot: ^1.6.32
   vitest: ^4.1.12
   ws: ^8.23.0
   yaml: ^2.9.1

@@ -36,7 +36,13 @@ const { metafile } = await build({
   },
   metafile: true,
 })
-writeFileSync(join(here, 'dist/THIRD-PARTY-LICENSES'), licenses())
+// By its path, like the packages: an install from git has no links within the workspace.
+const { buildConsole } = await import(new URL('../console/build.js', import.meta.url).href)
+const ofConsole = await buildConsole(join(here, 'dist/console'))
+writeFileSync(
+  join(here, 'dist/THIRD-PARTY-LICENSES'),
+  licenses([...Object.keys(metafile.inputs), ...ofConsole.map((file) => `../console/${file}`)]),
+)
 
 /**
  * Loads `node:http` by `require`. An `import` evaluates all exports, and with them Node's `fetch`: a tenth of a
@@ -69,8 +75,8 @@ function sourcesOfWorkspace() {
 }
 
 /** The terms of everything that others wrote and that is bundled. */
-function licenses() {
-  const folders = Object.keys(metafile.inputs).flatMap(
+function licenses(files) {
+  const folders = files.flatMap(
     (file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
   )
   const texts = [...new Set(folders)].map((folder) => {

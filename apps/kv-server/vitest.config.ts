@@ -1,7 +1,10 @@
 import { patience, shared } from '@coracle/tooling-vitest'
-import { defineProject } from 'vitest/config'
+import { defaultExclude, defineProject } from 'vitest/config'
+
+/** They need Chromium. */
+const browserTests = process.env['BROWSER_TESTS'] ? [] : ['**/*.browser.test.ts']
 
 export default defineProject({
   ...shared,
-  test: { name: 'kv-server', ...patience },
+  test: { name: 'kv-server', ...patience, exclude: [...defaultExclude, ...browserTests] },
 })

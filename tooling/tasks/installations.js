@@ -136,7 +136,7 @@ export async function tryServer({ install }, { home, env }, packed) {
   }
 }
 
-/** A key that is written at one member is read at another, and passwords are hashed. */
+/** A key that is written at one member is read at another, passwords are hashed, and the console is there. */
 async function useCluster([first, second, third], ended) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   const isOver = ended.then(() => {
@@ -151,6 +151,9 @@ async function useCluster([first, second, third], ended) {
   if (Buffer.from(kvs[0].value, 'base64').toString() !== 'hello')
     throw new Error('what was written is not read')
   await call(third, 'auth/user/add', { name: 'somebody', password: 'secret' })
+  const page = await fetch(`http://127.0.0.1:${first}/console/main.js`)
+  if (!(await page.text()).includes('Coracle') || !page.ok)
+    throw new Error('the console is missing')
   await askByEtcdctl(first)
 }
 

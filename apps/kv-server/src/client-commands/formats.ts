@@ -9,7 +9,8 @@ import {
   toUnsigned,
 } from '@coracle/etcd-protocol'
 import type { KeyValue, ResponseHeader } from '@coracle/etcd-protocol/wire'
-import { goQuoted, hexEscaped } from './escapes.ts'
+import { goQuoted, hexEscaped } from '../text/escapes.ts'
+import { hexId } from '../text/ids.ts'
 
 export type Format = 'simple' | 'json' | 'fields' | 'table'
 
@@ -89,8 +90,4 @@ export function pairFields(pair: KeyValue, { hex }: Style, prefix = ''): readonl
     Lease: hex ? hexId(pair.lease).padStart(16, '0') : toBigInt(pair.lease),
   }
   return fieldLines(fields, prefix)
-}
-
-export function hexId(id: Int64 | undefined): string {
-  return toUnsigned(id).toString(16)
 }

@@ -1,6 +1,6 @@
 /** Standard output. A pipe gets the bytes as they are; a terminal gets no control characters. */
 import type { Bytes } from '@coracle/etcd-client'
-import { printable } from './escapes.ts'
+import { printable } from '../text/escapes.ts'
 
 const BATCH_BYTES = 64 * 1024
 const NEWLINE = Buffer.from('\n')

@@ -9,7 +9,9 @@ import {
   type ConnectionFlags,
   openClient,
 } from './connection.ts'
+import { consoleCommand } from './console.ts'
 import { del } from './del.ts'
+import { du } from './du.ts'
 import { describeFailure } from './failure.ts'
 import { parseFlags, toggle, withVariable } from './flags.ts'
 import type { Style } from './formats.ts'
@@ -33,6 +35,8 @@ const COMMANDS: ReadonlyMap<string, ClientCommand> = new Map(
     watch,
     lock,
     status,
+    du,
+    console: consoleCommand,
     'member list': memberList,
     'member add': memberAdd,
     'member promote': memberPromote,

@@ -1,9 +1,9 @@
 /** `coracle status`. */
 import { tableOf } from '../command-line/table.ts'
-import { diagnose, type Finding } from '../console/diagnosis.ts'
-import { formatBytes } from '../console/units.ts'
+import { diagnose, type Finding } from '../health/diagnosis.ts'
+import { ClusterClients, survey, type Survey, type SurveyedMember } from '../health/survey.ts'
+import { formatBytes } from '../text/units.ts'
 import type { ClientCommand } from './client-command.ts'
-import { clusterFacts, type Survey, type SurveyedMember } from './cluster-facts.ts'
 import { print } from './output.ts'
 
 const TITLES = ['NAME', 'ID', 'CLIENT URLS', 'ROLE', 'VERSION', 'SIZE', 'TERM', 'REVISION']
@@ -13,7 +13,8 @@ export const status: ClientCommand = {
     'Asks every member, and says what is wrong and what to do. Exits with 1 if a finding is critical.',
   formats: ['json', 'table'],
   async run({ clientOptions, flags }) {
-    const facts = await clusterFacts(clientOptions)
+    await using clients = new ClusterClients(clientOptions)
+    const facts = await survey(clients)
     const findings = diagnose(facts)
     if (flags.writeOut === 'json') await print([JSON.stringify({ ...facts, findings })])
     else await print(linesOf(facts, findings))

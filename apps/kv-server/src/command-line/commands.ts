@@ -24,6 +24,8 @@ export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
     lock: ofClient('lock'),
     member: ofClient('member'),
     status: ofClient('status'),
+    du: ofClient('du'),
+    console: ofClient('console'),
     snapshot: ofClient('snapshot'),
   }),
 )

@@ -75,6 +75,8 @@ export interface ServerConfig extends Beginning, Security {
   /** The common name of a client's certificate is a user's name. */
   readonly clientCertAuth: boolean
   readonly jsonGateway: boolean
+  readonly statistics: boolean
+  readonly servesConsole: boolean
   readonly corsOrigins: readonly string[]
   readonly hostWhitelist: readonly string[]
   readonly peerTransport: 'tcp' | 'grpc'
@@ -167,6 +169,9 @@ export function resolveConfig(
     bcryptCost: settings['bcrypt-cost'],
     clientCertAuth: settings['client-cert-auth'],
     jsonGateway: settings['enable-grpc-gateway'],
+    statistics: settings['enable-console'],
+    // Who has turned off the gateway wants no access to keys over HTTP.
+    servesConsole: settings['enable-console'] && settings['enable-grpc-gateway'],
     corsOrigins: list(settings.cors),
     hostWhitelist: list(settings['host-whitelist']),
     peerTransport: settings['peer-transport'],

@@ -26,6 +26,7 @@ const USAGE = `[flags]                one member of a distributed key-value stor
        coracle cluster [flags]        a local cluster of three members, for development
        coracle get|put|del|watch      reads and writes keys, with the flags of etcdctl
        coracle status|member|lock     checks a cluster, changes its members, runs a program under a lock
+       coracle console|du             shows a cluster in the browser, or what fills its database
        coracle snapshot <command>     saves, inspects or restores a backup
        coracle migrate [flags]        moves data and clients from etcd, or back
        coracle repair [flags]         replaces a corrupted state by that of another member`

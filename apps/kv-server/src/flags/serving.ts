@@ -23,6 +23,7 @@ export interface ServingSettings {
   readonly 'auth-token-ttl': number
   readonly 'bcrypt-cost': number
   readonly 'enable-grpc-gateway': boolean
+  readonly 'enable-console': boolean
   readonly cors: string
   readonly 'host-whitelist': string
 }
@@ -86,6 +87,7 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
     'cost of password hashes; each step doubles the time',
   ),
   'enable-grpc-gateway': onOff(true, 'serve the JSON gateway'),
+  'enable-console': onOff(true, 'keep statistics, and serve /console beside the JSON gateway'),
   cors: text('origins', '*', 'allowed CORS origins'),
   'host-whitelist': text('names', '*', 'allowed host names of HTTP requests without TLS'),
 }

@@ -182,6 +182,7 @@ ${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API, also to
   ${client} get greeting
   ${client} status
 
+The console is at ${colors.cyan(`http://${members.map(addressOf)[0]}/console`)}
 To see a failover, kill the leader (kill -9 <its PID>). Logs are in ${shortPath(dataDir)}/*.log.
 Ctrl-C stops all members. Their data is kept for the next start.
 `

@@ -6,9 +6,11 @@ import {
   etcdServer,
   type EtcdServerOptions,
 } from '@coracle/etcd-api'
+import manifest from '../../package.json' with { type: 'json' }
 import { loadAuthToken } from '../config/auth-token.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { urlOf } from '../config/urls.ts'
+import { memberConsole } from '../console/of-member.ts'
 import type { Log } from '../log/log.ts'
 import { urlsOfAddress } from '../peers/addresses.ts'
 import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
@@ -36,7 +38,7 @@ export async function serveClients(
   parts: ClientApiParts,
 ): Promise<EtcdServer> {
   const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
-  return etcdServer({
+  const server: ReturnType<typeof etcdServer> = etcdServer({
     node,
     stateMachine,
     metrics,
@@ -53,10 +55,12 @@ export async function serveClients(
         ...askingOf(config, security),
         timeoutMs: requestTimeoutMs(config),
       }).catch((error: unknown) => {
-        log.warn(
-          { error: String(error), 'leader-id': call.leader.id },
-          'failed to forward a request to the leader',
-        )
+        // An open console keeps asking a silent member, and shows the failure itself.
+        if (!call.path.startsWith('/coracle.Inspection/'))
+          log.warn(
+            { error: String(error), 'leader-id': call.leader.id },
+            'failed to forward a request to the leader',
+          )
         throw error
       }),
     ...(defragment === undefined ? {} : { defragment }),
@@ -82,6 +86,11 @@ export async function serveClients(
     listenHttp: config.listenHttp.map(urlOf),
     listenMetrics: config.listenMetrics.map(urlOf),
     jsonGateway: config.jsonGateway,
+    statistics: config.statistics,
+    serverVersion: manifest.version,
+    ...(config.servesConsole
+      ? { onHttp: memberConsole(() => server, config.maxRequestBytes) }
+      : {}),
     corsOrigins: config.corsOrigins,
     hostWhitelist: config.hostWhitelist,
     maxConcurrentStreams: config.maxConcurrentStreams,
@@ -90,6 +99,7 @@ export async function serveClients(
     keepaliveTimeoutMs: config.keepaliveTimeoutMs,
     shutdownTimeoutMs: SHUTDOWN_MS,
   })
+  return server
 }
 
 /** Options for requests to other members, with the present certificates. */

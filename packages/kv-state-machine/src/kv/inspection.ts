@@ -19,7 +19,7 @@ export interface KvUsage {
 
 export interface KvUsageByChild {
   readonly total: KvUsage
-  /** The largest first. A child is a key, or a prefix that ends with the next `/`. */
+  /** The largest first. A child is a key, or a prefix that ends with the next `/` but a leading one. */
   readonly children: readonly (KvUsage & { readonly key: Uint8Array })[]
 }
 
@@ -70,7 +70,7 @@ function* usage(view: KeysView, prefix: Key, limit: number): Task<KvUsageByChild
   }
   let steps = 0
   for (const { key, ref } of entriesBelow(view, prefix)) {
-    const name = key.slice(0, key.indexOf('/', prefix.length) + 1 || key.length)
+    const name = key.slice(0, key.indexOf('/', Math.max(prefix.length, 1)) + 1 || key.length)
     let child = children.at(-1)
     if (child?.key !== name) {
       if (children.length > limit + BATCH_SIZE) keepLargest()

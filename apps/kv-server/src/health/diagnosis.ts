@@ -1,5 +1,5 @@
 /** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
-import { formatBytes, formatCount, formatDuration } from './units.ts'
+import { formatBytes, formatCount, formatDuration } from '../text/units.ts'
 
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
@@ -23,6 +23,7 @@ export interface MemberFacts {
 export interface StatusFacts {
   readonly leaderId: string | null
   readonly term: number
+  /** 0 if the member does not tell. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeBytes: number
@@ -48,8 +49,8 @@ type Answering = MemberFacts & { readonly status: StatusFacts }
 /** Members are not asked at the same instant, so under load a smaller difference means nothing. */
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
-/** The default heartbeat interval. */
-const SLOW_FSYNC_MS = 100
+/** Two heartbeat intervals, since the figure is the bound of a bucket: up to twice the true one. */
+const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
 const SEVERITIES = ['critical', 'warning', 'ok']
 
@@ -103,7 +104,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
   for (const member of silent)
     yield warning(
       `${silence(member)} ${member.isLearner ? 'It is a learner, so the quorum is not affected.' : outlook}`,
-      `Start it, or check its network. If it is gone for good, run \`etcdctl member remove ${member.id}\` before you add another.`,
+      `Start it, or check its network. If it is gone for good, run \`coracle member remove ${member.id}\` before you add another.`,
     )
   for (const member of members.filter((each) => each.status?.leaderId === null))
     yield warning(
@@ -157,7 +158,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
   const appliedIndex = leaderOf(facts)?.status?.appliedIndex ?? 0
   for (const member of facts.members.filter(isWorking)) {
     const lag = appliedIndex - member.status.appliedIndex
-    if (lag >= LAG_ENTRIES)
+    if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
       yield warning(
         `${nameOf(member)} is ${formatCount(lag)} entries behind the leader.`,
         'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',

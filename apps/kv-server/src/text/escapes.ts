@@ -43,7 +43,8 @@ export function goQuoted(bytes: Bytes): string {
   return `"${text}"`
 }
 
-function escaped(bytes: Bytes, escape: (character: string) => string): string {
+/** `escape` sees quotes, backslashes and all but printable ASCII. What is not UTF-8 becomes `\xNN`. */
+export function escaped(bytes: Bytes, escape: (character: string) => string): string {
   return Buffer.from(bytes)
     .toString('latin1')
     .replaceAll(UNIT, (match) => {

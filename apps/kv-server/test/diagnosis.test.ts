@@ -4,7 +4,7 @@ import {
   diagnose,
   type MemberFacts,
   type StatusFacts,
-} from '../../src/console/diagnosis.ts'
+} from '../src/health/diagnosis.ts'
 
 const WELL: StatusFacts = {
   leaderId: '1',

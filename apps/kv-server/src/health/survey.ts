@@ -1,48 +1,77 @@
 /** Asks every member of a cluster for its status. Needs no quorum, except to log in. */
 import {
+  type CallOptions,
   ClientError,
   Code,
+  type EtcdClient,
   etcdClient,
   type EtcdClientOptions,
   type Member,
 } from '@coracle/etcd-client'
 import { toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import type { StatusResponse } from '@coracle/etcd-protocol/wire'
-import type { ClusterFacts, MemberFacts, StatusFacts } from '../console/diagnosis.ts'
-import { hexId } from './formats.ts'
+import { hexId } from '../text/ids.ts'
+import type { ClusterFacts, MemberFacts, StatusFacts } from './diagnosis.ts'
 
 export interface Survey extends ClusterFacts {
+  readonly clusterId: string
   readonly members: readonly SurveyedMember[]
 }
 
 export interface SurveyedMember extends MemberFacts {
   readonly clientUrls: readonly string[]
   readonly status: (StatusFacts & { readonly revision: number }) | null
+  /** Where it has answered. */
+  readonly endpoint?: string
   /** Why its client URLs gave no answer. */
   readonly failure?: string
 }
 
 type Answer = StatusResponse | ClientError
 
-/** Rejects with a ClientError if no endpoint answers, or the user may not ask. */
-export async function clusterFacts(options: EtcdClientOptions): Promise<Survey> {
-  await using etcd = etcdClient(options)
-  const { members } = await etcd.members.list({ serializable: true })
-  // Behind a tunnel or outside a container, only the given endpoints can be reached.
-  const endpoints = new Set(
-    [options.endpoints ?? [], ...members.map((each) => each.clientUrls)].flat(),
-  )
-  const answers = new Map(
-    await Promise.all([...endpoints].map(async (url) => [url, await ask(url, options)] as const)),
-  )
-  const surveyed = members.map((member) => factsOf(member, answers))
-  return { members: surveyed, alarms: alarmsOf(surveyed) }
+/** Clients of a cluster and of its single members, kept so that a repeated survey needs no new logins. */
+export class ClusterClients implements AsyncDisposable {
+  readonly options: EtcdClientOptions
+  readonly any: EtcdClient
+  readonly #single = new Map<string, EtcdClient>()
+
+  constructor(options: EtcdClientOptions) {
+    this.options = options
+    this.any = etcdClient(options)
+  }
+
+  at(endpoint: string): EtcdClient {
+    const client =
+      this.#single.get(endpoint) ??
+      etcdClient({ ...this.options, endpoints: endpoint, waitForReady: false })
+    this.#single.set(endpoint, client)
+    return client
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.any, ...this.#single.values()].map((client) => client.close()))
+  }
 }
 
-async function ask(endpoint: string, options: EtcdClientOptions): Promise<Answer> {
-  await using etcd = etcdClient({ ...options, endpoints: endpoint, waitForReady: false })
+/** Rejects with a ClientError if no endpoint answers, or the user may not ask. */
+export async function survey(clients: ClusterClients, options: CallOptions = {}): Promise<Survey> {
+  const { clusterId, members } = await clients.any.members.list({ ...options, serializable: true })
+  // Behind a tunnel or outside a container, only the given endpoints can be reached.
+  const endpoints = new Set(
+    [clients.options.endpoints ?? [], ...members.map((each) => each.clientUrls)].flat(),
+  )
+  const answers = new Map(
+    await Promise.all(
+      [...endpoints].map(async (url) => [url, await ask(clients.at(url), options)] as const),
+    ),
+  )
+  const surveyed = members.map((member) => factsOf(member, answers))
+  return { clusterId: clusterId.toString(16), members: surveyed, alarms: alarmsOf(surveyed) }
+}
+
+async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
   try {
-    return await etcd.raw.call('etcdserverpb.Maintenance/Status')
+    return await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options)
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     // A member that refuses the user is not down.
@@ -56,9 +85,9 @@ function factsOf(
   answers: ReadonlyMap<string, Answer>,
 ): SurveyedMember {
   const member = { id: id.toString(16), name, isLearner, clientUrls }
-  for (const answer of answers.values())
+  for (const [endpoint, answer] of answers)
     if (!(answer instanceof ClientError) && toUnsigned(answer.header?.member_id) === id)
-      return { ...member, status: statusOf(answer) }
+      return { ...member, endpoint, status: statusOf(answer) }
   const failures = clientUrls.map((url) => {
     const answer = answers.get(url)
     return answer instanceof ClientError ? answer.message : `another member answers at ${url}`
@@ -66,7 +95,7 @@ function factsOf(
   return { ...member, status: null, failure: failures.join('; ') }
 }
 
-function statusOf(response: StatusResponse): SurveyedMember['status'] {
+export function statusOf(response: StatusResponse): NonNullable<SurveyedMember['status']> {
   return {
     leaderId: toUnsigned(response.leader) === 0n ? null : hexId(response.leader),
     term: toSafeInteger(response.raftTerm),
@@ -81,7 +110,7 @@ function statusOf(response: StatusResponse): SurveyedMember['status'] {
 }
 
 /** From the errors of the members, since the list of alarms needs a quorum. */
-function alarmsOf(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
+export function alarmsOf(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
   const errors = new Set(members.flatMap(({ status }) => status?.errors ?? []))
   return [...errors].flatMap((error) => {
     const [, id = '0', type] = /(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(error) ?? []

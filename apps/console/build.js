@@ -1,0 +1,19 @@
+/** Bundles the page. The server's build calls this, and serves the files. */
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+
+/** Writes the files to `outdir`. Resolves with the paths of all that was bundled, relative to this folder. */
+export async function buildConsole(outdir) {
+  const { metafile } = await build({
+    absWorkingDir: fileURLToPath(new URL('.', import.meta.url)),
+    entryPoints: ['src/index.html', 'src/icon.svg', 'src/main.tsx', 'src/main.css'],
+    loader: { '.html': 'copy', '.svg': 'copy' },
+    outdir,
+    bundle: true,
+    minify: true,
+    format: 'esm',
+    target: 'es2023',
+    metafile: true,
+  })
+  return Object.keys(metafile.inputs)
+}

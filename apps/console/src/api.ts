@@ -1,0 +1,237 @@
+/**
+ * What the page asks of the server that serves it: `POST api/NAME`, with JSON both ways. Both come from one
+ * build, so this is no public interface.
+ */
+
+/** A key as text, without loss: `\xNN` for bytes that are not printable UTF-8, and `\\` for a backslash. */
+export type Key = string
+export type Base64 = string
+/** In hexadecimal. */
+export type Id = string
+
+export interface Operations {
+  signIn(request: { user: string; password: string }): { token: string }
+  /** What a user may read; by default the one that the server connects as. */
+  grants(request: { user: string | null }): readonly Grant[]
+
+  cluster(request: object): Cluster
+  moveLeader(request: { id: Id }): null
+  disarm(request: Alarm): null
+  /** Starts a backup. The relative URL serves it once, and expires in seconds. */
+  backup(request: object): { url: string }
+
+  children(request: { prefix: Key; from: Key }): Children
+  /** `revision` is 0 for the current one. */
+  get(request: { key: Key; revision: number }): Pair | null
+  /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
+  put(request: { key: Key; value: Base64; modRevision: number }): null
+  delete(request: { key: Key; modRevision: number }): null
+  previewDelete(request: { prefix: Key }): Preview & { revision: number }
+  /** Fails with `conflict` if a key below the prefix was written after `revision`. */
+  deletePrefix(request: { prefix: Key; revision: number }): null
+
+  /** The versions up to `revision`, which is 0 for the current one. */
+  history(request: { key: Key; revision: number }): History
+  deletions(request: { prefix: Key }): readonly Deletion[]
+  previewRestore(request: { prefix: Key; revision: number }): Preview
+  /** Puts back the keys of `revision` that do not exist now. */
+  restore(request: { prefix: Key; revision: number }): null
+
+  leases(request: { offset: number }): {
+    total: number
+    leases: readonly Lease[]
+    next: number | null
+  }
+  lease(request: { id: Id }): Lease | null
+  locks(request: object): { locks: readonly Lock[]; isComplete: boolean }
+
+  /** etcd has no sizes: it is `unsupported` unless all values may be read. */
+  usage(request: { prefix: Key; mayReadValues: boolean }): Usage
+  activity(request: object): Activity
+}
+
+export type Operation = keyof Operations
+export type RequestOf<Name extends Operation> = Parameters<Operations[Name]>[0]
+export type ResponseOf<Name extends Operation> = ReturnType<Operations[Name]>
+
+/** The body of every response with an error status. */
+export interface Failure {
+  readonly reason:
+    | 'unauthenticated'
+    | 'denied'
+    | 'conflict'
+    | 'unsupported'
+    | 'unavailable'
+    | 'invalid'
+  readonly message: string
+}
+
+/** A line of the response of `api/changes`, which takes a prefix and stays open. */
+export interface ChangeBatch {
+  /** All changes since the previous line. */
+  readonly count: number
+  /** The last few of them, the newest first. */
+  readonly changes: readonly Change[]
+}
+
+export interface Change {
+  readonly key: Key
+  readonly revision: number
+  readonly type: 'created' | 'updated' | 'deleted'
+}
+
+export interface Grant {
+  readonly key: Key
+  readonly isPrefix: boolean
+}
+
+export interface Cluster {
+  readonly id: Id
+  readonly leaderId: Id | null
+  readonly members: readonly Member[]
+  readonly alarms: readonly Alarm[]
+  /** The newest first. etcd does not tell. */
+  readonly elections?: readonly { leaderId: Id; term: number; ageMs: number }[]
+  readonly findings: readonly {
+    severity: 'ok' | 'warning' | 'critical'
+    text: string
+    advice: string
+  }[]
+}
+
+export interface Member {
+  readonly id: Id
+  readonly name: string
+  readonly clientUrls: readonly string[]
+  readonly isLearner: boolean
+  /** Null if it does not answer. */
+  readonly status: MemberStatus | null
+}
+
+export interface MemberStatus {
+  readonly leaderId: Id | null
+  readonly term: number
+  readonly revision: number
+  readonly appliedIndex: number
+  readonly version: string
+  readonly sizeBytes: number
+  readonly sizeInUseBytes: number
+  /** 0 if there is none, or the member does not tell. */
+  readonly quotaBytes: number
+  /** 0 without recent writes. etcd does not tell. */
+  readonly fsyncMs?: number
+}
+
+export interface Alarm {
+  readonly memberId: Id
+  readonly type: 'NOSPACE' | 'CORRUPT'
+}
+
+export interface Children {
+  /** `count` is the number of keys of a prefix, and null for a key. */
+  readonly children: readonly { key: Key; count: number | null }[]
+  /** The `from` of the next page. */
+  readonly next: Key | null
+}
+
+export interface Pair {
+  readonly value: Base64
+  readonly createRevision: number
+  readonly modRevision: number
+  readonly version: number
+  readonly lease: Id | null
+}
+
+/** A number of keys, and the first of them. */
+export interface Preview {
+  readonly count: number
+  readonly keys: readonly Key[]
+}
+
+export interface Version {
+  readonly revision: number
+  /** A revision at which it can be read, since its own may be compacted; null for a deletion. */
+  readonly readAt: number | null
+}
+
+export interface History {
+  /** The newest first. */
+  readonly versions: readonly Version[]
+  readonly hasMore: boolean
+  /** False for etcd, whose history is followed only back to the creation of the key. */
+  readonly hasDeletions: boolean
+}
+
+export interface Deletion {
+  readonly revision: number
+  readonly count: number
+  /** What the keys have in common. */
+  readonly prefix: Key
+}
+
+export interface Lease extends Preview {
+  readonly id: Id
+  readonly ttlSeconds: number
+  readonly grantedSeconds: number
+}
+
+export interface Lock {
+  readonly name: Key
+  /** The holder and those who wait. */
+  readonly count: number
+  /** The first of them, in order. */
+  readonly queue: readonly { key: Key; lease: Id; revision: number; value: string }[]
+}
+
+export interface Size {
+  readonly keys: number
+  readonly liveBytes: number
+  readonly historyBytes: number
+}
+
+export interface Usage {
+  readonly prefix: Key
+  readonly total: Size
+  /** The largest first. */
+  readonly children: readonly (Size & { key: Key; isPrefix: boolean })[]
+  /** The sum of all smaller children. */
+  readonly rest: Size | null
+  /** False for etcd. */
+  readonly hasHistory: boolean
+}
+
+/** Of all members that answer. */
+export interface Activity {
+  readonly intervalMs: number
+  /** The oldest first. Rates are per second; latencies are those of the slowest member, in milliseconds. */
+  readonly series: Readonly<Record<SeriesName, readonly (number | null)[]>>
+  readonly prefixes: readonly Load[]
+  readonly clients: readonly Load[]
+  readonly slowRequests: readonly {
+    member: string
+    client: string
+    method: string
+    key: Key
+    ms: number
+    ageMs: number
+  }[]
+  readonly laggingWatchers: readonly {
+    member: string
+    client: string
+    key: Key
+    revisions: number
+  }[]
+  /** The names of the members that are left out. */
+  readonly missing: readonly string[]
+}
+
+export type SeriesName = 'reads' | 'writes' | 'failures' | `${'read' | 'write'}${'Median' | 'P99'}`
+
+/** Rates per second of a prefix with its busiest client, or of a client with its busiest prefix. */
+export interface Load {
+  readonly prefix: Key
+  readonly client: string
+  readonly reads: number
+  readonly writes: number
+  readonly writtenBytes: number
+}

@@ -1,0 +1,141 @@
+import type { Cluster } from '../api.ts'
+import { ago, bytes, counted, number } from '../data/format.ts'
+import { type Query, useQuery } from '../data/query.ts'
+import { hrefOf } from '../data/route.ts'
+import { RatesChart } from '../parts/chart.tsx'
+import { openDialog, WriteButton } from '../parts/dialog.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Card, Fact, Heading, Notice, Table } from '../parts/layout.tsx'
+import { Loaded } from '../parts/states.tsx'
+import { BackupDialog, DisarmDialog } from './dialogs.tsx'
+import { Members } from './members.tsx'
+import { leaderOf, nameOf } from './roles.ts'
+
+const SHOWN_ELECTIONS = 5
+
+export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
+  return (
+    <>
+      <Heading
+        title="Cluster"
+        about={query.data ? `ID ${query.data.id}` : 'Members and their health'}
+      >
+        <button onClick={() => (openDialog.value = <BackupDialog />)}>
+          <Icon name="download" />
+          Backup
+        </button>
+      </Heading>
+      <Loaded query={query} denied="This server tells its status only to the role root.">
+        {(cluster) => (
+          <>
+            {!query.error && <Findings cluster={cluster} />}
+            <Summary cluster={cluster} />
+            {cluster.alarms.length > 0 && <Alarms cluster={cluster} />}
+            <Members cluster={cluster} />
+            {cluster.elections ? (
+              <div class="columns wide-first">
+                <Requests />
+                <Elections cluster={cluster} />
+              </div>
+            ) : (
+              <Notice>
+                etcd’s API does not tell disk latency, leader changes or request rates.
+              </Notice>
+            )}
+          </>
+        )}
+      </Loaded>
+    </>
+  )
+}
+
+function Findings({ cluster }: { cluster: Cluster }) {
+  return (
+    <>
+      {cluster.findings.map(({ severity, text, advice }) => (
+        <Notice tone={severity}>
+          <strong>{text}</strong>
+          <p>{advice.split('`').map((part, at) => (at % 2 === 1 ? <code>{part}</code> : part))}</p>
+        </Notice>
+      ))}
+    </>
+  )
+}
+
+function Summary({ cluster }: { cluster: Cluster }) {
+  const { members } = cluster
+  const statuses = members.flatMap(({ status }) => status ?? [])
+  const status = leaderOf(cluster)?.status ?? statuses[0]
+  const quorum = Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1
+  if (status === undefined) return null
+  return (
+    <dl class="figures">
+      <Fact label="Members up" note={`quorum of ${quorum}`}>
+        {statuses.length} of {members.length}
+      </Fact>
+      <Fact label="Leader" note={`term ${number(status.term)}`}>
+        {leaderOf(cluster)?.name ?? 'None'}
+      </Fact>
+      <Fact label="Revision" note={`${counted(status.appliedIndex, 'entry', 'entries')} applied`}>
+        {number(status.revision)}
+      </Fact>
+      <Fact label="Database" note={`${bytes(status.sizeInUseBytes)} in use`}>
+        {bytes(status.sizeBytes)}
+      </Fact>
+    </dl>
+  )
+}
+
+function Alarms({ cluster }: { cluster: Cluster }) {
+  return (
+    <Card title="Alarms">
+      <Table texts={['Alarm', 'Member']} numbers={['Action']}>
+        {cluster.alarms.map((alarm) => (
+          <tr>
+            <td>
+              <span class="badge critical">{alarm.type}</span>
+            </td>
+            <td>{nameOf(cluster, alarm.memberId)}</td>
+            <td class="number">
+              <WriteButton
+                kind="small"
+                dialog={<DisarmDialog alarm={alarm} name={nameOf(cluster, alarm.memberId)} />}
+              >
+                Disarm
+              </WriteButton>
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  )
+}
+
+function Requests() {
+  return (
+    <Card title="Requests per second" aside={<a href={hrefOf('activity')}>Who sends them</a>}>
+      <Loaded
+        query={useQuery('activity', {}, { everyMs: 5_000 })}
+        denied="Statistics need the role root."
+      >
+        {(activity) => <RatesChart activity={activity} />}
+      </Loaded>
+    </Card>
+  )
+}
+
+function Elections({ cluster }: { cluster: Cluster }) {
+  return (
+    <Card title="Leader changes">
+      <Table texts={['Leader']} numbers={['Term', 'First seen']}>
+        {cluster.elections?.slice(0, SHOWN_ELECTIONS).map(({ leaderId, term, ageMs }) => (
+          <tr>
+            <td>{nameOf(cluster, leaderId)}</td>
+            <td class="number">{number(term)}</td>
+            <td class="number muted">{ago(ageMs)}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  )
+}

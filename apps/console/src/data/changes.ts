@@ -1,0 +1,58 @@
+/** Follows the changes below a prefix. The server sends a few batches a second, however many there are. */
+import { signal } from '@preact/signals'
+import { useEffect } from 'preact/hooks'
+import type { Change, ChangeBatch, Key } from '../api.ts'
+import { reportChanges } from './query.ts'
+import { post, RequestError } from './request.ts'
+import { login } from './session.ts'
+
+const MAX_CHANGES = 500
+const RETRY_MS = 2_000
+
+/** The newest first. */
+export const recentChanges = signal<readonly Change[]>([])
+export const isLive = signal(false)
+export const isPaused = signal(false)
+
+/** A hidden tab gives its connection back: a browser has only six for all tabs of a server. */
+const isHidden = signal(document.hidden)
+document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
+
+export function useChanges(prefix: Key): void {
+  const isWanted = !isPaused.value && !isHidden.value
+  useEffect(() => () => (recentChanges.value = []), [prefix, login.value])
+  useEffect(() => {
+    const stop = new AbortController()
+    const connect = (): void => {
+      follow(prefix, stop.signal).catch((error: unknown) => {
+        if (stop.signal.aborted) return
+        isLive.value = false
+        if (RequestError.of(error).isTemporary) setTimeout(connect, RETRY_MS)
+      })
+    }
+    if (isWanted) connect()
+    return () => {
+      stop.abort()
+      isLive.value = false
+    }
+  }, [prefix, isWanted, login.value])
+}
+
+async function follow(prefix: Key, abort: AbortSignal): Promise<never> {
+  const { body } = await post('changes', { prefix }, abort)
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
+  isLive.value = true
+  // Anything may have changed before the watch began.
+  reportChanges(null)
+  for (let rest = ''; ;) {
+    const text = (await reader?.read())?.value
+    if (text === undefined) throw new RequestError('unavailable', 'The watch has ended.')
+    const lines = (rest + text).split('\n')
+    rest = lines.pop() ?? ''
+    for (const line of lines) {
+      const { count, changes } = JSON.parse(line) as ChangeBatch
+      recentChanges.value = [...changes, ...recentChanges.peek()].slice(0, MAX_CHANGES)
+      reportChanges(count > changes.length ? null : changes.map(({ key }) => key))
+    }
+  }
+}

@@ -1,0 +1,29 @@
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
+const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
+const SHORT = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 2 })
+
+/** Fractions only below 10. */
+export function number(value: number): string {
+  return value < 10 ? SHORT.format(value) : WHOLE.format(value)
+}
+
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${number(count)} ${count === 1 ? one : many}`
+}
+
+export function bytes(value: number): string {
+  let power = 0
+  while (value >= 1024 ** (power + 1) && power < BYTE_UNITS.length - 1) power += 1
+  return `${number(value / 1024 ** power)} ${BYTE_UNITS[power]}`
+}
+
+export function duration(ms: number): string {
+  if (ms < 1_000) return `${number(ms)} ms`
+  if (ms < 120_000) return `${number(ms / 1_000)} s`
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`
+  return ms < 172_800_000 ? `${number(ms / 3_600_000)} h` : `${number(ms / 86_400_000)} days`
+}
+
+export function ago(ms: number): string {
+  return ms < 10_000 ? 'just now' : `${duration(ms)} ago`
+}

@@ -1,0 +1,32 @@
+/** The address of each view. It is in the fragment, so that no key name ends up in the log of a proxy. */
+import { signal } from '@preact/signals'
+
+export const VIEWS = ['cluster', 'keys', 'leases', 'locks', 'usage', 'activity'] as const
+export type View = (typeof VIEWS)[number]
+type Parameters = Partial<
+  Record<'search' | 'prefix' | 'key' | 'tab' | 'revision' | 'id' | 'offset', string | undefined>
+>
+
+export const route = signal(parse())
+addEventListener('hashchange', () => (route.value = parse()))
+
+export function hrefOf(view: View, parameters: Parameters = {}): string {
+  const given = Object.entries(parameters).flatMap(([name, value]) =>
+    value ? [[name, value]] : [],
+  )
+  const query = new URLSearchParams(given).toString().replaceAll('%2F', '/')
+  return `#/${view}${query && `?${query}`}`
+}
+
+/** The address of a key or a prefix. The search stays if it includes them. */
+export function keysHref(parameters: Parameters): string {
+  const { search = '' } = route.value
+  const isWithin = (parameters.key ?? parameters.prefix)?.startsWith(search)
+  return hrefOf('keys', { search: isWithin ? search : '', ...parameters })
+}
+
+function parse(): Parameters & { readonly view: View } {
+  const [, path, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? []
+  const view = VIEWS.find((each) => each === path) ?? 'cluster'
+  return { ...Object.fromEntries(new URLSearchParams(query)), view }
+}

@@ -1,0 +1,110 @@
+/** Deleting and putting back. Each dialog shows what it will touch. */
+import { useState } from 'preact/hooks'
+import type { Key, Pair, Preview } from '../api.ts'
+import { counted, number } from '../data/format.ts'
+import { useQuery } from '../data/query.ts'
+import { request } from '../data/request.ts'
+import { Dialog } from '../parts/dialog.tsx'
+import { Loaded } from '../parts/states.tsx'
+import { Difference } from './difference.tsx'
+import { Value } from './value.tsx'
+
+export function DeleteKeyDialog({ name, pair: { modRevision, value } }: { name: Key; pair: Pair }) {
+  return (
+    <Dialog
+      title="Delete this key?"
+      confirm="Delete"
+      isDestructive
+      action={() => request('delete', { key: name, modRevision })}
+    >
+      <p class="key">{name}</p>
+      <Value value={value} />
+    </Dialog>
+  )
+}
+
+export function PutBackDialog({
+  name,
+  version,
+  current,
+}: {
+  name: Key
+  version: Pair
+  current: Pair | null
+}) {
+  const put = { key: name, value: version.value, modRevision: current?.modRevision ?? 0 }
+  return (
+    <Dialog
+      title={`Put back the value of revision ${version.modRevision}?`}
+      confirm="Put back"
+      action={() => request('put', put)}
+    >
+      <p class="key">{name}</p>
+      <Difference before={current?.value ?? ''} after={version.value} />
+    </Dialog>
+  )
+}
+
+export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
+  const query = useQuery('previewDelete', { prefix })
+  const { count = 0, revision = 0 } = query.data ?? {}
+  return (
+    <Dialog
+      title="Delete all keys with this prefix?"
+      confirm={`Delete ${counted(count, 'key')}`}
+      isDestructive
+      action={count > 0 ? () => request('deletePrefix', { prefix, revision }) : null}
+    >
+      <p class="key">{prefix}</p>
+      <Loaded query={query}>
+        {(preview) => (
+          <>
+            <Touched {...preview} />
+            <p class="muted">
+              They can be put back from revision {revision} until it is compacted.
+            </p>
+          </>
+        )}
+      </Loaded>
+    </Dialog>
+  )
+}
+
+export function RestoreDialog(props: { prefix: Key; revision: number }) {
+  const { prefix } = props
+  const [revision, setRevision] = useState(props.revision)
+  const query = useQuery('previewRestore', { prefix, revision })
+  const count = query.data?.count ?? 0
+  return (
+    <Dialog
+      title="Put back deleted keys?"
+      confirm={`Put back ${counted(count, 'key')}`}
+      action={count > 0 ? () => request('restore', { prefix, revision }) : null}
+    >
+      <p class="key">{prefix || 'All keys'}</p>
+      <label>
+        As they were at revision
+        <input
+          type="number"
+          min={1}
+          required
+          value={revision || ''}
+          onInput={(event) => setRevision(Number(event.currentTarget.value))}
+        />
+      </label>
+      <Loaded query={query}>{(preview) => <Touched {...preview} />}</Loaded>
+      <p class="muted">
+        Keys that exist now stay as they are. The others return without their leases.
+      </p>
+    </Dialog>
+  )
+}
+
+function Touched({ keys, count }: Preview) {
+  const rest = count > keys.length ? [`… and ${number(count - keys.length)} more`] : []
+  return (
+    <pre class="listing" tabIndex={0}>
+      {[...keys, ...rest].join('\n') || 'No keys.'}
+    </pre>
+  )
+}

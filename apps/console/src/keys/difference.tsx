@@ -1,0 +1,51 @@
+import { structuredPatch } from 'diff'
+import { useMemo } from 'preact/hooks'
+import type { Base64 } from '../api.ts'
+import { Notice } from '../parts/layout.tsx'
+import { fromBase64 } from './encodings.ts'
+import { formatted, Value } from './value.tsx'
+
+/** The time of a comparison grows with the square of the changed lines. */
+const MAX_CHANGED_LINES = 1_000
+
+/** The lines that differ between two values, with a few around them. */
+export function Difference({ before, after }: { before: Base64; after: Base64 }) {
+  const hunks = useMemo(() => {
+    const options = { context: 6, maxEditLength: MAX_CHANGED_LINES }
+    return structuredPatch('', '', linesOf(before), linesOf(after), '', '', options)?.hunks
+  }, [before, after])
+  if (hunks === undefined)
+    return (
+      <>
+        <Notice>Too much differs to compare. This is the new value.</Notice>
+        <Value value={after} />
+      </>
+    )
+  if (hunks.length === 0)
+    return (
+      <Notice>{before === after ? 'The value is the same.' : 'Only white space differs.'}</Notice>
+    )
+  return (
+    <pre class="listing difference" tabIndex={0} role="region" aria-label="Differences">
+      {hunks.map(({ lines, newStart, newLines }) => (
+        <>
+          <span class="muted">
+            lines {newStart}–{newStart + Math.max(newLines - 1, 0)}
+          </span>
+          {lines.map((line) => {
+            const Line = ({ '+': 'ins', '-': 'del' } as const)[line.charAt(0)] ?? 'span'
+            return (
+              <Line>
+                {line[0]} {line.slice(1)}
+              </Line>
+            )
+          })}
+        </>
+      ))}
+    </pre>
+  )
+}
+
+function linesOf(value: Base64): string {
+  return value && `${formatted(fromBase64(value))}\n`
+}

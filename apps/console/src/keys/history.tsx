@@ -1,0 +1,143 @@
+/** The versions of a key, and what each of them changed. */
+import { useState } from 'preact/hooks'
+import type { History, Key, Pair, Version } from '../api.ts'
+import { useQuery } from '../data/query.ts'
+import { keysHref, route } from '../data/route.ts'
+import { WriteButton } from '../parts/dialog.tsx'
+import { Empty, Loaded } from '../parts/states.tsx'
+import { PutBackDialog } from './dialogs.tsx'
+import { Difference } from './difference.tsx'
+import { Value } from './value.tsx'
+
+interface Props {
+  name: Key
+  current: Pair | null
+}
+
+export function KeyHistory({ name, current }: Props) {
+  const [upTo, setUpTo] = useState(0)
+  const query = useQuery('history', { key: name, revision: upTo }, { below: name })
+  return (
+    <Loaded query={query}>
+      {({ versions, hasMore, hasDeletions }) => {
+        const revision =
+          Number(route.value.revision) || versions.find(({ readAt }) => readAt !== null)?.revision
+        const limits = `The history goes back to the last compaction${hasDeletions ? '' : ', and on etcd to the last deletion'}.`
+        if (revision === undefined)
+          return (
+            <Empty icon="leases" title="No history">
+              {limits}
+            </Empty>
+          )
+        return (
+          <>
+            <div class="history">
+              <nav aria-label="Versions">
+                {upTo > 0 && (
+                  <button class="small" onClick={() => setUpTo(0)}>
+                    Newest
+                  </button>
+                )}
+                {versions.map((version) => (
+                  <a
+                    key={version.revision}
+                    href={keysHref({
+                      key: name,
+                      tab: 'history',
+                      revision: String(version.revision),
+                    })}
+                    aria-current={version.revision === revision}
+                  >
+                    rev {version.revision}
+                    {version.readAt === null && <span class="badge critical">deleted</span>}
+                    {version.revision === current?.modRevision && (
+                      <span class="badge ok">current</span>
+                    )}
+                  </a>
+                ))}
+                {hasMore && (
+                  <button
+                    class="small"
+                    onClick={() => setUpTo((versions.at(-1)?.revision ?? 1) - 1)}
+                  >
+                    Older
+                  </button>
+                )}
+              </nav>
+              <div class="stack">
+                <Selected
+                  name={name}
+                  current={current}
+                  revision={versions.find((each) => each.revision === revision)?.readAt ?? revision}
+                />
+              </div>
+            </div>
+            <p class="muted">{limits}</p>
+          </>
+        )
+      }}
+    </Loaded>
+  )
+}
+
+/** Asks for its own history, since the version and the one before it need not be in the list. */
+function Selected({ revision, ...props }: Props & { revision: number }) {
+  const show = ({ versions: [version, previous] }: History) => {
+    if (version === undefined) return <Empty icon="leases" title="This revision is compacted" />
+    if (version.readAt === null)
+      return (
+        <Empty icon="value" title={`Deleted at revision ${version.revision}`}>
+          Choose an earlier version to put it back.
+        </Empty>
+      )
+    return <Change {...props} readAt={version.readAt} previous={previous} />
+  }
+  return <Loaded query={useQuery('history', { key: props.name, revision })}>{show}</Loaded>
+}
+
+function Change({
+  name,
+  current,
+  readAt,
+  previous,
+}: Props & { readAt: number; previous: Version | undefined }) {
+  return (
+    <Loaded query={useQuery('get', { key: name, revision: readAt })}>
+      {(pair) =>
+        pair && (
+          <>
+            <div class="row spread">
+              <h3>
+                Revision {pair.modRevision}{' '}
+                <span class="muted">
+                  {previous?.readAt && `compared with ${previous.revision}`}
+                </span>
+              </h3>
+              {pair.modRevision !== current?.modRevision && (
+                <WriteButton
+                  kind="small"
+                  dialog={<PutBackDialog name={name} version={pair} current={current} />}
+                >
+                  Put back
+                </WriteButton>
+              )}
+            </div>
+            {previous?.readAt ? (
+              <Since name={name} revision={previous.readAt} pair={pair} />
+            ) : (
+              <Value value={pair.value} />
+            )}
+          </>
+        )
+      }
+    </Loaded>
+  )
+}
+
+function Since({ name, revision, pair }: { name: Key; revision: number; pair: Pair }) {
+  return (
+    <Loaded query={useQuery('get', { key: name, revision })}>
+      {(before) => <Difference before={before?.value ?? ''} after={pair.value} />}
+    </Loaded>
+  )
+}

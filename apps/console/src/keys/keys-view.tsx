@@ -1,0 +1,78 @@
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { Key } from '../api.ts'
+import { isLive, isPaused, useChanges } from '../data/changes.ts'
+import { hrefOf, route } from '../data/route.ts'
+import { WriteButton } from '../parts/dialog.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Heading } from '../parts/layout.tsx'
+import { Editor } from './editor.tsx'
+import { KeyPane } from './key-pane.tsx'
+import { PrefixPane } from './prefix-pane.tsx'
+import { Tree } from './tree.tsx'
+
+const TYPING_PAUSE_MS = 150
+
+export function KeysView() {
+  const { search = '', key, prefix = key?.replace(/[^/]*$/, '') ?? search } = route.value
+  useChanges(search)
+  return (
+    <>
+      <Heading title="Keys" about="Values, their history, and changes as they happen">
+        {isLive.value && <span class="badge ok">Live</span>}
+        <button onClick={() => (isPaused.value = !isPaused.value)}>
+          {isPaused.value ? 'Resume' : 'Pause'}
+        </button>
+        <WriteButton kind="primary" dialog={<Editor name={prefix} />}>
+          <Icon name="plus" />
+          New key
+        </WriteButton>
+      </Heading>
+      <div class={key ? 'browser has-key' : 'browser'}>
+        <div class="card">
+          <Search search={search} />
+          <Tree search={search} />
+        </div>
+        {key ? <KeyPane key={key} name={key} /> : <PrefixPane prefix={prefix} />}
+      </div>
+    </>
+  )
+}
+
+function Search({ search }: { search: Key }) {
+  const input = useRef<HTMLInputElement>(null)
+  const [typed, setTyped] = useState(search)
+  useLayoutEffect(() => setTyped(search), [search])
+  useEffect(() => {
+    if (typed === search) return undefined
+    const timer = setTimeout(
+      () => location.replace(hrefOf('keys', { search: typed })),
+      TYPING_PAUSE_MS,
+    )
+    return () => clearTimeout(timer)
+  }, [typed])
+  useEffect(() => {
+    const focus = (event: KeyboardEvent): void => {
+      if (event.key !== '/' || (event.target as Element).closest('input[type=search], dialog'))
+        return
+      event.preventDefault()
+      input.current?.focus()
+    }
+    addEventListener('keydown', focus)
+    return () => removeEventListener('keydown', focus)
+  }, [])
+  return (
+    <div class="search">
+      <input
+        ref={input}
+        type="search"
+        aria-label="Search by prefix"
+        placeholder="Search by prefix"
+        spellcheck={false}
+        autocapitalize="off"
+        value={typed}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+      />
+      {typed === '' && <kbd aria-hidden="true">/</kbd>}
+    </div>
+  )
+}

@@ -1,0 +1,126 @@
+import type { Deletion, Key } from '../api.ts'
+import { isLive, recentChanges } from '../data/changes.ts'
+import { number } from '../data/format.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf, keysHref, route } from '../data/route.ts'
+import { WriteButton } from '../parts/dialog.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Card, Path, Table } from '../parts/layout.tsx'
+import { Empty, Loaded } from '../parts/states.tsx'
+import { DeletePrefixDialog, RestoreDialog } from './dialogs.tsx'
+
+const SHOWN_CHANGES = 15
+const TONES = { created: 'ok', updated: 'accent', deleted: 'critical' }
+
+export function PrefixPane({ prefix }: { prefix: Key }) {
+  const showsDeleted = route.value.tab === 'deleted'
+  const actions = (
+    <>
+      <a class="button" href={hrefOf('usage', { prefix })}>
+        <Icon name="usage" />
+        Size
+      </a>
+      {prefix && (
+        <WriteButton dialog={<DeletePrefixDialog prefix={prefix} />}>Delete all</WriteButton>
+      )}
+    </>
+  )
+  return (
+    <Card
+      title={<Path path={prefix} hrefOf={(parent) => keysHref({ prefix: parent })} />}
+      aside={actions}
+    >
+      <nav class="tabs" aria-label="Prefix">
+        <a href={keysHref({ prefix })} aria-current={!showsDeleted}>
+          Live changes
+        </a>
+        <a href={keysHref({ prefix, tab: 'deleted' })} aria-current={showsDeleted}>
+          Deleted keys
+        </a>
+      </nav>
+      {showsDeleted ? <Deletions prefix={prefix} /> : <Changes prefix={prefix} />}
+    </Card>
+  )
+}
+
+function Changes({ prefix }: { prefix: Key }) {
+  const changes = recentChanges.value
+    .filter(({ key }) => key.startsWith(prefix))
+    .slice(0, SHOWN_CHANGES)
+  if (changes.length === 0)
+    return (
+      <Empty icon="activity" title={isLive.value ? 'Waiting for changes' : 'Not watching'}>
+        Choose a key to see its value and history.
+      </Empty>
+    )
+  return (
+    <Table texts={['Key']} numbers={['Change', 'Revision']}>
+      {changes.map(({ key, type, revision }) => (
+        <tr>
+          <td class="grows">
+            <a class="key" href={keysHref({ key })}>
+              {key}
+            </a>
+          </td>
+          <td class="number">
+            <span class={`badge ${TONES[type]}`}>{type}</span>
+          </td>
+          <td class="number">{revision}</td>
+        </tr>
+      ))}
+    </Table>
+  )
+}
+
+function Deletions({ prefix }: { prefix: Key }) {
+  const unsupported = (
+    <Empty icon="note" title="etcd does not list deleted keys">
+      <p>If you know a revision at which they existed, they can be put back.</p>
+      <WriteButton dialog={<RestoreDialog prefix={prefix} revision={0} />}>Put back</WriteButton>
+    </Empty>
+  )
+  return (
+    <Loaded query={useQuery('deletions', { prefix }, { below: prefix })} unsupported={unsupported}>
+      {(deletions) =>
+        deletions.length === 0 ? (
+          <Empty icon="ok" title="No deleted keys">
+            They are listed here until the history is compacted.
+          </Empty>
+        ) : (
+          <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
+            {deletions.map((deletion) => (
+              <DeletionRow key={deletion.revision} {...deletion} />
+            ))}
+          </Table>
+        )
+      }
+    </Loaded>
+  )
+}
+
+function DeletionRow({ prefix, count, revision }: Deletion) {
+  return (
+    <tr>
+      <td class="key grows">
+        {prefix}
+        {count > 1 && '…'}
+      </td>
+      <td class="number">{number(count)}</td>
+      <td class="number">{revision}</td>
+      <td class="number">
+        {count === 1 ? (
+          <a class="button small" href={keysHref({ key: prefix, tab: 'history' })}>
+            History
+          </a>
+        ) : (
+          <WriteButton
+            kind="small"
+            dialog={<RestoreDialog prefix={prefix} revision={revision - 1} />}
+          >
+            Put back
+          </WriteButton>
+        )}
+      </td>
+    </tr>
+  )
+}

@@ -1,0 +1,141 @@
+/** The keys by `/`. Each open prefix loads one page of its children, and nothing below them. */
+import { useEffect, useState } from 'preact/hooks'
+import type { Key } from '../api.ts'
+import { number } from '../data/format.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf, keysHref, route } from '../data/route.ts'
+import { Icon } from '../parts/icon.tsx'
+import { Empty, Grants, Loaded } from '../parts/states.tsx'
+
+export function Tree({ search }: { search: Key }) {
+  return (
+    <nav class="tree" aria-label="Keys" onKeyDown={navigate}>
+      <Level key={search} prefix={search} from={search} isTop />
+    </nav>
+  )
+}
+
+function Level({ prefix, from, isTop = false }: { prefix: Key; from: Key; isTop?: boolean }) {
+  const query = useQuery('children', { prefix, from }, { below: prefix })
+  const [showsMore, setShowsMore] = useState(false)
+  const labelOf = (key: Key): string => key.slice(prefix.lastIndexOf('/') + 1) || key
+  const grants = (
+    <Grants hrefOf={({ key, isPrefix }) => hrefOf('keys', isPrefix ? { search: key } : { key })} />
+  )
+  return (
+    <Loaded query={query} denied={grants}>
+      {({ children, next }) => (
+        <>
+          {isTop && children.length === 0 && <NoKeys prefix={prefix} />}
+          <ul>
+            {children.map(({ key, count }) => (
+              <li key={key}>
+                {count === null ? (
+                  <a
+                    class="leaf"
+                    href={keysHref({ key })}
+                    title={key}
+                    aria-current={key === route.value.key}
+                  >
+                    <Icon name="value" />
+                    <span class="key">{labelOf(key)}</span>
+                  </a>
+                ) : (
+                  <Folder
+                    prefix={key}
+                    label={labelOf(key)}
+                    count={count}
+                    startsOpen={children.length === 1}
+                  />
+                )}
+              </li>
+            ))}
+          </ul>
+          {next !== null &&
+            (showsMore ? (
+              <Level prefix={prefix} from={next} />
+            ) : (
+              <button class="quiet small" onClick={() => setShowsMore(true)}>
+                Show more
+              </button>
+            ))}
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+function Folder({
+  prefix,
+  label,
+  count,
+  startsOpen,
+}: {
+  prefix: Key
+  label: string
+  count: number
+  startsOpen: boolean
+}) {
+  const selected = route.value.key ?? route.value.prefix ?? ''
+  const [isOpen, setOpen] = useState(startsOpen || selected.startsWith(prefix))
+  useEffect(() => {
+    if (selected !== prefix && selected.startsWith(prefix)) setOpen(true)
+  }, [selected])
+  return (
+    <>
+      <a
+        href={keysHref({ prefix })}
+        title={prefix}
+        aria-expanded={isOpen}
+        aria-current={prefix === route.value.prefix}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <Icon name="chevron" />
+        <Icon name="folder" />
+        <span class="key">{label}</span>
+        <span class="number muted">{number(count)}</span>
+      </a>
+      {isOpen && (
+        <div class="branch">
+          <Level prefix={prefix} from={prefix} />
+        </div>
+      )}
+    </>
+  )
+}
+
+function NoKeys({ prefix }: { prefix: Key }) {
+  if (prefix !== '')
+    return (
+      <Empty icon="keys" title="No key has this prefix">
+        The search covers all keys, from their first character.
+      </Empty>
+    )
+  return (
+    <Empty icon="keys" title="No keys yet">
+      <p>
+        Allow editing and choose “New key”, or run <code>coracle put /hello world</code>.
+      </p>
+    </Empty>
+  )
+}
+
+/** The arrow keys of a file manager. */
+function navigate(event: KeyboardEvent): void {
+  const row = event.target as HTMLElement
+  const rows = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('a, button')]
+  const at = rows.indexOf(row)
+  const parent = row.closest('.branch')?.previousElementSibling as HTMLElement | undefined
+  const moves: Record<string, () => void> = {
+    ArrowDown: () => rows[at + 1]?.focus(),
+    ArrowUp: () => rows[at - 1]?.focus(),
+    ArrowRight: () => (row.ariaExpanded === 'false' ? row.click() : rows[at + 1]?.focus()),
+    ArrowLeft: () => (row.ariaExpanded === 'true' ? row.click() : parent?.focus()),
+    Home: () => rows[0]?.focus(),
+    End: () => rows.at(-1)?.focus(),
+  }
+  const move = moves[event.key]
+  if (move === undefined || event.altKey || event.metaKey) return
+  event.preventDefault()
+  move()
+}

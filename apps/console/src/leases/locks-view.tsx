@@ -1,0 +1,67 @@
+import type { Lock } from '../api.ts'
+import { number } from '../data/format.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf } from '../data/route.ts'
+import { Card, Heading, Notice, Table } from '../parts/layout.tsx'
+import { Empty, Loaded } from '../parts/states.tsx'
+
+export function LocksView() {
+  return (
+    <>
+      <Heading title="Locks" about="Who holds each lock or leads each election, and who waits" />
+      <Loaded
+        query={useQuery('locks', {}, { everyMs: 5_000 })}
+        denied="Finding locks needs permission to read the keys of all leases."
+      >
+        {({ locks, isComplete }) => (
+          <>
+            {!isComplete && (
+              <Notice>
+                There are too many leases or locks to look at all of them, so some locks may be
+                missing.
+              </Notice>
+            )}
+            {locks.length === 0 && (
+              <Empty icon="locks" title="No lock is held">
+                <p>
+                  <code>coracle lock my-lock</code> takes one.
+                </p>
+              </Empty>
+            )}
+            {locks.map((lock) => (
+              <Queue key={lock.name} {...lock} />
+            ))}
+          </>
+        )}
+      </Loaded>
+    </>
+  )
+}
+
+function Queue({ name, count, queue }: Lock) {
+  return (
+    <Card
+      title={<span class="key">{name}</span>}
+      aside={count > 1 ? `${number(count - 1)} waiting` : 'nobody waiting'}
+    >
+      <Table texts={['Place and value']} numbers={['Lease', 'Queued at revision']}>
+        {queue.map(({ key, lease, revision, value }, at) => (
+          <tr key={key}>
+            <td class="grows">
+              {at === 0 ? <span class="badge ok">Holder</span> : <span class="badge">#{at}</span>}{' '}
+              <a class="key" href={hrefOf('keys', { key })}>
+                {value || '(empty)'}
+              </a>
+            </td>
+            <td class="number">
+              <a class="mono" href={hrefOf('leases', { id: lease })}>
+                {lease}
+              </a>
+            </td>
+            <td class="number">{revision}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  )
+}

@@ -1,0 +1,90 @@
+/** Every write is confirmed in a dialog, which stays open if it fails. */
+import type { ComponentChildren } from 'preact'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { signal } from '@preact/signals'
+import { refreshAll } from '../data/query.ts'
+import { RequestError } from '../data/request.ts'
+import { isEditing } from '../data/session.ts'
+import { Notice, type Parent } from './layout.tsx'
+
+/** The open dialog. It keeps the data that it was opened with, whatever happens to the view behind it. */
+export const openDialog = signal<ComponentChildren>(null)
+
+/** A button that opens a dialog, once editing is switched on. */
+export function WriteButton({
+  dialog,
+  children,
+  kind,
+}: Parent & { dialog: ComponentChildren; kind?: 'primary' | 'small' }) {
+  return (
+    <button
+      type="button"
+      class={kind}
+      disabled={!isEditing.value}
+      title={isEditing.value ? undefined : 'The page is read-only: switch on “Allow editing”'}
+      onClick={() => (openDialog.value = dialog)}
+    >
+      {children}
+    </button>
+  )
+}
+
+interface DialogProps extends Parent {
+  title: string
+  confirm: string
+  isDestructive?: boolean
+  /** Null while it cannot be confirmed. */
+  action: (() => Promise<unknown>) | null
+}
+
+export function Dialog({ title, confirm, isDestructive, action, children }: DialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const titleId = useId()
+  const close = (): void => dialog.current?.close()
+  const { submit, isBusy, error } = useSubmit(async () => {
+    await action?.().finally(refreshAll)
+    close()
+  })
+  useLayoutEffect(() => dialog.current?.showModal(), [])
+  return (
+    <dialog ref={dialog} aria-labelledby={titleId} onClose={() => (openDialog.value = null)}>
+      <form class="stack" onSubmit={submit}>
+        <h2 id={titleId}>{title}</h2>
+        {children}
+        {error && (
+          <Notice tone="critical">
+            <p>{error.message}</p>
+            {error.isTemporary && (
+              <p>It may have happened all the same: check before you repeat it.</p>
+            )}
+          </Notice>
+        )}
+        <div class="row end">
+          <button type="button" onClick={close}>
+            {isBusy ? 'Close' : 'Cancel'}
+          </button>
+          <button
+            class={isDestructive ? 'primary critical' : 'primary'}
+            disabled={action === null || isBusy}
+          >
+            {isBusy ? 'Working…' : confirm}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  )
+}
+
+/** The state of a form that sends a request. */
+export function useSubmit(action: () => Promise<void>) {
+  const [state, setState] = useState<{ isBusy: boolean; error?: RequestError }>({ isBusy: false })
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    setState({ isBusy: true })
+    action().then(
+      () => setState({ isBusy: false }),
+      (error: unknown) => setState({ isBusy: false, error: RequestError.of(error) }),
+    )
+  }
+  return { ...state, submit }
+}

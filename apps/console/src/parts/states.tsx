@@ -1,0 +1,81 @@
+/** What is shown in place of data: loading, empty, denied, failed. */
+import type { ComponentChildren } from 'preact'
+import type { Grant } from '../api.ts'
+import { type Query, useQuery } from '../data/query.ts'
+import { login } from '../data/session.ts'
+import { Icon, type IconName } from './icon.tsx'
+import type { Parent } from './layout.tsx'
+
+export function Empty({ icon, title, children }: Parent & { icon: IconName; title: string }) {
+  return (
+    <div class="empty">
+      <Icon name={icon} />
+      <strong>{title}</strong>
+      {children}
+    </div>
+  )
+}
+
+interface LoadedProps<Data> {
+  query: Query<Data>
+  children: (data: Data) => ComponentChildren
+  /** What the user lacks, or can do instead. */
+  denied?: ComponentChildren
+  /** For a server that does not tell. */
+  unsupported?: ComponentChildren
+}
+
+export function Loaded<Data>({
+  query: { data, error },
+  children,
+  denied,
+  unsupported,
+}: LoadedProps<Data>) {
+  if (data !== undefined)
+    return (
+      <>
+        {error?.reason === 'unavailable' && (
+          <p class="stale">This may be out of date: {error.message}</p>
+        )}
+        {children(data)}
+      </>
+    )
+  if (error === undefined || error.reason === 'unauthenticated')
+    return (
+      <div class="loading" role="status" aria-label="Loading">
+        <span />
+        <span />
+        <span />
+      </div>
+    )
+  if (error.reason === 'denied')
+    return (
+      <Empty icon="locks" title="Permission denied">
+        {denied ?? 'Your roles do not include these keys.'}
+      </Empty>
+    )
+  if (error.reason === 'unsupported' && unsupported) return <>{unsupported}</>
+  return (
+    <Empty
+      icon="warning"
+      title={error.isTemporary ? 'No answer, trying again' : 'The request failed'}
+    >
+      {error.message}
+    </Empty>
+  )
+}
+
+/** Links to what the user may read. */
+export function Grants({ hrefOf }: { hrefOf: (grant: Grant) => string }) {
+  const { data = [] } = useQuery('grants', { user: login.value?.user ?? null })
+  return (
+    <>
+      <p>Your roles do not include all of these keys. {data.length > 0 && 'You may read:'}</p>
+      {data.map((grant) => (
+        <a class="button key" href={hrefOf(grant)}>
+          {grant.key}
+        </a>
+      ))}
+    </>
+  )
+}

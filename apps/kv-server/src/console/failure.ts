@@ -1,0 +1,49 @@
+/** Errors as the page understands them. */
+import type { Failure } from '@coracle/console/api'
+import { ClientError, Code } from '@coracle/etcd-client'
+
+export class ConsoleError extends Error implements Failure {
+  override readonly name = 'ConsoleError'
+  readonly reason: Failure['reason']
+
+  constructor(reason: Failure['reason'], message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
+  invalid: 400,
+  // Not 401, upon which browsers forget their credentials for a proxy in front.
+  unauthenticated: 403,
+  denied: 403,
+  conflict: 409,
+  unsupported: 501,
+  unavailable: 503,
+}
+
+export function failureOf(error: unknown): Failure {
+  return {
+    reason: reasonOf(error),
+    message: error instanceof Error ? error.message : String(error),
+  }
+}
+
+/** For `catch`: null if the server lacks the method, as etcd lacks those of coracle.Inspection. */
+export function nullIfUnsupported(error: unknown): null {
+  if (reasonOf(error) !== 'unsupported') throw error
+  return null
+}
+
+/** etcd gives these with various codes and prefixes. */
+const NEEDS_LOGIN = /user name is empty|invalid auth token|revision .* is old/
+
+function reasonOf(error: unknown): Failure['reason'] {
+  if (error instanceof ConsoleError) return error.reason
+  if (!(error instanceof ClientError)) return 'invalid'
+  if (NEEDS_LOGIN.test(error.message)) return 'unauthenticated'
+  if (error.message.endsWith('permission denied')) return 'denied'
+  if (error.code === Code.UNIMPLEMENTED) return 'unsupported'
+  const isLost = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
+  return isLost || error.outcome === 'unknown' ? 'unavailable' : 'invalid'
+}

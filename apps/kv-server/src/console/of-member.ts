@@ -1,0 +1,32 @@
+/** The console of a member, at `/console`. Its code is loaded by the first request, not by the start. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { type OnHttp, refuse } from './http.ts'
+import type { Routes } from './routes.ts'
+
+const BASE = '/console/'
+
+export function memberConsole(
+  server: () => Promise<{ readonly client: EtcdClient }>,
+  maxRequestBytes: number,
+): OnHttp {
+  let routes: Promise<Routes> | undefined
+  const load = async (): Promise<Routes> => {
+    const { consoleRoutes } = await import('./routes.ts')
+    return consoleRoutes({ etcd: (await server()).client, maxRequestBytes })
+  }
+  return (request, response) => {
+    const { url = '' } = request
+    if (`${url}/` === BASE) {
+      // Relative, for a proxy that serves the member below a path.
+      response.writeHead(302, { Location: `.${BASE}`, 'Content-Length': 0 }).end()
+      return true
+    }
+    if (!url.startsWith(BASE)) return false
+    routes ??= load()
+    routes.then(
+      (serve) => serve(url.slice(BASE.length), request, response),
+      (error: unknown) => refuse(response, 500, `cannot load the console: ${String(error)}`),
+    )
+    return true
+  }
+}

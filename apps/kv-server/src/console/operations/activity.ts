@@ -1,0 +1,120 @@
+/** Merges the statistics of all members: each knows only the requests that it has received. */
+import type { Activity, Load } from '@coracle/console/api'
+import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
+import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
+import { hexId } from '../../text/ids.ts'
+import { textOfKey } from '../key-text.ts'
+import type { Caller } from './operation.ts'
+import { MEMBER_TIMEOUT_MS } from './reports.ts'
+
+const TOP = 8
+
+export async function activity(_request: object, { etcd, options }: Caller): Promise<Activity> {
+  const { members, status } = await etcd.raw.call('coracle.Inspection/Report', {}, options)
+  const own = await etcd.raw.call('coracle.Inspection/Activity', {}, options)
+  const ask = async (id: Int64): Promise<ActivityResponse | null> =>
+    hexId(id) === hexId(status?.header?.member_id)
+      ? own
+      : etcd.raw
+          .call(
+            'coracle.Inspection/Activity',
+            { member_id: id },
+            { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
+          )
+          .catch(() => null)
+  const all = await Promise.all(
+    members.map(async ({ ID, name }) => ({ member: name || hexId(ID), report: await ask(ID) })),
+  )
+  const reports = all.flatMap(({ report }) => report ?? [])
+  const loads = reports.flatMap(loadsOf)
+  const slow = all.flatMap(({ member, report }) =>
+    (report?.slow_requests ?? []).map(({ client, method, key, micros, age_ms }) => ({
+      member,
+      client,
+      method,
+      key: textOfKey(key),
+      ms: toSafeInteger(micros) / 1_000,
+      ageMs: toSafeInteger(age_ms),
+    })),
+  )
+  const lagging = all.flatMap(({ member, report }) =>
+    (report?.lagging_watchers ?? []).map(({ client, key, revisions }) => ({
+      member,
+      client,
+      key: textOfKey(key),
+      revisions: toSafeInteger(revisions),
+    })),
+  )
+  return {
+    intervalMs: own.interval_ms,
+    series: seriesOf(reports, own.interval_ms),
+    prefixes: busiest(loads, 'prefix'),
+    clients: busiest(loads, 'client'),
+    slowRequests: slow.sort((a, b) => b.ms - a.ms).slice(0, TOP),
+    laggingWatchers: lagging.sort((a, b) => b.revisions - a.revisions).slice(0, TOP),
+    missing: all.filter(({ report }) => report === null).map(({ member }) => member),
+  }
+}
+
+/** Intervals are aligned by their age, so that the clocks of the members do not matter. */
+function seriesOf(reports: readonly ActivityResponse[], intervalMs: number): Activity['series'] {
+  type Field = (interval: ActivityInterval) => Int64 | undefined
+  const length = Math.max(0, ...reports.map(({ intervals }) => intervals.length))
+  const columns = Array.from({ length }, (_, at) =>
+    reports.flatMap(({ intervals }) => intervals[length - 1 - at] ?? []),
+  )
+  const valuesOf = (field: Field): number[][] =>
+    columns.map((column) => column.map((interval) => toSafeInteger(field(interval))))
+  const rate = (field: Field) =>
+    valuesOf(field).map((counts) => (1_000 * counts.reduce((a, b) => a + b)) / intervalMs)
+  const slowest = (field: Field) =>
+    valuesOf(field).map((micros) => Math.max(...micros) / 1_000 || null)
+  return {
+    reads: rate(({ reads }) => reads?.count),
+    writes: rate(({ writes }) => writes?.count),
+    failures: rate(({ failures }) => failures),
+    readMedian: slowest(({ reads }) => reads?.median_micros),
+    readP99: slowest(({ reads }) => reads?.p99_micros),
+    writeMedian: slowest(({ writes }) => writes?.median_micros),
+    writeP99: slowest(({ writes }) => writes?.p99_micros),
+  }
+}
+
+function loadsOf({ loads, window_ms }: ActivityResponse): Load[] {
+  const rate = (count: Int64): number => (1_000 * toSafeInteger(count)) / window_ms
+  return loads.map(({ client, prefix, reads, writes, written_bytes }) => ({
+    client,
+    prefix: textOfKey(prefix),
+    reads: rate(reads),
+    writes: rate(writes),
+    writtenBytes: rate(written_bytes),
+  }))
+}
+
+/** Those with the most requests, and those that write the most bytes: they fill the database. */
+function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
+  const pairs = summed(loads, ({ client, prefix }) => `${client}\0${prefix}`)
+  const groups = summed(pairs, (load) => load[by])
+  const largest = groups.toSorted((a, b) => b.writtenBytes - a.writtenBytes).slice(0, TOP / 2)
+  return groups.filter((group, at) => at < TOP || largest.includes(group))
+}
+
+/** The busiest group first. Each has the names of its first load. */
+function summed(loads: readonly Load[], groupOf: (load: Load) => string): Load[] {
+  const groups = new Map<string, Load>()
+  for (const load of loads) {
+    const sum = groups.get(groupOf(load))
+    groups.set(
+      groupOf(load),
+      sum
+        ? {
+            ...sum,
+            reads: sum.reads + load.reads,
+            writes: sum.writes + load.writes,
+            writtenBytes: sum.writtenBytes + load.writtenBytes,
+          }
+        : load,
+    )
+  }
+  return [...groups.values()].sort((a, b) => b.reads + b.writes - a.reads - a.writes)
+}

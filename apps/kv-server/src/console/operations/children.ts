@@ -1,0 +1,50 @@
+/**
+ * One level of the tree of keys, by a skip scan: a range finds the next child, and the scan goes on after
+ * its last key. So the cost follows what is shown, and it works with etcd.
+ */
+import type { Children, RequestOf } from '@coracle/console/api'
+import { intervalOf } from '@coracle/etcd-client'
+import { childOf, keyOfText, textOfKey } from '../key-text.ts'
+import type { Caller } from './operation.ts'
+
+const PAGE_CHILDREN = 100
+/** A page ends early if its ranges are slow, as those of a large or distant etcd are. */
+const PAGE_MS = 2_000
+
+export async function children(
+  request: RequestOf<'children'>,
+  { etcd, options }: Caller,
+): Promise<Children> {
+  const prefix = keyOfText(request.prefix)
+  const to = intervalOf({ prefix }).range_end
+  const local = { ...options, serializable: true }
+  const deadline = performance.now() + PAGE_MS
+  const found: { key: string; count: number | null }[] = []
+  let from: Uint8Array = keyOfText(request.from)
+  for (let limit = PAGE_CHILDREN; ;) {
+    const { pairs, count } = await etcd.range({ from, to }, { ...local, keysOnly: true, limit })
+    const known = found.length
+    for (const { key } of pairs) {
+      const { name, isPrefix } = childOf(prefix, key)
+      const last = found.at(-1)
+      const text = textOfKey(name)
+      if (last?.key === text) last.count = (last.count ?? 0) + 1
+      else found.push({ key: text, count: isPrefix ? 1 : null })
+      from = isPrefix
+        ? intervalOf({ prefix: name }).range_end
+        : Buffer.concat([name, Uint8Array.of(0)])
+    }
+    let left = count - pairs.length
+    const last = found.at(-1)
+    // The limit may have cut the last prefix short.
+    if (left > 0 && last?.count) {
+      const whole = await etcd.range({ prefix: keyOfText(last.key) }, { ...local, countOnly: true })
+      left -= whole.count - last.count
+      last.count = whole.count
+    }
+    if (count === pairs.length) return { children: found, next: null }
+    if (found.length >= PAGE_CHILDREN || performance.now() > deadline)
+      return { children: found, next: left === 0 ? null : textOfKey(from) }
+    limit = Math.min(4 * (found.length - known), PAGE_CHILDREN - found.length)
+  }
+}

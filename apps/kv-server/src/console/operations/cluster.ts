@@ -1,0 +1,75 @@
+import { fromBigInt } from '@coracle/etcd-protocol'
+import { diagnose, leaderOf, type MemberFacts } from '../../health/diagnosis.ts'
+import { type ClusterClients, survey } from '../../health/survey.ts'
+import { ConsoleError, nullIfUnsupported } from '../failure.ts'
+import type { Caller, Handlers } from './operation.ts'
+import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
+
+/** After a longer pause between two surveys, a member may have answered in between. */
+const MAX_GAP_MS = 15_000
+
+/** With etcd, each member has to be asked itself, through `clients`. */
+export function clusterOperations(
+  clients: ClusterClients | undefined,
+): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
+  const withSilences = silenceTracker()
+  const surveyOfEtcd = ({ options }: Caller) => {
+    if (clients === undefined) throw new ConsoleError('unsupported', 'the members cannot be asked')
+    return survey(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
+  }
+  return {
+    async cluster(_request, caller) {
+      const reported = await reportedSurvey(caller).catch(nullIfUnsupported)
+      const surveyed = reported ?? (await surveyOfEtcd(caller))
+      // Otherwise the members would count as silent.
+      caller.options.signal?.throwIfAborted()
+      const members = withSilences(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
+      const facts = { ...surveyed, members }
+      return {
+        ...reported,
+        id: facts.clusterId,
+        leaderId: leaderOf(facts)?.id ?? null,
+        members,
+        alarms: facts.alarms,
+        findings: diagnose(facts),
+      }
+    },
+    async moveLeader({ id }, caller) {
+      const { etcd, options } = caller
+      const target = BigInt(`0x${id}`)
+      const moving = etcd.raw.call(
+        'coracle.Inspection/MoveLeader',
+        { targetID: fromBigInt(target) },
+        options,
+      )
+      if ((await moving.catch(nullIfUnsupported)) !== null) return null
+      const facts = await surveyOfEtcd(caller)
+      const endpoint = facts.members.find((member) => member === leaderOf(facts))?.endpoint
+      if (endpoint === undefined)
+        throw new ConsoleError('conflict', 'No leader answers. Nothing was changed.')
+      await clients?.at(endpoint).moveLeader(target, options)
+      return null
+    },
+    async disarm({ memberId, type }, { etcd, options }) {
+      await etcd.alarms.disarm({ memberId: BigInt(`0x${memberId}`), type }, options)
+      return null
+    },
+  }
+}
+
+/** Adds to the members of each survey for how long they have not answered. */
+function silenceTracker() {
+  let silentSince = new Map<string, number>()
+  let surveyedAt = 0
+  return <Member extends MemberFacts>(members: readonly Member[]): Member[] => {
+    const now = performance.now()
+    if (now - surveyedAt > MAX_GAP_MS) silentSince.clear()
+    surveyedAt = now
+    const silent = members.filter(({ status }) => status === null)
+    silentSince = new Map(silent.map(({ id }) => [id, silentSince.get(id) ?? now]))
+    return members.map((member) => ({
+      ...member,
+      silentMs: now - (silentSince.get(member.id) ?? now),
+    }))
+  }
+}

@@ -1,0 +1,68 @@
+/** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
+import type { Condition, Operation } from '@coracle/etcd-client'
+import { ConsoleError } from '../failure.ts'
+import { keyOfText, textOfKey } from '../key-text.ts'
+import { children } from './children.ts'
+import { textOfLease } from './leases.ts'
+import { type Caller, type Handlers, PREVIEW_KEYS } from './operation.ts'
+
+const CHANGED = 'The key has changed since you read it.'
+
+export const KEY_OPERATIONS: Handlers<
+  'children' | 'get' | 'put' | 'delete' | 'previewDelete' | 'deletePrefix'
+> = {
+  children,
+  async get({ key, revision }, { etcd, options }) {
+    const pair = await etcd.get(keyOfText(key), { ...options, revision, serializable: true })
+    if (pair === null) return null
+    const { value, createRevision, modRevision, version, lease } = pair
+    return {
+      value: Buffer.from(value).toString('base64'),
+      createRevision,
+      modRevision,
+      version,
+      lease: lease === 0n ? null : textOfLease(lease),
+    }
+  },
+  put({ key: text, value, modRevision }, caller) {
+    const key = keyOfText(text)
+    const exists = modRevision > 0
+    return guarded(caller, {
+      guard: { key, modRevision },
+      write: { put: key, value: Buffer.from(value, 'base64'), keepLease: exists },
+      conflict: exists ? CHANGED : 'The key exists already.',
+    })
+  },
+  delete({ key: text, modRevision }, caller) {
+    const key = keyOfText(text)
+    return guarded(caller, {
+      guard: { key, modRevision },
+      write: { delete: key },
+      conflict: CHANGED,
+    })
+  },
+  async previewDelete({ prefix }, { etcd, options }) {
+    const { pairs, count, revision } = await etcd.range(
+      { prefix: keyOfText(prefix) },
+      { ...options, keysOnly: true, limit: PREVIEW_KEYS },
+    )
+    return { keys: pairs.map(({ key }) => textOfKey(key)), count, revision }
+  },
+  deletePrefix({ prefix, revision }, caller) {
+    const keys = { prefix: keyOfText(prefix) }
+    return guarded(caller, {
+      guard: { key: keys, is: '<', modRevision: revision + 1 },
+      write: { delete: keys },
+      conflict: 'A key with this prefix was written after the list was made.',
+    })
+  },
+}
+
+async function guarded(
+  { etcd, options }: Caller,
+  { guard, write, conflict }: { guard: Condition; write: Operation; conflict: string },
+): Promise<null> {
+  const { succeeded } = await etcd.txn({ compare: [guard], success: [write] }, options)
+  if (!succeeded) throw new ConsoleError('conflict', `${conflict} Nothing was written.`)
+  return null
+}

@@ -1,0 +1,94 @@
+/** Bytes and keys by prefix, for the page and `coracle du`. */
+import type { RequestOf, Size, Usage } from '@coracle/console/api'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { PrefixUsage } from '@coracle/etcd-protocol/wire'
+import { ConsoleError, nullIfUnsupported } from '../failure.ts'
+import { childOf, keyOfText, textOfKey } from '../key-text.ts'
+import { type Caller, SCAN_TIMEOUT_MS } from './operation.ts'
+
+type Child = Size & { readonly key: Uint8Array }
+
+interface Sizes {
+  readonly total: Size
+  readonly children: readonly Child[]
+}
+
+const NOTHING: Size = { keys: 0, liveBytes: 0, historyBytes: 0 }
+
+/** With the `limit` largest children. */
+export async function usage(
+  request: RequestOf<'usage'>,
+  caller: Caller,
+  limit = 50,
+): Promise<Usage> {
+  const prefix = keyOfText(request.prefix)
+  const told = await toldSizes(prefix, limit, caller).catch(nullIfUnsupported)
+  if (told === null && !request.mayReadValues)
+    throw new ConsoleError('unsupported', 'this server does not tell sizes')
+  const { total, children } = told ?? (await countedSizes(prefix, limit, caller))
+  const rest = children.reduce((left: Size, child) => sum(left, child, -1), total)
+  return {
+    prefix: textOfKey(prefix),
+    total,
+    children: children.map((child) => ({
+      ...child,
+      key: textOfKey(child.key),
+      isPrefix: childOf(prefix, child.key).isPrefix,
+    })),
+    rest: rest.liveBytes + rest.historyBytes > 0 ? rest : null,
+    hasHistory: told !== null,
+  }
+}
+
+function sum(a: Size, b: Size, sign = 1): Size {
+  return {
+    keys: a.keys + sign * b.keys,
+    liveBytes: a.liveBytes + sign * b.liveBytes,
+    historyBytes: a.historyBytes + sign * b.historyBytes,
+  }
+}
+
+async function toldSizes(
+  prefix: Uint8Array,
+  limit: number,
+  { etcd, options }: Caller,
+): Promise<Sizes> {
+  const { total, children } = await etcd.raw.call(
+    'coracle.Inspection/Usage',
+    { prefix, limit },
+    { ...options, timeoutMs: SCAN_TIMEOUT_MS },
+  )
+  const sizeOf = ({ keys, live_bytes, history_bytes }: PrefixUsage): Size => ({
+    keys: toSafeInteger(keys),
+    liveBytes: toSafeInteger(live_bytes),
+    historyBytes: toSafeInteger(history_bytes),
+  })
+  return {
+    total: total ? sizeOf(total) : NOTHING,
+    children: children.map((child) => ({ ...sizeOf(child), key: child.key })),
+  }
+}
+
+async function countedSizes(
+  prefix: Uint8Array,
+  limit: number,
+  { etcd, options }: Caller,
+): Promise<Sizes> {
+  const largest = (all: Child[]): Child[] =>
+    all.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, limit)
+  let total = NOTHING
+  let children: Child[] = []
+  for await (const { pairs } of etcd.pages({ prefix }, options)) {
+    for (const { key, value } of pairs) {
+      const size = { keys: 1, liveBytes: key.length + value.length, historyBytes: 0 }
+      const { name } = childOf(prefix, key)
+      const last = children.at(-1)
+      if (last && Buffer.compare(last.key, name) === 0) Object.assign(last, sum(last, size))
+      else children.push({ ...size, key: name })
+      total = sum(total, size)
+    }
+    // The last child may continue on the next page.
+    children = [...largest(children.slice(0, -1)), ...children.slice(-1)]
+  }
+  return { total, children: largest(children) }
+}

@@ -1,0 +1,35 @@
+import type { Grant } from '@coracle/console/api'
+import type { Permission } from '@coracle/etcd-client'
+import { textOfKey } from '../key-text.ts'
+import type { Handlers } from './operation.ts'
+
+/** `ownUser` is the one that the client connects as, if any. */
+export function userOperations(ownUser: string | undefined): Handlers<'signIn' | 'grants'> {
+  return {
+    async signIn({ user: name, password }, { etcd, options }) {
+      const { token } = await etcd.raw.call(
+        'etcdserverpb.Auth/Authenticate',
+        { name, password },
+        options,
+      )
+      return { token }
+    },
+    async grants({ user }, { etcd, options }) {
+      const name = user ?? ownUser
+      if (name === undefined) return []
+      const { roles } = await etcd.users.get(name, options)
+      const all = await Promise.all(roles.map((role) => etcd.roles.get(role, options)))
+      return all.flatMap(({ permissions }) => permissions.flatMap(grantsOf))
+    },
+  }
+}
+
+/** The page has no view for a range that is not a prefix, so that is represented by its first key. */
+function grantsOf({ keys, access }: Permission): Grant[] {
+  if (access === 'write') return []
+  if (typeof keys === 'string' || keys instanceof Uint8Array)
+    return [{ key: textOfKey(Buffer.from(keys)), isPrefix: false }]
+  return [
+    { key: textOfKey(Buffer.from('prefix' in keys ? keys.prefix : keys.from)), isPrefix: true },
+  ]
+}

@@ -1,0 +1,132 @@
+/** Serves the page and its operations, in a member or in `coracle console`. */
+import { setMaxListeners } from 'node:events'
+import type { Operation } from '@coracle/console/api'
+import type { EtcdClient } from '@coracle/etcd-client'
+import type { ClusterClients } from '../health/survey.ts'
+import { readBody } from '../peers/protocol.ts'
+import { Backups } from './backups.ts'
+import { streamChanges } from './changes.ts'
+import { ConsoleError, failureOf, HTTP_STATUS } from './failure.ts'
+import { sendFile } from './files.ts'
+import { refuse, type Request, type Response, send } from './http.ts'
+import { activity } from './operations/activity.ts'
+import { clusterOperations } from './operations/cluster.ts'
+import { HISTORY_OPERATIONS } from './operations/history.ts'
+import { KEY_OPERATIONS } from './operations/keys.ts'
+import { LEASE_OPERATIONS } from './operations/leases.ts'
+import type { Caller, Handlers } from './operations/operation.ts'
+import { usage } from './operations/usage.ts'
+import { userOperations } from './operations/users.ts'
+
+interface Target {
+  readonly etcd: EtcdClient
+  /** The size of the largest put that is worth passing on. */
+  readonly maxRequestBytes: number
+  /** For a cluster that may be etcd. */
+  readonly clients?: ClusterClients
+  /** The user that `etcd` connects as. */
+  readonly user?: string | undefined
+}
+
+/** `path` is relative to the page. Failures become responses. */
+export type Routes = (path: string, request: Request, response: Response) => void
+
+const JSON_TYPE = 'application/json'
+const ENVELOPE_BYTES = 64 * 1024
+
+const HEADERS = {
+  'Content-Security-Policy': [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "img-src 'self'",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join('; '),
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'same-origin',
+  'X-Content-Type-Options': 'nosniff',
+  'Cache-Control': 'no-store',
+}
+
+export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target): Routes {
+  const backups = new Backups()
+  const handlers: Handlers = {
+    ...userOperations(user),
+    ...clusterOperations(clients),
+    ...KEY_OPERATIONS,
+    ...HISTORY_OPERATIONS,
+    ...LEASE_OPERATIONS,
+    usage,
+    activity,
+    backup: (_request, caller) => backups.start(caller),
+  }
+
+  async function operate(name: string, request: Request, response: Response): Promise<void> {
+    if (!isOfThePage(request))
+      throw new ConsoleError('denied', 'only the page of the console may ask')
+    const caller = { etcd, options: optionsOf(request, response) }
+    const body = await readJson(request, 2 * maxRequestBytes + ENVELOPE_BYTES)
+    if (name === 'changes')
+      return streamChanges((body as { prefix: string }).prefix, caller, response)
+    if (!Object.hasOwn(handlers, name))
+      throw new ConsoleError('invalid', 'unknown operation: reload the page')
+    const result = await handlers[name as Operation](body as never, caller)
+    send(response, { type: JSON_TYPE, body: JSON.stringify(result) })
+  }
+
+  async function serve(path: string, request: Request, response: Response): Promise<void> {
+    if (path.startsWith('api/')) return operate(path.slice('api/'.length), request, response)
+    if (request.method !== 'GET' && request.method !== 'HEAD')
+      return refuse(response, 405, 'Method Not Allowed')
+    if (path.startsWith('backup/')) return backups.download(path, response)
+    return sendFile(path || 'index.html', request, response)
+  }
+
+  return (path, request, response) => {
+    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
+    serve(path.replace(/\?.*/, ''), request, response).catch((error: unknown) => {
+      const failure = failureOf(error)
+      if (response.headersSent) response.destroy()
+      else
+        send(response, {
+          status: HTTP_STATUS[failure.reason],
+          type: JSON_TYPE,
+          body: JSON.stringify(failure),
+        })
+    })
+  }
+}
+
+/** Another origin cannot post JSON without a preflight, which fails. Behind a proxy, `Host` may differ. */
+function isOfThePage({ method, headers }: Request): boolean {
+  const { origin, host, 'sec-fetch-site': site, 'content-type': type } = headers
+  if (method !== 'POST' || type !== JSON_TYPE) return false
+  if (site !== undefined) return site === 'same-origin'
+  return origin === undefined || origin.replace(/^https?:\/\//, '') === host
+}
+
+function optionsOf({ headers }: Request, response: Response): Caller['options'] {
+  const token = headers['x-etcd-token']
+  const gone = new AbortController()
+  // An operation makes many calls at a time.
+  setMaxListeners(0, gone.signal)
+  if (response.destroyed) gone.abort()
+  else response.once('close', () => gone.abort())
+  return {
+    signal: gone.signal,
+    metadata: typeof token === 'string' ? { token } : {},
+    waitForReady: false,
+  }
+}
+
+async function readJson(request: Request, maxBytes: number): Promise<unknown> {
+  const body =
+    Number(request.headers['content-length']) > maxBytes ? null : await readBody(request, maxBytes)
+  if (body === null)
+    throw new ConsoleError('invalid', 'The request is too large. Nothing was written.')
+  return JSON.parse(new TextDecoder().decode(body))
+}

@@ -1,0 +1,24 @@
+/** Chromium, from the PATH or the variable CHROMIUM. */
+import { existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { type Browser, chromium } from 'playwright-core'
+
+export function launchChromium(): Promise<Browser> {
+  const candidates = (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .flatMap((folder) =>
+      ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)),
+    )
+  const executablePath = process.env['CHROMIUM'] ?? candidates.find((path) => existsSync(path))
+  if (executablePath === undefined) throw new Error('install chromium, or set CHROMIUM to its path')
+  return chromium.launch({
+    executablePath,
+    args: [
+      '--disable-gpu',
+      '--disable-quic',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+    ],
+  })
+}

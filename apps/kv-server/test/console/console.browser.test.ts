@@ -1,0 +1,303 @@
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import axe from 'axe-core'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { freePorts } from '../../src/processes/index.ts'
+import { isInstalled } from '../etcdctl.ts'
+import { startCluster, type TestCluster } from '../members.ts'
+import { startEtcd } from '../real-etcd.ts'
+import { launchChromium } from './browser.ts'
+import { startLocalConsole } from './local-console.ts'
+import { writeSample } from './sample.ts'
+
+let browser: Browser
+let cluster: TestCluster
+beforeAll(async () => {
+  browser = await launchChromium()
+  cluster = await startCluster({ flags: ['--bcrypt-cost=4'] })
+})
+afterAll(() => Promise.all([browser.close(), cluster[Symbol.asyncDispose]()]))
+
+const consoleOf = ({ address } = cluster.members[0]!): string => `http://${address}/console/`
+const connect = (): EtcdClient => etcdClient({ endpoints: cluster.members[0]!.address })
+
+/** The test fails if the page throws, breaks its security policy, or asks another host. */
+async function open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await browser.newPage({ reducedMotion: 'reduce', ...options })
+  const faults: string[] = []
+  page.on('pageerror', ({ message }) => faults.push(message))
+  page.on(
+    'console',
+    (message) => /Content Security|Trusted/.test(message.text()) && faults.push(message.text()),
+  )
+  page.on(
+    'request',
+    (request) => request.url().startsWith(new URL(url).origin) || faults.push(request.url()),
+  )
+  onTestFinished(async () => {
+    await page.close()
+    expect(faults).toEqual([])
+  })
+  await page.goto(url)
+  return page
+}
+
+async function openToEdit(url: string): Promise<Page> {
+  const page = await open(url)
+  await page.getByRole('switch').check()
+  return page
+}
+
+const sees = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
+const press = (page: Page, name: string) =>
+  page.getByRole('button', { name, exact: true }).last().click()
+const follow = (page: Page, name: string) =>
+  page.getByRole('link', { name, exact: true }).first().click()
+
+async function confirm(page: Page, name: string): Promise<void> {
+  await page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+}
+
+describe.each(isInstalled('etcd') ? ['a member', 'etcd'] : ['a member'])(
+  'the console of %s',
+  (target) => {
+    let url: string
+    let etcd: EtcdClient
+    beforeAll(async () => {
+      if (target !== 'etcd') {
+        url = consoleOf()
+        etcd = connect()
+        return () => etcd.close()
+      }
+      const ports = await freePorts(6)
+      const real = await startEtcd(
+        [0, 1, 2].map((i) => ({
+          name: `e${i}`,
+          dataDir: join(cluster.directory, `e${i}`),
+          clientPort: ports[i]!,
+          peerPort: ports[i + 3]!,
+        })),
+      )
+      const [endpoints] = real.endpoints.split(',')
+      const local = await startLocalConsole([`--endpoints=${endpoints}`])
+      url = local.url
+      etcd = etcdClient({ endpoints })
+      return () => Promise.all([local, etcd, real].map((each) => each[Symbol.asyncDispose]()))
+    })
+
+    test('opens read-only, moves the leader, disarms an alarm and downloads a backup', async () => {
+      const page = await open(url)
+      await sees(page, '3 of 3')
+      expect(await page.getByRole('button', { name: 'Make leader', disabled: false }).count()).toBe(
+        0,
+      )
+      await page.getByRole('switch').check()
+      const { leader } = await etcd.status()
+      await press(page, 'Make leader')
+      await confirm(page, 'Move the leader')
+      await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 1, alarm: 1 })
+      expect((await etcd.status()).leader).not.toBe(leader)
+      await sees(page, 'ran out of space')
+      await press(page, 'Disarm')
+      await confirm(page, 'Disarm')
+      expect(await etcd.alarms.list()).toEqual([])
+      await press(page, 'Backup')
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        confirm(page, 'Download'),
+      ])
+      const file = await readFile(await download.path())
+      expect(createHash('sha256').update(file.subarray(0, -32)).digest()).toEqual(
+        file.subarray(-32),
+      )
+    })
+
+    test('of two editors of one key, the second sees the change of the first and keeps its draft', async () => {
+      const lease = await etcd.leases.grant(600)
+      await etcd.put('shared', 'original', { lease })
+      const edit = async (text: string): Promise<Page> => {
+        const page = await openToEdit(`${url}#/keys?key=shared`)
+        await press(page, 'Edit')
+        await page.getByLabel('New value').fill(text)
+        return page
+      }
+      const [first, second] = [await edit('first'), await edit('second')]
+      await confirm(first, 'Save')
+      await sees(second, 'first')
+      await press(second, 'Save')
+      await sees(second, '+ first')
+      expect((await etcd.get('shared'))?.text).toBe('first')
+      await confirm(second, 'Save mine anyway')
+      expect(await etcd.get('shared')).toMatchObject({ text: 'second', lease: lease.id })
+    })
+
+    test('markup stays text, and bytes that are not UTF-8 survive the address and an edit', async () => {
+      const markup = '<img src=x onerror=alert(1)>&#?%'
+      const binary = Buffer.from('odd/\xff\0\\', 'latin1')
+      const page = await openToEdit(`${url}#/keys?search=odd/`)
+      await etcd.put(`odd/${markup}`, JSON.stringify([markup]))
+      await etcd.put(binary, Uint8Array.of(0xfe, 0))
+      await follow(page, markup)
+      await sees(page, `"${markup}"`)
+      expect(await page.locator('main img').count()).toBe(0)
+      await follow(page, '\\xff\\x00\\\\')
+      await sees(page, 'fe 00')
+      await press(page, 'Edit')
+      await page.getByLabel('New value').fill('fe 0d')
+      await confirm(page, 'Save')
+      expect((await etcd.get(binary))?.value).toEqual(Uint8Array.of(0xfe, 13))
+    })
+
+    test('puts back a version, and a deleted prefix', async () => {
+      const old = await etcd.put('app/a', '{"id":9007199254740993}')
+      await etcd.put('app/a', '{"id":2}')
+      const page = await openToEdit(`${url}#/keys?key=app/a&tab=history`)
+      await sees(page, '- "id": 9007199254740993')
+      await follow(page, `rev ${old.revision}`)
+      await press(page, 'Put back')
+      await confirm(page, 'Put back')
+      await press(page, 'New key')
+      await page.getByRole('textbox', { name: 'Key' }).fill('app/b')
+      await confirm(page, 'Save')
+      await follow(page, 'app/')
+      await press(page, 'Delete all')
+      await confirm(page, 'Delete 2 keys')
+      const { count, revision } = await etcd.range({ prefix: 'app/' })
+      expect(count).toBe(0)
+      await follow(page, 'Deleted keys')
+      await press(page, 'Put back')
+      if (target === 'etcd') await page.getByLabel('at revision').fill(String(revision - 1))
+      await confirm(page, 'Put back 2 keys')
+      expect((await etcd.range({ prefix: 'app/' })).pairs.map(({ text }) => text)).toEqual([
+        '{"id":9007199254740993}',
+        '',
+      ])
+    })
+
+    test('shows what fills the database, and who holds a lock', async () => {
+      await writeSample(etcd, 0.02)
+      const page = await open(`${url}#/usage`)
+      if (target === 'etcd') await press(page, 'Read the values')
+      await follow(page, '/registry/')
+      await sees(page, 'pods/')
+      expect(await page.locator('tbody tr').first().innerText()).toMatch(/^pods\/.*8[89] KiB.*18$/)
+      await follow(page, 'Locks')
+      await sees(page, '2 waiting')
+      await page.getByRole('row', { name: 'Holder worker-1' }).getByRole('link').last().click()
+      await sees(page, '/services/checkout/10.0.4.17')
+      await follow(page, 'Activity')
+      await sees(page, target === 'etcd' ? 'keeps no statistics' : '/registry/events/production/')
+    })
+
+    test('a user with one prefix is led to it, and sees nothing else', async () => {
+      await etcd.put('/ann/mine', 'hers')
+      await etcd.put('/secret', 'hidden')
+      for (const name of ['root', 'ann']) {
+        await etcd.users.add({ name, password: name })
+        await etcd.roles.add(name)
+        await etcd.users.grantRole({ user: name, role: name })
+      }
+      await etcd.roles.grantPermission('ann', { keys: { prefix: '/ann/' }, access: 'read' })
+      await etcd.auth.enable()
+      onTestFinished(async () => {
+        const { token } = await etcd.raw.call('etcdserverpb.Auth/Authenticate', {
+          name: 'root',
+          password: 'root',
+        })
+        await etcd.auth.disable({ metadata: { token } })
+      })
+      const page = await open(`${url}#/keys`)
+      await page.getByLabel('User').fill('ann')
+      await page.getByLabel('Password').fill('wrong')
+      await press(page, 'Sign in')
+      await sees(page, 'authentication failed')
+      await page.getByLabel('Password').fill('ann')
+      await confirm(page, 'Sign in')
+      await follow(page, '/ann/')
+      await follow(page, 'mine')
+      await sees(page, 'hers')
+      await page.getByRole('switch').check()
+      await press(page, 'Edit')
+      await press(page, 'Save')
+      await sees(page, 'permission denied')
+      await press(page, 'Cancel')
+      await page.goto(`${url}#/keys?key=/secret`)
+      await sees(page, 'Your roles do not include these keys')
+    })
+  },
+)
+
+test('the keyboard alone finds a key', async () => {
+  await using etcd = connect()
+  for (const key of ['kb/a/1', 'kb/b/wanted']) await etcd.put(key, `value of ${key}`)
+  const page = await open(`${consoleOf()}#/keys`)
+  await sees(page, 'kb/')
+  await page.keyboard.type('/kb/')
+  await sees(page, /^b\/$/)
+  for (const key of ['Tab', 'ArrowDown', 'ArrowRight']) await page.keyboard.press(key)
+  await sees(page, 'wanted')
+  for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key)
+  await sees(page, 'value of kb/b/wanted')
+})
+
+test.each([
+  ['light', 1280],
+  ['dark', 375],
+] as const)(
+  'every view is accessible and fits, %s at %i pixels',
+  { timeout: 180_000 },
+  async (colorScheme, width) => {
+    await using etcd = connect()
+    await writeSample(etcd, 0.02)
+    const page = await open(consoleOf(), { colorScheme, viewport: { width, height: 800 } })
+    await page.evaluate(axe.source)
+    const check = async (): Promise<void> => {
+      const { violations } = await page.evaluate<axe.AxeResults>(
+        "axe.run({ resultTypes: ['violations'] })",
+      )
+      expect(violations.map(({ id, nodes }) => `${page.url()} ${id}: ${nodes[0]?.html}`)).toEqual(
+        [],
+      )
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+    }
+    for (const [view, text] of Object.entries({
+      cluster: 'Reads',
+      leases: 'Time to live',
+      locks: 'Holder',
+      usage: 'Share',
+      activity: 'Busiest clients',
+      'keys?tab=deleted': '/config/mailer/',
+      'keys?key=/config/search/settings&tab=history': '+ "replicas"',
+      'keys?key=/config/search/settings': 'Modified at',
+    })) {
+      await page.goto(`${consoleOf()}#/${view}`)
+      await sees(page, text)
+      await check()
+    }
+    await page.getByRole('switch').check()
+    await press(page, 'Edit')
+    await check()
+  },
+)
+
+test('when the leader is killed, its page says so, another page says what it means, and both recover', async () => {
+  const leader = await cluster.leader()
+  const survivor = cluster.members.find((member) => member !== leader)!
+  const [ofLeader, ofSurvivor] = [await open(consoleOf(leader)), await open(consoleOf(survivor))]
+  await sees(ofLeader, '3 of 3')
+  await leader.kill()
+  await sees(ofLeader, `Open on ${survivor.plan.name}`)
+  await sees(
+    ofSurvivor,
+    new RegExp(
+      `${leader.plan.name} has not answered for \\d+ s. The cluster works, and would not survive another loss.`,
+    ),
+  )
+  await leader.restart()
+  await sees(ofSurvivor, '3 of 3')
+  await ofLeader.getByText('Disconnected').waitFor({ state: 'detached' })
+})
