@@ -11,8 +11,8 @@ FROM node:24-slim
 COPY --from=build /server /usr/local/lib/coracle
 COPY apps/kv-server/deploy/image /usr/local/bin
 # Manifests for etcd, kubeadm's among them, run the command `etcd`.
-RUN ln -s /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
-    ln -s coracle /usr/local/bin/etcd && \
+RUN ln -sf /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
+    ln -sf coracle /usr/local/bin/etcd && \
     install -d -o node -g node -m 700 /var/lib/etcd /usr/local/lib/coracle/compile-cache
 
 # Flags override these. Clients connect from outside the container, so localhost is not enough.

@@ -1,6 +1,7 @@
 /** Answers HTTP/1.1 requests of other members, on connections that the transport accepted. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import { setTimeout } from 'node:timers/promises'
 import {
   describeMembers,
   ETCD_STORAGE_VERSION,
@@ -41,10 +42,14 @@ export interface PeerServer extends Disposable {
   accept(socket: Socket): void
   /** Before this call, requests fail with status 503. */
   serve(answers: PeerAnswers): void
+  /** Waits briefly for the responses under way. One may report the damage that stops this member. */
+  drain(): Promise<void>
 }
 
 /** Added to the maximum size of a client request, which a forwarded request contains. */
 const OVERHEAD_BYTES = 1 << 20
+
+const DRAIN_MS = 2_000
 
 /** Timeouts for slow or idle connections, which count towards the limit of peer connections. */
 const LIMITS = {
@@ -68,12 +73,16 @@ export function peerServer({
 }: { readonly maxRequestBytes: number } & Partial<typeof LIMITS>): PeerServer {
   let answers: PeerAnswers | null = null
   const maxBytes = maxRequestBytes + OVERHEAD_BYTES
+  const answering = new Set<Promise<unknown>>()
   const guard = stateGuard()
   const server = createServer({ ...LIMITS, ...limits }, (request, response) => {
     if (answers === null) return send(response, 503, 'the member is starting')
-    answer(answers, request, response, { maxBytes, guard }).catch((error: unknown) =>
-      send(response, 500, error instanceof Error ? error.message : 'unknown error'),
-    )
+    const answered = answer(answers, request, response, { maxBytes, guard })
+      .catch((error: unknown) =>
+        send(response, 500, error instanceof Error ? error.message : 'unknown error'),
+      )
+      .finally(() => answering.delete(answered))
+    answering.add(answered)
   })
   // Node starts to enforce the timeouts on this event, and this server never listens itself.
   server.emit('listening')
@@ -83,6 +92,9 @@ export function peerServer({
     },
     serve(given) {
       answers = given
+    },
+    async drain() {
+      await Promise.race([Promise.all(answering), setTimeout(DRAIN_MS, undefined, { ref: false })])
     },
     [Symbol.dispose]() {
       answers = null

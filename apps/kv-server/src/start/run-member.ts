@@ -158,6 +158,7 @@ async function runUntil(
     if (error instanceof RemovedError) await recordRemoval(config)
     throw error
   } finally {
+    await peers.drain()
     await transport[Symbol.asyncDispose]()
     await state[Symbol.asyncDispose]()
     await storage[Symbol.asyncDispose]()
