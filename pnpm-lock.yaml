@@ -210,6 +210,9 @@ importers:
       yaml:
         specifier: ^2.9.1
         version: 2.9.1
+      yauzl:
+        specifier: ^3.2.0
+        version: 3.4.0
     optionalDependencies:
       koffi:
         specifier: ^3.3.4

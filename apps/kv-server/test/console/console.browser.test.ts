@@ -259,16 +259,16 @@ test.each([
       const { violations } = await page.evaluate<axe.AxeResults>(
         "axe.run({ resultTypes: ['violations'] })",
       )
-      expect(violations.map(({ id, nodes }) => `${page.url()} ${id}: ${nodes[0]?.html}`)).toEqual(
-        [],
-      )
+      expect
+        .soft(violations.map(({ id, nodes }) => `${page.url()} ${id}: ${nodes[0]?.html}`))
+        .toEqual([])
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
     }
     for (const [view, text] of Object.entries({
       cluster: 'Reads',
       leases: 'Time to live',
       locks: 'Holder',
-      usage: 'Share',
+      usage: 'Prefix or key',
       activity: 'Busiest clients',
       'keys?tab=deleted': '/config/mailer/',
       'keys?key=/config/search/settings&tab=history': '+ "replicas"',

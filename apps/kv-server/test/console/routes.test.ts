@@ -1,0 +1,193 @@
+/** The console without a browser: its operations, its guards, and its commands. */
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { get, type IncomingMessage } from 'node:http'
+import { promisify } from 'node:util'
+import type { Operation, RequestOf, ResponseOf } from '@coracle/console/api'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import * as fc from 'fast-check'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { keyOfText, textOfKey } from '../../src/console/key-text.ts'
+import { Authority } from '../authority.ts'
+import { builtProgram, concurrently, startCluster, type TestCluster, until } from '../members.ts'
+import { startLocalConsole } from './local-console.ts'
+
+const FLAGS = [
+  '--host-whitelist=127.0.0.1',
+  '--enable-grpc-gateway=false',
+  '--enable-console=false',
+]
+
+let cluster: TestCluster
+let etcd: EtcdClient
+const urlOf = (place: number): string => `http://${cluster.members[place]!.address}/console/`
+
+beforeAll(async () => {
+  cluster = await startCluster({ options: (place) => ({ flags: [FLAGS[place]!] }) })
+  etcd = etcdClient({ endpoints: cluster.members[0]!.address, timeoutMs: 30_000 })
+})
+afterAll(() => Promise.all([etcd.close(), cluster[Symbol.asyncDispose]()]))
+
+function post(url: string, body: object, headers: object = {}): Promise<Response> {
+  return fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    body: JSON.stringify(body),
+  })
+}
+
+async function ask<Name extends Operation>(
+  name: Name,
+  request: RequestOf<Name>,
+  base = urlOf(0),
+): Promise<ResponseOf<Name>> {
+  const response = await post(`${base}api/${name}`, request)
+  if (!response.ok) throw new Error(await response.text())
+  return (await response.json()) as ResponseOf<Name>
+}
+
+async function statusAsOtherHost(url: string): Promise<number | undefined> {
+  const [response] = await once(get(url, { headers: { host: 'other.example' } }), 'response')
+  return (response as IncomingMessage).resume().statusCode
+}
+
+test('every key survives as text', () => {
+  const part = fc.oneof(
+    fc.uint8Array({ maxLength: 3 }),
+    fc.constantFrom('\\', 'x41', 'é', '\u202e'),
+  )
+  const survives = fc.property(fc.array(part), (parts) => {
+    const key = Buffer.concat(parts.map((each) => Buffer.from(each)))
+    expect(textOfKey(key)).not.toMatch(/\p{C}/u)
+    expect(keyOfText(textOfKey(key))).toEqual(key)
+  })
+  fc.assert(survives, { seed: 1, numRuns: 1_000 })
+})
+
+test('the page is served with a strict policy, unless it or the gateway is turned off', async () => {
+  const responses = await Promise.all([0, 1, 2].map((place) => fetch(urlOf(place).slice(0, -1))))
+  expect(responses.map(({ status }) => status)).toEqual([200, 404, 404])
+  expect(responses[0]!.headers.get('content-security-policy')).toContain("default-src 'none'")
+  expect(responses[0]!.headers.has('access-control-allow-origin')).toBe(false)
+  expect(await statusAsOtherHost(urlOf(0))).toBe(421)
+  const script = await fetch(`${urlOf(0)}main.js`, { method: 'HEAD' })
+  expect(script.status).toBe(200)
+  expect(Number(script.headers.get('content-length'))).toBeLessThan(150_000)
+})
+
+test.each([
+  { origin: 'http://other.example' },
+  { 'sec-fetch-site': 'same-site' },
+  { 'content-type': 'text/plain' },
+])('a request with %j writes nothing', async (headers) => {
+  const { status } = await post(
+    `${urlOf(0)}api/put`,
+    { key: 'foreign', value: '', modRevision: 0 },
+    headers,
+  )
+  expect([status, await etcd.get('foreign')]).toEqual([403, null])
+})
+
+test('the pages of a prefix have every child once, with its count', async () => {
+  const wanted = Array.from({ length: 130 }, (_, i) => [
+    { key: `t/${100 + i}`, count: null },
+    { key: `t/${100 + i}/`, count: i % 64 === 1 ? 120 : 1 + (i % 3) },
+  ]).flat()
+  const keys = wanted.flatMap(({ key, count }) =>
+    Array.from({ length: count ?? 1 }, (_, i) => (i === 0 ? key : `${key}${i}/x`)),
+  )
+  await concurrently(keys.length, 100, (i) => etcd.put(keys[i]!, ''))
+  const found = []
+  for (let from: string | null = 't/'; from !== null;) {
+    const page: ResponseOf<'children'> = await ask('children', { prefix: 't/', from })
+    expect(page.children.length).toBeLessThanOrEqual(100)
+    found.push(...page.children)
+    from = page.next
+  }
+  expect(found).toEqual(wanted)
+})
+
+test('a prefix is deleted only as it was shown, and putting it back overwrites nothing', async () => {
+  await etcd.put('d/1', 'old')
+  const shown = await ask('previewDelete', { prefix: 'd/' })
+  const { revision } = await etcd.put('d/2', 'old')
+  await expect(ask('deletePrefix', { prefix: 'd/', revision: shown.revision })).rejects.toThrow(
+    'conflict',
+  )
+  await ask('deletePrefix', { prefix: 'd/', revision })
+  await etcd.put('d/1', 'new')
+  expect(await ask('previewRestore', { prefix: 'd/', revision })).toEqual({
+    count: 1,
+    keys: ['d/2'],
+  })
+  await ask('restore', { prefix: 'd/', revision })
+  expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
+})
+
+test('the link of a backup works once', async () => {
+  const link = urlOf(0) + (await ask('backup', {})).url
+  expect((await (await fetch(link)).arrayBuffer()).byteLength % 512).toBe(32)
+  expect((await fetch(link)).status).toBe(404)
+})
+
+test('activity names the writer and the watcher that lags on another member', async () => {
+  await using other = etcdClient({ endpoints: cluster.members[1]!.address, timeoutMs: 30_000 })
+  using unread = await other.raw.open('etcdserverpb.Watch/Watch')
+  for (let i = 0; i < 20; i++) unread.send({ create_request: { key: Buffer.from('big/key') } })
+  const activity = await until('a watcher lags', async () => {
+    await other.put('big/key', Buffer.alloc(300_000))
+    const answer = await ask('activity', {})
+    return answer.laggingWatchers.length > 0 ? answer : null
+  })
+  expect(activity.laggingWatchers[0]).toMatchObject({
+    member: 'infra2',
+    client: '127.0.0.1',
+    key: 'big/key',
+  })
+  expect(activity.prefixes).toContainEqual(
+    expect.objectContaining({ prefix: 'big/', client: '127.0.0.1' }),
+  )
+  expect(activity.missing).toEqual(['infra3'])
+})
+
+test('coracle du lists the largest children, and sums up the others', async () => {
+  for (const key of ['du/a/1', 'du/a/1', 'du/a/2', 'du/b'])
+    await etcd.put(key, Buffer.alloc(100 << 10))
+  const args = ['du', 'du/', '--limit=1', `--endpoints=${cluster.members[0]!.address}`]
+  const { stdout } = await promisify(execFile)(process.execPath, [builtProgram('main'), ...args])
+  expect(`\n${stdout}`).toBe(`
+      SIZE       LIVE    HISTORY       KEYS  PREFIX
+   300 KiB    200 KiB    100 KiB          2  du/a/
+   100 KiB    100 KiB        0 B          1  (all smaller ones)
+   400 KiB    300 KiB    100 KiB          3  (total)
+`)
+})
+
+test('coracle console connects with a client certificate, and answers only at its secret address', async () => {
+  using authority = new Authority()
+  const { certFile, keyFile } = authority.issue()
+  const flags = [
+    `--cert-file=${certFile}`,
+    `--key-file=${keyFile}`,
+    `--trusted-ca-file=${authority.caFile}`,
+    '--client-cert-auth',
+  ]
+  await using secure = await startCluster({ size: 1, secure: { clients: true }, flags })
+  await using local = await startLocalConsole([
+    `--endpoints=https://${secure.members[0]!.address}`,
+    `--cacert=${authority.caFile}`,
+    `--cert=${certFile}`,
+    `--key=${keyFile}`,
+  ])
+  expect(await ask('cluster', {}, local.url)).toMatchObject({ members: [{ name: 'infra1' }] })
+  for (const path of ['/', `/${'0'.repeat(32)}/`])
+    expect((await fetch(new URL(path, local.url))).status).toBe(403)
+  expect(await statusAsOtherHost(local.url)).toBe(421)
+})
+
+test('a member without a quorum says so, and still shows its keys', async () => {
+  await etcd.put('last', 'v')
+  await Promise.all(cluster.members.slice(1).map((member) => member.kill()))
+  expect((await ask('cluster', {})).findings[0]?.text).toContain('needs 2 of its 3 voting members')
+  expect(await ask('get', { key: 'last', revision: 0 })).toMatchObject({ value: 'dg==' })
+})
