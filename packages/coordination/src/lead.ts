@@ -1,5 +1,5 @@
 /** Leader election: a lock that is requested again whenever it is lost. */
-import { type Holder, LockLostError } from './grant.ts'
+import type { Holder } from './grant.ts'
 import { acquire, hold } from './lock.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import type { Ticket } from './ticket.ts'
@@ -12,14 +12,15 @@ export async function lead(
 ): Promise<void> {
   const { signal = new AbortController().signal } = options
   while (!signal.aborted) {
+    let ticket: Ticket | undefined
     try {
-      await hold(await retry(() => campaign(lock, options), signal), async (grant) => {
+      ticket = await retry(() => campaign(lock, options), signal)
+      return await hold(ticket, async (grant) => {
         using leading = anyOf(signal, grant.signal)
         await callback({ ...grant, signal: leading.signal })
       })
-      return
     } catch (error) {
-      if (error instanceof LockLostError) lock.report('this process no longer leads', error)
+      if (ticket?.isLost) lock.report('this process no longer leads', error)
       else if (!isAbortOf(signal, error)) throw error
     }
   }

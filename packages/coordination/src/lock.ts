@@ -58,9 +58,8 @@ async function enqueue<Result>(
       await ticket.join(value, waiting.signal)
       return await advance(ticket, waiting.signal)
     } catch (error) {
-      const isLost = ticket.ended.aborted
       await ticket[Symbol.asyncDispose]()
-      if (!isLost) throw error
+      if (!ticket.isLost) throw error
     }
   }
 }

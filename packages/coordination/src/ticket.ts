@@ -36,6 +36,10 @@ export class Ticket implements AsyncDisposable {
     return this.#ended.signal
   }
 
+  get isLost(): boolean {
+    return this.ended.reason instanceof LockLostError
+  }
+
   get grant(): Grant {
     const [key, token] = [this.#key, this.#token]
     return { key, token, held: { key, createRevision: token }, signal: this.ended }

@@ -1,4 +1,5 @@
 /** Waits that a signal ends. All reject with the signal's reason. */
+import { setMaxListeners } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
 
@@ -50,7 +51,11 @@ export function anyOf(
     const aborted = sources.find((source) => source?.aborted === true)
     if (aborted !== undefined) controller.abort(aborted.reason)
   }
-  for (const source of sources) source?.addEventListener('abort', follow)
+  for (const source of sources) {
+    // Any number of waits may share a signal, and Node 20 warns of the eleventh.
+    if (source) setMaxListeners(0, source)
+    source?.addEventListener('abort', follow)
+  }
   follow()
   return {
     signal: controller.signal,

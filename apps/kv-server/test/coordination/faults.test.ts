@@ -1,0 +1,82 @@
+/** Locks while members and the network fail, the history is compacted and logins are voided. */
+import { coordination, type Grant, LockLostError } from '@coracle/coordination'
+import { ClientError, type EtcdClient } from '@coracle/etcd-client'
+import { expect, test } from 'vitest'
+import { type Fault, TARGETS } from '../client/targets.ts'
+import { until } from '../members.ts'
+
+const ROOT = { name: 'root', password: 'secret' }
+
+function tolerate(error: unknown): void {
+  if (!(error instanceof ClientError || error instanceof LockLostError)) throw error
+}
+
+/** It comes last, since the other faults are injected without a login. */
+function voidLogins(admin: EtcdClient): Fault {
+  return {
+    name: 'logins are voided',
+    async inject() {
+      await admin.users.add(ROOT)
+      await admin.roles.add('root')
+      await admin.users.grantRole({ user: ROOT.name, role: 'root' })
+      await admin.auth.enable()
+      return () => admin.users.changePassword(ROOT)
+    },
+  }
+}
+
+test.each(TARGETS)(
+  '$name: the tokens of lock holders only grow',
+  { timeout: 180_000 },
+  async (target) => {
+    await using cluster = await target.start(3)
+    const writes: { readonly token: number; readonly before: number }[] = []
+    /** When the callbacks began and ended whose calls resolved. */
+    const spans: (readonly [number, number])[] = []
+    const stop = new AbortController()
+
+    async function work(etcd: EtcdClient): Promise<void> {
+      const { lock } = coordination(etcd, { ttl: 4, onError: ({ cause }) => tolerate(cause) })
+      const write = async ({ token, held }: Grant) => {
+        const beganAt = performance.now()
+        const success = [{ get: 'token' }, { put: 'token', value: String(token) }]
+        const { succeeded, results, revision } = await etcd.txn({ compare: [held], success })
+        if (succeeded) writes.push({ token, before: Number(results[0]?.[0]?.text ?? 0) })
+        if (writes.length % 4 === 0) await etcd.compact(revision)
+        return [beganAt, performance.now()] as const
+      }
+      while (!stop.signal.aborted) await lock('a', write).then((span) => spans.push(span), tolerate)
+    }
+
+    const working = Promise.all(
+      [1, 2, 3].map(() => work(cluster.connect({ user: ROOT, timeoutMs: 1_500 }))),
+    )
+    const progress = (when: string): Promise<unknown> => {
+      const wanted = spans.length + 4
+      return Promise.race([
+        working,
+        until(`the lock is passed on ${when}`, async () => spans.length >= wanted || null),
+      ])
+    }
+    try {
+      await progress('at first')
+      for (const { name, inject } of [
+        ...cluster.faults,
+        voidLogins(cluster.connect({ user: ROOT })),
+      ]) {
+        const heal = await inject()
+        await progress(`while ${name}`)
+        await heal()
+        await progress(`after ${name}`)
+      }
+    } finally {
+      stop.abort()
+      await working
+    }
+
+    expect(writes.length).toBeGreaterThanOrEqual(spans.length)
+    expect(writes.filter(({ token, before }) => token <= before)).toEqual([])
+    const times = spans.toSorted(([a], [b]) => a - b).flat()
+    expect(times).toEqual(times.toSorted((a, b) => a - b))
+  },
+)

@@ -1,0 +1,279 @@
+import { getEventListeners, once } from 'node:events'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import {
+  type Coordination,
+  coordination,
+  type Grant,
+  type ScheduleOptions,
+} from '@coracle/coordination'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { etcdctlIsInstalled } from '../etcdctl.ts'
+import { until } from '../members.ts'
+import { startProgram } from '../program.ts'
+
+let server: EmbeddedServer
+let etcd: EtcdClient
+let locks: Coordination
+let reported: string[]
+
+beforeAll(async () => {
+  server = await startServer({ listen: ['127.0.0.1:0'] })
+  etcd = server.client
+  locks = over({})
+})
+beforeEach(async () => {
+  reported = []
+  await server.reset()
+})
+afterEach(() =>
+  until('all leases are given back', async () => (await etcd.leases.list()).length === 0 || null),
+)
+afterAll(() => server.close())
+
+const LOST_ANSWER = new ClientError(
+  { code: Code.UNAVAILABLE, message: 'lost' },
+  { outcome: 'unknown' },
+)
+
+/** Over a client with some methods replaced. */
+function over(replaced: Partial<EtcdClient>): Coordination {
+  return coordination(
+    { ...etcd, ...replaced },
+    { ttl: 600, onError: ({ message }) => reported.push(message) },
+  )
+}
+
+/** Every other transaction is applied, and its answer lost. */
+function losingAnswers(): Coordination {
+  let count = 0
+  return over({
+    txn: (txn) =>
+      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_ANSWER) : answer)),
+  })
+}
+
+function queued(count: number) {
+  return until(`${count} are in the queue`, async () => {
+    const { pairs } = await etcd.range({ prefix: 'a/' }, { sortBy: 'createRevision' })
+    return pairs.length === count ? pairs : null
+  })
+}
+
+/** Resolves, once it holds the lock, with the function that releases it. */
+function take(): Promise<() => Promise<void>> {
+  return new Promise((resolve) => {
+    const done: Promise<void> = locks.lock(
+      'a',
+      () => new Promise<void>((end) => resolve(() => (end(), done))),
+    )
+  })
+}
+
+function lose({ key, signal }: Grant): Promise<unknown> {
+  return Promise.all([once(signal, 'abort'), etcd.delete(key)])
+}
+
+describe('lock', () => {
+  test('runs the callbacks of one client one at a time, with growing tokens', async () => {
+    const { signal } = new AbortController()
+    const tokens: number[] = []
+    const increment = async ({ token }: Grant): Promise<void> => {
+      tokens.push(token)
+      await etcd.put('n', String(Number((await etcd.get('n'))?.text ?? 0) + 1))
+    }
+    using warn = vi.spyOn(process, 'emitWarning')
+    await Promise.all(Array.from({ length: 30 }, () => locks.lock('a', { signal }, increment)))
+    expect((await etcd.get('n'))?.text).toBe('30')
+    expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
+    expect(getEventListeners(signal, 'abort')).toEqual([])
+    expect(warn).not.toHaveBeenCalled()
+  })
+
+  test('settles as its callback does; tryLock does not wait', async () => {
+    await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
+    expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
+    expect(await locks.lock('ab', () => locks.tryLock('a', () => 1))).toEqual({
+      acquired: true,
+      result: 1,
+    })
+  })
+
+  test('a waiter that gives up does not pass the lock to the one behind it', async () => {
+    const release = await take()
+    const giveUp = new AbortController()
+    const second = locks.lock('a', { signal: giveUp.signal }, () => {})
+    await queued(2)
+    const watch = vi.fn<EtcdClient['watch']>(etcd.watch)
+    const third = over({ watch }).lock('a', () => 'third')
+    await until('it watches itself and the second', async () => watch.mock.calls[1] ?? null)
+    giveUp.abort(new Error('enough'))
+    await expect(second).rejects.toThrow('enough')
+    const waits = until('it watches the holder', async () => (watch.mock.calls[2] ? 'waits' : null))
+    expect(await Promise.race([third, waits])).toBe('waits')
+    await release()
+    await third
+  })
+
+  test('a waiter whose lease ends queues again', async () => {
+    const release = await take()
+    const waiting = locks.lock('a', ({ token }) => token)
+    const [, own] = await queued(2)
+    await etcd.leases.revoke(own!.lease)
+    const [, again] = await queued(2)
+    await release()
+    expect(await waiting).toBe(again!.createRevision)
+  })
+
+  test('a release is noticed although its revision is compacted', async () => {
+    const release = await take()
+    let compacted: Promise<unknown> | undefined
+    const { lock } = over({
+      async *watch(keys, options) {
+        await (compacted ??= release().then(async () =>
+          etcd.compact((await etcd.put('x', '')).revision),
+        ))
+        yield* etcd.watch(keys, options)
+      },
+    })
+    expect(await lock('a', () => 'held')).toBe('held')
+  })
+
+  test('a loss rejects, even if only the check at the end sees it', async () => {
+    await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
+    const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
+    await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
+      code: 'LOCK_LOST',
+    })
+    const cause = new Error('refused')
+    const failing = lock('a', ({ key }) => etcd.delete(key).then(() => Promise.reject(cause)))
+    await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
+  })
+
+  test('the late write of a holder that was paused by SIGSTOP is refused', async () => {
+    const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
+    const holder = startProgram(process.execPath, [fixture, server.addresses[0]!])
+    await holder.printed('holds')
+    await server.advanceTime(700_000)
+    await locks.lock('a', () => etcd.put('data', 'new'))
+    await until('it goes on', async () => (holder.child.kill('SIGCONT') ? null : true))
+    expect((await holder.ended).stdout).toBe('holds\naborted: false\nwritten: false\nLOCK_LOST\n')
+    expect((await etcd.get('data'))?.text).toBe('new')
+  })
+
+  test.runIf(etcdctlIsInstalled()).each(['lock a', 'elect a go'])(
+    'and etcdctl %s exclude each other',
+    async (line) => {
+      const release = await take()
+      const other = startProgram('etcdctl', line.split(' '), {
+        ETCDCTL_ENDPOINTS: server.addresses[0],
+      })
+      const [, its] = await queued(2)
+      expect(await other.printed('')).toBe('')
+      await release()
+      await other.printed('a/')
+      expect(await locks.tryLock('a', () => {})).toEqual({ acquired: false })
+      await etcd.leases.revoke(its!.lease)
+    },
+  )
+
+  test('refuses misuse', async () => {
+    await expect(locks.lock('a/b', () => {})).rejects.toThrow(RangeError)
+    await expect(locks.lock('a', {} as never)).rejects.toThrow('callback must be a function')
+    await expect(locks.lock('a', { steal: true } as never, () => {})).rejects.toThrow(
+      'unknown option steal',
+    )
+    await expect(locks.schedule('a', { cron: '@daily' } as never, () => {})).rejects.toThrow(
+      'runs must be',
+    )
+    expect(() => coordination(etcd, { ttl: 0.5 })).toThrow(RangeError)
+  })
+})
+
+describe('lead', () => {
+  test('campaigns again after a loss, once its callback has settled', async () => {
+    const leaders: unknown[] = []
+    await locks.lead('a', { value: 'me' }, async (grant) => {
+      if (leaders.length === 0) await lose(grant)
+      leaders.push(await locks.leader('a'))
+    })
+    expect(leaders).toEqual([null, { value: 'me', token: expect.any(Number) }])
+    expect(reported).toEqual([expect.stringContaining('no longer leads')])
+  })
+
+  test('outlasts an outage, and resolves when its signal aborts', async () => {
+    const stop = new AbortController()
+    const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_ANSWER)
+    await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
+      stop.abort()
+      return setTimeout(1e9, null, { signal })
+    })
+    expect(reported).toEqual(['a: the campaign failed, and is repeated: lost'])
+  })
+
+  test('rejects with the loss of another lock that its callback took', async () => {
+    await expect(locks.lead('a', () => locks.lock('b', lose))).rejects.toThrow('the lock b is lost')
+  })
+
+  test('rejects when the client is closed', async () => {
+    const client = server.connect()
+    await expect(over(client).lead('a', () => client.close())).rejects.toMatchObject({
+      code: Code.CANCELLED,
+    })
+    await server.reset()
+  })
+})
+
+describe('schedule', () => {
+  /** Ticks 1, 2 and 3 of the epoch, all of them overdue. */
+  async function overdue(runs: ScheduleOptions['runs']): Promise<ScheduleOptions> {
+    await etcd.put('a.cursor', `${new Date(0).toISOString()} passed 1`)
+    return { runs, missed: 'all', next: (after) => (+after < 3 ? new Date(+after + 1) : null) }
+  }
+
+  test.each([
+    ['at-least-once', [1, 2, 2, 3]],
+    ['at-most-once', [1, 2, 3]],
+  ] as const)('%s, with leadership lost during tick 2, runs %j', async (runs, expected) => {
+    const options = await overdue(runs)
+    const ticks: number[] = []
+    const start = () =>
+      locks.schedule('a', options, (run) => ticks.push(+run.tick) === 2 && lose(run))
+    await Promise.all([start(), start(), start()])
+    expect(ticks).toEqual(expected)
+  })
+
+  test('neither lost answers nor a job that throws drop or repeat a tick', async () => {
+    await losingAnswers().schedule('a', await overdue('at-most-once'), () =>
+      Promise.reject(new Error('own')),
+    )
+    expect(reported).toEqual(
+      [1, 2, 3].map((tick) => `a: the run of ${new Date(tick).toISOString()} failed: own`),
+    )
+  })
+
+  test('a new schedule begins now, and runs no tick early', async () => {
+    const stop = new AbortController()
+    const times = [Date.now() + 100]
+    const next = (after: Date): Date => new Date(+after + 100)
+    await locks.schedule(
+      'a',
+      { next, runs: 'at-most-once', missed: 'all', signal: stop.signal },
+      ({ tick }) => {
+        times.push(+tick, Date.now())
+        stop.abort()
+      },
+    )
+    expect(times).toHaveLength(3)
+    expect(times).toEqual(times.toSorted((a, b) => a - b))
+  })
+
+  test('leaves a key alone that is no cursor', async () => {
+    await etcd.put('a.cursor', 'mine')
+    await expect(
+      locks.schedule('a', { cron: '@daily', runs: 'at-most-once' }, () => {}),
+    ).rejects.toThrow('no cursor')
+  })
+})

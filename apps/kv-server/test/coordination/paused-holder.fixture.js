@@ -1,0 +1,19 @@
+/** Stops itself while it holds the lock, and writes when it is continued. */
+import { writeSync } from 'node:fs'
+import { coordination } from '@coracle/coordination'
+import { etcdClient } from '@coracle/etcd-client'
+
+const etcd = etcdClient({ endpoints: process.argv[2] })
+await coordination(etcd, { ttl: 600 })
+  .lock('a', async ({ held, signal }) => {
+    writeSync(1, 'holds\n')
+    process.kill(process.pid, 'SIGSTOP')
+    console.log(`aborted: ${signal.aborted}`)
+    const { succeeded } = await etcd.txn({
+      compare: [held],
+      success: [{ put: 'data', value: 'late' }],
+    })
+    console.log(`written: ${succeeded}`)
+  })
+  .catch((error) => console.log(error.code))
+await etcd.close()

@@ -1,0 +1,39 @@
+/** A program that ends with the test at the latest. */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { onTestFinished } from 'vitest'
+import { until } from './members.ts'
+
+export interface Ended {
+  readonly code: number | null
+  /** In Latin-1, which keeps every byte. */
+  readonly stdout: string
+  readonly stderr: string
+}
+
+export interface Program {
+  readonly child: ChildProcessWithoutNullStreams
+  readonly ended: Promise<Ended>
+  /** Resolves with the output so far, once it contains the text. */
+  printed(text: string): Promise<string>
+}
+
+export function startProgram(
+  file: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): Program {
+  const child = spawn(file, args, { env: { PATH: process.env['PATH'], ...env } })
+  const output = { stdout: '', stderr: '' }
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name].setEncoding('latin1').on('data', (text: string) => (output[name] += text))
+  onTestFinished(() => void child.kill('SIGKILL'))
+  return {
+    child,
+    ended: once(child, 'close').then(() => ({ code: child.exitCode, ...output })),
+    printed: (text) =>
+      until(`${args.join(' ')} prints ${text}`, async () =>
+        output.stdout.includes(text) ? output.stdout : null,
+      ),
+  }
+}
