@@ -1,0 +1,233 @@
+/** The built program as a client. */
+import { spawnSync } from 'node:child_process'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { etcdClient } from '@coracle/etcd-client'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { freePorts } from '../../src/processes/index.ts'
+import { Authority } from '../authority.ts'
+import { etcdctlIsInstalled } from '../etcdctl.ts'
+import { builtProgram, startCluster, until } from '../members.ts'
+import { type Ended, type Program, startProgram } from '../program.ts'
+
+let server: EmbeddedServer
+beforeAll(async () => {
+  server = await startServer({ listen: ['127.0.0.1:0'] })
+})
+beforeEach(() => server.reset())
+afterAll(() => server.close())
+
+const hasTerminals = spawnSync('script', ['--version']).stdout?.includes('util-linux')
+
+function variables(): NodeJS.ProcessEnv {
+  return {
+    ETCDCTL_ENDPOINTS: server.addresses[0],
+    ETCDCTL_COMMAND_TIMEOUT: '30s',
+    ETCDCTL_DIAL_TIMEOUT: '30s',
+  }
+}
+
+function start(line: string, ...more: readonly string[]): Program {
+  return startProgram(
+    process.execPath,
+    [builtProgram('main'), ...line.split(' '), ...more],
+    variables(),
+  )
+}
+
+function run(line: string, input: string | Uint8Array = ''): Promise<Ended> {
+  const { child, ended } = start(line)
+  child.stdin.end(input.length > 0 ? input : undefined)
+  return ended
+}
+
+async function outputOf(line: string, input?: string | Uint8Array): Promise<string> {
+  const { stdout, ...rest } = await run(line, input)
+  expect(rest).toEqual({ code: 0, stderr: '' })
+  return stdout
+}
+
+function failure(code: number, text: string): object {
+  return { code, stderr: expect.stringContaining(text) }
+}
+
+test('put, get and del', async () => {
+  await server.client.put('ab', '1')
+  expect(await outputOf('put -- a -1')).toBe('OK\n')
+  expect(await outputOf('put --prev-kv a 2')).toBe('OK\na\n-1\n')
+  expect(await outputOf('get --prefix a --order=descend')).toBe('ab\n1\na\n2\n')
+  expect(await outputOf('del a --prefix=false --prev-kv')).toBe('1\na\n2\n')
+  expect(await outputOf('get a --from-key --count-only')).toBe('1\n')
+})
+
+test('a megabyte of any bytes passes through pipes; a reader may leave early', async () => {
+  const value = Buffer.from(Array.from({ length: 1 << 20 }, (_, i) => i % 256))
+  await outputOf('put big', value)
+  expect((await outputOf('get big --print-value-only')) === `${value.toString('latin1')}\n`).toBe(
+    true,
+  )
+  const { child, ended } = start('get big')
+  child.stdout.destroy()
+  expect(await ended).toMatchObject({ code: 0, stderr: '' })
+})
+
+test.runIf(hasTerminals)('a terminal gets no control characters', async () => {
+  await server.client.put('a\x07', '\x1b[1m')
+  const line = `${process.execPath} ${builtProgram('main')} get a --prefix`
+  const { stdout } = await startProgram('script', ['-qec', line, '/dev/null'], variables()).ended
+  expect(stdout).toBe('a\\x07\r\n\\x1b[1m\r\n')
+})
+
+test
+  .runIf(etcdctlIsInstalled())
+  .each([
+    '-w=json get a z',
+    'get a --prefix --limit 1 -w fields',
+    '--hex get a --from-key --sort-by modify',
+    'del none -w json',
+    'member list',
+    'member list -w json',
+  ])('%s prints what etcdctl prints', async (line) => {
+  await server.client.put('b', '')
+  await server.client.put('a', Buffer.from('ff1b220ac3a9', 'hex'), {
+    lease: await server.client.leases.grant(600),
+  })
+  const { stdout } = await startProgram('etcdctl', line.split(' '), variables()).ended
+  expect(await outputOf(line)).toBe(stdout)
+})
+
+test.each([
+  ['get a --prefx', 'did you mean --prefix?'],
+  ['del a b --prefix', 'exclude each other'],
+  ['put a', 'put needs a value'],
+  ['member remove infra1', 'is no member ID'],
+  ['get a --endpoints=ftp://127.0.0.1', 'is none of host:port'],
+])('%s is a usage error', async (line, text) => {
+  expect(await run(line)).toMatchObject(failure(2, text))
+})
+
+test('without a server, it says what it tried and how to start one', async () => {
+  const [port] = await freePorts(1)
+  const ended = await run(`put a 1 --endpoints=127.0.0.1:${port} --command-timeout=200ms`)
+  expect(ended).toMatchObject(failure(1, `127.0.0.1:${port}`))
+  expect(ended.stderr).toMatch(/Nothing was changed.* cluster\n$/s)
+})
+
+test('certificates and passwords', async () => {
+  using authority = new Authority()
+  const { cert, key, certFile, keyFile } = authority.issue()
+  const tls = { cert, key, ca: authority.ca }
+  await using cluster = await startCluster({
+    size: 1,
+    secure: { clients: true },
+    flags: [
+      `--cert-file=${certFile}`,
+      `--key-file=${keyFile}`,
+      `--trusted-ca-file=${authority.caFile}`,
+      '--client-cert-auth',
+      '--bcrypt-cost=4',
+    ],
+    options: () => ({ tls }),
+  })
+  const endpoints = cluster.members[0]!.address
+  await using etcd = etcdClient({ endpoints, tls })
+  await etcd.users.add({ name: 'root', password: 'a:b' })
+  await etcd.users.grantRole({ user: 'root', role: 'root' })
+  await etcd.auth.enable()
+  const put = `put a 1 --endpoints ${endpoints} --cacert ${authority.caFile} --cert ${certFile} --key ${keyFile}`
+  expect(await outputOf(`${put} --user root:a:b`)).toBe('OK\n')
+  expect(await outputOf(`${put} --user root`, 'a:b\n')).toBe('OK\n')
+  expect(await run(`${put} --user root --password c`)).toMatchObject(
+    failure(1, 'authentication failed'),
+  )
+})
+
+test('watch prints changes, runs a program for each, and reports a compaction', async () => {
+  const { revision } = await server.client.put('a', '1')
+  const watch = start(
+    `watch a --rev ${revision} --prev-kv --`,
+    process.execPath,
+    '-p',
+    'process.env.ETCD_WATCH_VALUE',
+  )
+  await watch.printed('"1"\n')
+  await server.client.delete('a')
+  expect(await watch.printed('""\n')).toBe('PUT\na\n1\n"1"\nDELETE\na\n1\na\n\n""\n')
+  await server.client.compact(revision + 1)
+  expect(await run(`watch a --rev ${revision}`)).toMatchObject(
+    failure(1, `is left is ${revision + 1}`),
+  )
+})
+
+describe('lock', () => {
+  const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
+
+  test('holds until a signal; a program gets the token, and gives the exit code', async () => {
+    const first = start('lock /x/a --ttl 600')
+    await first.printed('/x/a/')
+    const second = start(
+      'lock /x/a --ttl 600 --',
+      process.execPath,
+      '-p',
+      'process.exitCode = 7, process.env.ETCD_LOCK_REV',
+    )
+    await until('the second waits', async () => (await count()) === 2 || null)
+    const { revision } = await server.client.status()
+    first.child.kill('SIGINT')
+    expect(await first.ended).toMatchObject({ code: 0 })
+    expect(await second.ended).toEqual({ code: 7, stdout: `${revision}\n`, stderr: '' })
+    expect(await count()).toBe(0)
+  })
+
+  test('terminates the program when the lock is lost', async () => {
+    const holder = start(
+      'lock /x/a --',
+      process.execPath,
+      '-e',
+      'process.stdin.resume(), console.log("runs")',
+    )
+    await holder.printed('runs')
+    await server.client.delete({ prefix: '/x/a/' })
+    expect(await holder.ended).toMatchObject(failure(1, 'the lock /x/a is lost'))
+  })
+})
+
+test(
+  'members, backups and the status of a cluster that loses its quorum',
+  { timeout: 120_000 },
+  async () => {
+    await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
+    const [first, second] = cluster.members
+    const at = `--endpoints=${first!.address}`
+    expect(await outputOf(`${at} status`)).toMatch(/ leader .*The cluster is healthy/s)
+
+    const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+    const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
+    expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
+    const id = /Member +(\w+) added as learner/.exec(added)![1]
+    expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
+    expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(
+      moved,
+    )
+    expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
+
+    const file = join(cluster.directory, 'backup.db')
+    expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
+    expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+    const saved = readFileSync(file)
+
+    await second!.kill()
+    expect(await run(`${at} status`)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/no answer.*CRITICAL/s),
+    })
+    const again = await run(
+      `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
+    )
+    expect(again).toMatchObject(failure(1, 'was not written'))
+    expect(readFileSync(file).equals(saved)).toBe(true)
+    expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
+  },
+)
