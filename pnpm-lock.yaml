@@ -320,6 +320,9 @@ importers:
 
   apps/demo-failover:
     dependencies:
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
@@ -335,6 +338,18 @@ importers:
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../../packages/transport-memory
+
+  apps/demo-scheduler:
+    dependencies:
+      '@coracle/coordination':
+        specifier: workspace:*
+        version: link:../../packages/coordination
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../../packages/etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
 
   apps/docs: {}
 

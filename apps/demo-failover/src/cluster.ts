@@ -1,5 +1,5 @@
 /** Three members on free ports, with data in a temporary directory. */
-import { type MemberClient, memberClient } from '@coracle/server/client'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import {
   addressOf,
   agreedLeader,
@@ -18,7 +18,7 @@ import { fileURLToPath } from 'node:url'
 
 export interface DemoMember {
   readonly name: string
-  readonly client: MemberClient
+  readonly client: EtcdClient
   readonly process: MemberProcess
   /** Starts a new process after a crash. */
   restart(): Promise<void>
@@ -60,14 +60,14 @@ export async function startCluster(): Promise<DemoCluster> {
 
 class Member implements DemoMember, AsyncDisposable {
   readonly name: string
-  readonly client: MemberClient
+  readonly client: EtcdClient
   process: MemberProcess
   readonly #plan: MemberPlan
   readonly #start: (plan: MemberPlan) => MemberProcess
 
   constructor(plan: MemberPlan, start: (plan: MemberPlan) => MemberProcess) {
     this.name = plan.name
-    this.client = memberClient(addressOf(plan))
+    this.client = etcdClient({ endpoints: addressOf(plan), waitForReady: false })
     this.process = start(plan)
     this.#plan = plan
     this.#start = start
@@ -80,7 +80,7 @@ class Member implements DemoMember, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.client[Symbol.dispose]()
+    await this.client.close()
     await this.process[Symbol.asyncDispose]()
   }
 }

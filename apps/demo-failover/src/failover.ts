@@ -84,7 +84,8 @@ async function verify(
   { acknowledged }: Writer,
 ): Promise<{ shows: string }> {
   for (const { name, client } of survivors) {
-    const found = await client.list('demo/')
+    const { pairs } = await client.range({ prefix: 'demo/' })
+    const found = new Map(pairs.map(({ keyText, text }) => [keyText, text]))
     for (const [key, value] of acknowledged)
       if (found.get(key) !== value)
         throw new Error(
@@ -116,7 +117,9 @@ async function restart(
 async function compare(members: readonly DemoMember[], writer: Writer): Promise<{ shows: string }> {
   const statuses = await Promise.all(members.map(({ client }) => client.status()))
   const revision = Math.min(...statuses.map((status) => status.revision))
-  const hashes = await Promise.all(members.map(({ client }) => client.hashKv(revision)))
+  const hashes = await Promise.all(
+    members.map(({ client }) => client.raw.call('etcdserverpb.Maintenance/HashKV', { revision })),
+  )
   const [first] = hashes
   const differs = hashes.findIndex(({ hash }) => hash !== first?.hash)
   if (differs > 0)

@@ -1,5 +1,5 @@
 /** Writes keys and records which writes were acknowledged. */
-import type { MemberClient } from '@coracle/server/client'
+import type { EtcdClient } from '@coracle/etcd-client'
 
 export interface Writer {
   /** The acknowledged writes, which the cluster must not lose. */
@@ -16,7 +16,7 @@ export interface Writer {
 const TRY_MS = 1_000
 const GIVE_UP_MS = 15_000
 
-export function createWriter(clients: readonly MemberClient[]): Writer {
+export function createWriter(clients: readonly EtcdClient[]): Writer {
   const acknowledged = new Map<string, string>()
   let retries = 0
   let turn = 0
@@ -28,7 +28,7 @@ export function createWriter(clients: readonly MemberClient[]): Writer {
     async put(key, value) {
       const deadline = performance.now() + GIVE_UP_MS
       for (;;) {
-        const client = clients[turn++ % clients.length] as MemberClient
+        const client = clients[turn++ % clients.length] as EtcdClient
         try {
           await client.put(key, value, { timeoutMs: TRY_MS })
           acknowledged.set(key, value)

@@ -1,9 +1,9 @@
-import type { MemberClient } from '@coracle/server/client'
+import type { EtcdClient } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { concurrently, createWriter } from '../src/writer.ts'
 
-function member(put: (key: string) => Promise<number>): MemberClient {
-  return { put } as unknown as MemberClient
+function member(put: (key: string) => Promise<number>): EtcdClient {
+  return { put } as unknown as EtcdClient
 }
 
 test('only acknowledged writes are recorded', async () => {
