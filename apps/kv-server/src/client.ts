@@ -1,27 +1,36 @@
-/** A small gRPC client of one member, for the local cluster, the demo, the tests and the discovery service. */
+/** `@coracle/server/client`, kept for the programs that use it: an adapter to `@coracle/etcd-client`. */
 import {
-  type Compare,
-  Compare_CompareResult,
-  Compare_CompareTarget,
-  type Init,
-  type RangeRequest,
-  RangeRequest_SortOrder,
-  RangeRequest_SortTarget,
-  type StatusResponse,
-  type TxnRequest,
-  toSafeInteger,
-  toUnsigned,
-} from '@coracle/etcd-api/protocol'
-import { Metadata } from '@grpc/grpc-js'
-import {
-  type CallOptions,
-  type ClientTls,
-  type Keepalive,
-  openChannel,
-  unaryCalls,
-} from './grpc-calls.ts'
+  type CallOptions as EtcdCallOptions,
+  ClientError,
+  Code,
+  etcdClient,
+} from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
 
-export type { CallOptions, ClientTls, Keepalive }
+export interface CallOptions {
+  /** The deadline. Default 5000. */
+  readonly timeoutMs?: number
+  /** Cancels the request and rejects with the signal's reason. The request may still take effect. */
+  readonly signal?: AbortSignal
+  /** Rejects immediately if the member is unreachable. Default: true, except for reads. */
+  readonly failsFast?: boolean
+}
+
+/** PEM texts. */
+export interface ClientTls {
+  /** CA certificates. Default: those of Node. */
+  readonly ca?: string
+  readonly cert?: string
+  readonly key?: string
+  /** Default true. */
+  readonly rejectUnauthorized?: boolean
+}
+
+export interface Keepalive {
+  /** Time without data, during a call, before the client sends a ping. */
+  readonly keepaliveMs: number
+  readonly keepaliveTimeoutMs: number
+}
 
 export interface MemberClient extends Disposable {
   /** `host:port` of the member. */
@@ -69,96 +78,84 @@ export interface HashKv {
   readonly compactRevision: number
 }
 
-/** True if the key does not exist. */
-const IS_ABSENT: Init<Compare> = {
-  result: Compare_CompareResult.EQUAL,
-  target: Compare_CompareTarget.CREATE,
-  create_revision: 0,
-}
-
-const BY_CREATION: Init<RangeRequest> = {
-  sort_order: RangeRequest_SortOrder.ASCEND,
-  sort_target: RangeRequest_SortTarget.CREATE,
-}
-
-/** Creates a client of the member at `host:port`. Its calls reject with gRPC's errors. */
+/**
+ * Creates a client of the member at `host:port`. Its calls reject with gRPC's errors.
+ *
+ * @deprecated Use `etcdClient` of `@coracle/etcd-client`.
+ */
 export function memberClient(
   address: string,
   tls: ClientTls | null = null,
   keepalive: Keepalive | null = null,
 ): MemberClient {
-  const client = openChannel(address, tls, keepalive)
-  const metadata = new Metadata()
-  const call = unaryCalls(client, metadata)
+  const etcd = etcdClient({
+    endpoints: tls === null ? address : address.replace(/^unix:/, 'unixs:'),
+    tls: tls ?? undefined,
+    keepaliveIntervalMs: keepalive?.keepaliveMs,
+    keepaliveTimeoutMs: keepalive?.keepaliveTimeoutMs,
+  })
+  // Its requests wait at the member for a leader.
+  const metadata: Record<string, string> = { hasleader: 'false' }
+  const call = <Answer>(
+    { timeoutMs = 5_000, signal, failsFast = true }: CallOptions = {},
+    request: (options: EtcdCallOptions) => Promise<Answer>,
+  ): Promise<Answer> =>
+    request({ timeoutMs, signal, metadata, waitForReady: !failsFast }).catch(throwAsGrpc)
+  const read: typeof call = (given, request) => call({ failsFast: false, ...given }, request)
   return {
     address,
-    async put(key, value, options = {}) {
-      const pair = { key: bytes(key), value: bytes(value) }
-      const { header } = await call('etcdserverpb.KV/Put', pair, options)
-      return toSafeInteger(header?.revision)
-    },
-    async get(key, options = {}) {
-      const { kvs } = await call('etcdserverpb.KV/Range', { key: bytes(key) }, options)
-      return kvs[0] === undefined ? null : text(kvs[0].value)
-    },
-    async putIfAbsent(key, value, options = {}) {
-      const request: Init<TxnRequest> = {
-        compare: [{ key: bytes(key), ...IS_ABSENT }],
-        success: [{ request_put: { key: bytes(key), value: bytes(value) } }],
-        failure: [{ request_range: { key: bytes(key) } }],
+    put: (key, value, given) =>
+      call(given, async (options) => (await etcd.put(key, value, options)).revision),
+    get: (key, given) =>
+      read(given, async (options) => (await etcd.get(key, options))?.text ?? null),
+    async putIfAbsent(key, value, given) {
+      const txn = {
+        compare: [{ key, createRevision: 0 }],
+        success: [{ put: key, value }],
+        failure: [{ get: key }],
       }
-      const { succeeded, responses } = await call('etcdserverpb.KV/Txn', request, options)
-      const [found] = responses[0]?.response_range?.kvs ?? []
-      return succeeded || found === undefined ? value : text(found.value)
+      const { results } = await call(given, (options) => etcd.txn(txn, options))
+      return results[0]?.[0]?.text ?? value
     },
-    async authenticate(user, options = {}) {
-      const { token } = await call('etcdserverpb.Auth/Authenticate', user, options)
-      metadata.set('token', token)
+    async authenticate({ name, password }, given) {
+      const { token } = await call(given, (options) =>
+        etcd.raw.call('etcdserverpb.Auth/Authenticate', { name, password }, options),
+      )
+      metadata['token'] = token
     },
-    async list(prefix, { serializable = false, byCreation = false, ...options } = {}) {
-      const request: Init<RangeRequest> = {
-        key: bytes(prefix),
-        range_end: prefixEnd(prefix),
-        serializable,
-        ...(byCreation ? BY_CREATION : {}),
+    async list(prefix, { serializable, byCreation, ...given } = {}) {
+      const sortBy = byCreation ? 'createRevision' : 'key'
+      const { pairs } = await read(given, (options) =>
+        etcd.range({ prefix }, { ...options, serializable, sortBy }),
+      )
+      return new Map(pairs.map(({ keyText, text }) => [keyText, text]))
+    },
+    async status(given) {
+      const status = await call(given, (options) => etcd.status(options))
+      return {
+        id: status.memberId.toString(16),
+        leader: status.leader?.toString(16) ?? null,
+        term: status.raftTerm,
+        revision: status.revision,
+        appliedIndex: status.raftAppliedIndex,
       }
-      const { kvs } = await call('etcdserverpb.KV/Range', request, options)
-      return new Map(kvs.map(({ key, value }) => [text(key), text(value)]))
     },
-    async status(options = {}) {
-      return statusOf(await call('etcdserverpb.Maintenance/Status', {}, options))
-    },
-    async hashKv(revision, options = {}) {
-      const answer = await call('etcdserverpb.Maintenance/HashKV', { revision }, options)
+    async hashKv(revision, given) {
+      const answer = await read(given, (options) =>
+        etcd.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, options),
+      )
       return { hash: answer.hash, compactRevision: toSafeInteger(answer.compact_revision) }
     },
-    [Symbol.dispose]: () => client.close(),
+    [Symbol.dispose]() {
+      etcd.close().catch((error: Error) => process.emitWarning(error))
+    },
   }
 }
 
-function statusOf(status: StatusResponse): MemberStatus {
-  const leader = toUnsigned(status.leader)
-  return {
-    id: toUnsigned(status.header?.member_id).toString(16),
-    leader: leader === 0n ? null : leader.toString(16),
-    term: toSafeInteger(status.raftTerm),
-    revision: toSafeInteger(status.header?.revision),
-    appliedIndex: toSafeInteger(status.raftAppliedIndex),
-  }
-}
-
-function bytes(value: string): Uint8Array {
-  return new TextEncoder().encode(value)
-}
-
-function text(value: Uint8Array): string {
-  return new TextDecoder().decode(value)
-}
-
-/** The end of the key range of a prefix: its last byte is incremented. */
-function prefixEnd(prefix: string): Uint8Array {
-  const end = bytes(prefix)
-  const last = end.length - 1
-  end[last] = (end[last] ?? 0) + 1
-  return end
+/** In the shape that `@grpc/grpc-js` gives its errors. */
+function throwAsGrpc(cause: unknown): never {
+  if (!(cause instanceof ClientError)) throw cause
+  const { code, message: details } = cause
+  const name = Object.entries(Code).find(([, each]) => each === code)?.[0]
+  throw Object.assign(new Error(`${code} ${name}: ${details}`, { cause }), { code, details })
 }
