@@ -100,7 +100,9 @@ export function memberClient(
     { timeoutMs = 5_000, signal, failsFast = true }: CallOptions = {},
     request: (options: EtcdCallOptions) => Promise<Answer>,
   ): Promise<Answer> =>
-    request({ timeoutMs, signal, metadata, waitForReady: !failsFast }).catch(throwAsGrpc)
+    request({ timeoutMs, signal, metadata, retry: false, waitForReady: !failsFast }).catch(
+      throwAsGrpc,
+    )
   const read: typeof call = (given, request) => call({ failsFast: false, ...given }, request)
   return {
     address,

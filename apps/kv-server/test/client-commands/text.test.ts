@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { goQuoted, printable } from '../../src/client-commands/escapes.ts'
+import { goQuoted, printable } from '../../src/text/escapes.ts'
 import { splitCommand } from '../../src/command-line/split-command.ts'
 
 test.each([
