@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url'
 
 export interface DemoMember {
   readonly name: string
+  readonly address: string
   readonly client: EtcdClient
   readonly process: MemberProcess
   /** Starts a new process after a crash. */
@@ -60,6 +61,7 @@ export async function startCluster(): Promise<DemoCluster> {
 
 class Member implements DemoMember, AsyncDisposable {
   readonly name: string
+  readonly address: string
   readonly client: EtcdClient
   process: MemberProcess
   readonly #plan: MemberPlan
@@ -67,7 +69,8 @@ class Member implements DemoMember, AsyncDisposable {
 
   constructor(plan: MemberPlan, start: (plan: MemberPlan) => MemberProcess) {
     this.name = plan.name
-    this.client = etcdClient({ endpoints: addressOf(plan), waitForReady: false })
+    this.address = addressOf(plan)
+    this.client = etcdClient({ endpoints: this.address, waitForReady: false })
     this.process = start(plan)
     this.#plan = plan
     this.#start = start

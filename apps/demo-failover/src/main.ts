@@ -38,7 +38,7 @@ async function run(cluster: DemoCluster, output: Output): Promise<Figures> {
   await output.step('Start three members, one process each', async () => {
     const started = performance.now()
     await cluster.ready
-    const names = cluster.members.map(({ name, client }) => `${name} at ${client.address}`)
+    const names = cluster.members.map(({ name, address }) => `${name} at ${address}`)
     return { shows: `ready after ${ms(performance.now() - started)}: ${names.join(', ')}` }
   })
   return failover(cluster, output)
