@@ -1,6 +1,6 @@
 /** The data directory of a stopped etcd is taken over. */
 import { spawnSync } from 'node:child_process'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -25,8 +25,8 @@ test("writes in etcd's log after an index are found", async () => {
   expect(puts.map(({ index }) => index)).toEqual([6, 7, 8, 9, 12])
 })
 
-function migrate(dataDir: string): { status: number | null; stderr: string } {
-  const args = [builtProgram('main'), 'migrate', '--data-dir', dataDir]
+function migrate(dataDir: string, ...flags: string[]): { status: number | null; stderr: string } {
+  const args = [builtProgram('main'), 'migrate', '--data-dir', dataDir, ...flags]
   return spawnSync(process.execPath, args, { encoding: 'utf8' })
 }
 
@@ -44,15 +44,21 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     return { name: 'infra1', dataDir: join(directory, 'data'), clientPort, peerPort }
   }
 
-  test('is taken over with everything in it, and etcd can start in it again', async () => {
+  test('is taken over with everything in it, and again after etcd has written there', async () => {
     const member = await planned()
     {
       await using etcd = await startEtcd([member])
       for (const value of ['1', '2', '3']) await etcdctl(etcd.endpoints, ['put', 'key', value])
+      await etcdctl(etcd.endpoints, ['del', 'absent'])
       expect(migrate(member.dataDir).stderr).toContain('etcd is running')
       await etcd.stop('SIGTERM')
     }
+    await writeFile(join(member.dataDir, 'member_id'), '1a2b')
+    await mkdir(join(member.dataDir, 'fixtures'))
+    const database = join(member.dataDir, 'member/snap/db')
+    if (process.getuid?.() === 0) await chown(database, 4_711, 4_711)
     expect(migrate(member.dataDir)).toMatchObject({ status: 0 })
+    expect((await stat(join(member.dataDir, 'raft'))).uid).toBe((await stat(database)).uid)
     expect(migrate(member.dataDir).stderr).toContain('not empty')
 
     await using cluster = await createCluster({ size: 1 })
@@ -66,6 +72,24 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
 
     await using again = await startEtcd([member])
     expect(await etcdctl(again.endpoints, ['get', 'key'])).toBe('key\n3\n')
+    await etcdctl(again.endpoints, ['put', 'key', '4'])
+    await again.stop('SIGTERM')
+    const flags = [`--data-dir=${member.dataDir}`]
+    await expect(own.restart({ flags })).rejects.toThrow('move member.json, raft, state out')
+    for (const name of ['member.json', 'raft', 'state']) await rm(join(member.dataDir, name), { recursive: true })
+    expect(migrate(member.dataDir)).toMatchObject({ status: 0 })
+    await own.restart({ flags })
+    expect(await etcdctl(own.address, ['get', 'key'])).toBe('key\n4\n')
+  })
+
+  test('is refused if it is one of several members, unless that is intended', async () => {
+    const member = await planned()
+    await using etcd = await startEtcd([member])
+    const [port] = await freePorts(1)
+    await etcdctl(etcd.endpoints, ['member', 'add', 'other', '--learner', `--peer-urls=http://127.0.0.1:${port}`])
+    await etcd.stop('SIGTERM')
+    expect(migrate(member.dataDir)).toMatchObject({ status: 1, stderr: expect.stringContaining('one of 2 members') })
+    expect(migrate(member.dataDir, '--force-new-cluster')).toMatchObject({ status: 0 })
   })
 
   test('is refused if etcd was killed before its last write was in the database', async () => {
@@ -78,12 +102,13 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await cp(join(member.dataDir, 'member/snap/db'), join(older, 'db'))
     await using again = await startEtcd([member])
     await etcdctl(again.endpoints, ['put', 'key', 'last'])
+    await etcdctl(again.endpoints, ['lease', 'grant', '60'])
     await again.stop('SIGKILL')
     // As if it had been killed within the 100 ms until etcd writes its database.
     await cp(join(older, 'db'), join(member.dataDir, 'member/snap/db'))
     expect(migrate(member.dataDir)).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining('may lack the last 1 writes'),
+      stderr: expect.stringContaining('may lack the last 2 writes'),
     })
     expect(await readdir(member.dataDir)).toEqual(['member'])
   })

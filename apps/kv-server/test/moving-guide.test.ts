@@ -75,18 +75,29 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       clientPort: portOf('old', 1, false),
       peerPort: portOf('old', 1, true),
     }
-    const [takeOver, startTaken, save, status, restore, saveBack, restoreBack, startBack, follow] =
-      (await commandsOf(GUIDE)) as [
-        string,
-        string,
-        string,
-        string,
-        string,
-        string,
-        string,
-        string,
-        string,
-      ]
+    const [
+      takeOver,
+      startTaken,
+      save,
+      status,
+      restore,
+      saveBack,
+      restoreBack,
+      startBack,
+      follow,
+      finish,
+    ] = (await commandsOf(GUIDE)) as [
+      string,
+      string,
+      string,
+      string,
+      string,
+      string,
+      string,
+      string,
+      string,
+      string,
+    ]
     const members: MemberProcess[] = []
     using oldClient = memberClient(`127.0.0.1:${old.clientPort}`)
     using newClient = memberClient(`127.0.0.1:${portOf('new', 1, false)}`)
@@ -111,7 +122,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
           .replace('--name=new-1', `--name=new-${place}`)
           .replace('/var/lib/coracle', `/var/lib/coracle-${place}`)
           .replace('peer-urls=http://new-1', `peer-urls=http://new-${place}`)
-        await shell(here(own), directory)
+        await shell(here(`${own} --follow`), directory)
         const flags = [`--name=new-${place}`, `--data-dir=${join(directory, `coracle-${place}`)}`]
         members.push(start(flags, 'new', place))
       }
@@ -122,6 +133,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       expect(await newClient.get('key')).toBe('after the snapshot')
       await newClient.put('key', 'of the new cluster')
       await etcd.stop('SIGTERM')
+      expect(await shell(here(finish), directory)).toContain('The move is finished')
 
       await shell(here(saveBack), directory)
       await shell(here(restoreBack), directory)

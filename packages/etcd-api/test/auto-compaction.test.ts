@@ -126,3 +126,14 @@ test.each([
 ] satisfies AutoCompaction[])('%j is invalid', (policy) => {
   expect(() => stage(policy)).toThrow(RangeError)
 })
+
+test('a cluster that follows another one does not compact by itself', async () => {
+  using staged = stage({ mode: 'revision', retention: 1 })
+  const request = { id: 'following', name: '', clientUrls: [] }
+  staged.stateMachine.apply([
+    { index: 1, term: 1, data: encodeCommand({ type: 'publish-member', request }) },
+  ])
+  for (let i = 0; i < 5; i++) staged.put()
+  await staged.pass(HOUR_MS)
+  expect(staged.stateMachine.compactRevision).toBe(-1)
+})

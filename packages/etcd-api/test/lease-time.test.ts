@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
+import {
+  encodeCommand,
+  encodeMigrationCommand,
+  type KvCommand,
+  migrationOf,
+  type MigrationTransition,
+} from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { fakeCluster, type FakeCluster } from './fake-cluster.ts'
 import { text } from './harness.ts'
@@ -381,4 +387,30 @@ test('nothing is revoked after disposal', async () => {
   await cluster[Symbol.asyncDispose]()
   await cluster.pass(60_000)
   expect(exists(cluster, 1)).toBe(true)
+})
+
+test('a copied lease expires only after a renewal here, or a whole TTL after the migration', async () => {
+  await using cluster = await led(['a'])
+  const { stateMachine } = cluster.member('a')
+  const enter = (phase: MigrationTransition['phase']): void => {
+    const entries = encodeMigrationCommand(
+      { ...migrationOf(stateMachine), type: 'transition', phase },
+      1_000,
+    )
+    stateMachine.apply(entries.map((data) => ({ index: 1, term: 1, data })))
+  }
+  const living = (): number[] => [1, 2, 3].filter((id) => exists(cluster, id))
+  for (const id of [1, 2]) await grant(cluster, id, 5)
+  enter('following')
+  await cluster.pass(20_000)
+  enter('switched')
+  expect(await renew(cluster, 2)).toBe(5)
+  await grant(cluster, 3, 5)
+  await cluster.pass(20_000)
+  expect(living()).toEqual([1])
+  enter('finished')
+  await cluster.pass(4_990)
+  expect(living()).toEqual([1])
+  await cluster.pass(10 + LOOK_MS)
+  expect(living()).toEqual([])
 })

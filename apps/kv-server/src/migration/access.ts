@@ -1,8 +1,9 @@
 /** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
+import type { ClientTls, User } from '@coracle/etcd-client'
+import { askPassword } from '../command-line/password.ts'
 import { UsageError } from '../command-line/usage.ts'
 import { endpointOf } from '../config/discovery.ts'
 import { readAuthorities, readPair } from '../tls/files.ts'
-import type { Access } from './cluster.ts'
 
 export interface AccessFlags {
   readonly from?: string
@@ -16,28 +17,49 @@ export interface AccessFlags {
   readonly destKey?: string
 }
 
-/** Rejects with a UsageError or a CertificateError. */
-export async function accessOf(flags: AccessFlags, side: 'from' | 'to'): Promise<Access> {
-  const isOld = side === 'from'
-  const caFile = isOld ? flags.cacert : flags.destCacert
-  const certFile = isOld ? flags.cert : flags.destCert
-  const keyFile = isOld ? flags.key : flags.destKey
+export interface Access {
+  /** At least one. */
+  readonly endpoints: readonly string[]
+  readonly tls: ClientTls | undefined
+  readonly user: User | undefined
+}
+
+type Side = 'from' | 'to'
+
+/** Null for a side without endpoints. Rejects with a UsageError or a CertificateError. */
+export async function accessOf(flags: AccessFlags): Promise<Record<Side, Access | null>> {
+  const user = await userOf(flags.user ?? process.env['ETCDCTL_USER'] ?? '')
+  const sideOf = async (side: Side): Promise<Access | null> => {
+    const endpoints = flags[side]?.split(',').map((url) => url.trim())
+    if (endpoints === undefined) return null
+    for (const url of endpoints) endpointOf(url, false, side)
+    return { endpoints, tls: await tlsOf(flags, side), user }
+  }
+  return { from: await sideOf('from'), to: await sideOf('to') }
+}
+
+async function tlsOf(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
+  const [caFile, certFile, keyFile] =
+    side === 'from'
+      ? [flags.cacert, flags.cert, flags.key]
+      : [flags.destCacert, flags.destCert, flags.destKey]
   if ((certFile === undefined) !== (keyFile === undefined))
     throw new UsageError('a client certificate needs its key, and a key its certificate')
   const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
-  const isSecure = caFile !== undefined || pair !== null
+  if (caFile === undefined && pair === null) return undefined
   return {
-    endpoints: (flags[side] ?? '').split(',').map((url) => endpointOf(url.trim(), isSecure, side)),
-    tls: {
-      ...(caFile === undefined ? {} : { ca: await readAuthorities(caFile) }),
-      ...(pair === null ? {} : await readPair(pair)),
-    },
-    user: flags.user === undefined ? null : userOf(flags.user),
+    ...(caFile === undefined ? {} : { ca: await readAuthorities(caFile) }),
+    ...(pair === null ? {} : await readPair(pair)),
   }
 }
 
-function userOf(text: string): { readonly name: string; readonly password: string } {
+async function userOf(text: string): Promise<User | undefined> {
+  if (text === '') return undefined
   const at = text.indexOf(':')
-  if (at < 1) throw new UsageError('--user must be name:password')
-  return { name: text.slice(0, at), password: text.slice(at + 1) }
+  if (at === 0) throw new UsageError('--user must be name:password, or a name')
+  if (at > 0) return { name: text.slice(0, at), password: text.slice(at + 1) }
+  return {
+    name: text,
+    password: process.env['ETCDCTL_PASSWORD'] ?? (await askPassword('Password: ')),
+  }
 }

@@ -2,3 +2,6 @@
 export class MigrationError extends Error {
   override readonly name = 'MigrationError'
 }
+
+/** The way out if the new cluster cannot become equal to the old one. */
+export const START_AGAIN = 'restore the new one from a new snapshot'

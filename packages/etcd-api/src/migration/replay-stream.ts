@@ -19,10 +19,12 @@ export function replayStream(
       if (refusal !== null) throw refusal
       batch.add(request)
       if (batch.bytes > context.options.limits.maxPendingBytes) throw errors.requestTooLarge
-      if (request.fragment) return
-      backendQuota.check(batch.valueBytes)
-      const revision = await proposeMigration(context, batch)
-      batch = new Batch()
+      if (!request.fragment) {
+        backendQuota.check(batch.valueBytes)
+        await proposeMigration(context, batch)
+        batch = new Batch()
+      }
+      const { revision } = context.options.stateMachine
       await new Promise<void>((sent) => call.write({ header: context.header(revision) }, sent))
     }
     // One step at a time, and none after a failure. The client waits meanwhile.
@@ -76,16 +78,14 @@ class Batch implements MigrationReplay {
     if (revision < 1 || step < 0 || step > 1) throw errors.invalidMigration
     if (step === 1) this.revisions.push([])
     const lease = toBigInt(kv.lease)
-    this.revisions
-      .at(-1)
-      ?.push(
-        type === wire.Event_EventType.DELETE
-          ? { type: 'delete-range', request: { key, rangeEnd: NO_END, prevKv: false } }
-          : {
-              type: 'put',
-              request: { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false },
-            },
-      )
+    this.revisions.at(-1)?.push(
+      type === wire.Event_EventType.DELETE
+        ? { type: 'delete-range', request: { key, rangeEnd: NO_END, prevKv: false } }
+        : {
+            type: 'put',
+            request: { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false },
+          },
+    )
     this.bytes += key.length + value.length
     this.valueBytes += value.length
   }

@@ -87,6 +87,7 @@ const TRAITS: { readonly [P in Path]?: Traits | ((request: Request<P>) => Traits
   'coracle.Inspection/Versions': LOCAL_READ,
   'coracle.Inspection/Report': LOCAL_READ,
   'coracle.Inspection/Activity': LOCAL_READ,
+  'coracle.Migration/State': READ,
   'v3electionpb.Election/Leader': READ,
   'v3electionpb.Election/Observe': READ,
   'grpc.health.v1.Health/Check': LOCAL_READ,

@@ -1,42 +1,44 @@
 /** Creates the data directory of a member from the data of a running cluster. */
-import { open, rm } from 'node:fs/promises'
-import { toSafeInteger } from '@coracle/etcd-api/protocol'
+import { mkdir, open, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { etcdClient } from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type MemberFlags, newMemberOf } from '../../snapshots/member-flags.ts'
 import { restoreSnapshot } from '../../snapshots/restore.ts'
 import { progressBar } from '../../status-line.ts'
-import { type Access, connect } from '../cluster.ts'
+import type { Access } from '../access.ts'
+import { say } from '../say.ts'
+import { giveToOwnerOf } from './owner.ts'
+
+/** Within the data directory, whose parent may be read-only. Hidden, so that the directory counts as empty. */
+const DOWNLOAD = '.snapshot.db'
 
 /** Takes a snapshot of a running cluster, and restores it. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
-  const { text, ...member } = newMemberOf(flags)
+  const { text, migration = 'copied', ...member } = newMemberOf(flags)
   const { dataDir } = member
-  const file = `${dataDir}.snapshot`
+  const file = join(dataDir, DOWNLOAD)
+  let leftover = (await mkdir(dataDir, { recursive: true, mode: 0o700 })) === undefined ? file : dataDir
   try {
     await saveSnapshot(from, file)
-    const revision = await restoreSnapshot(file, {
-      ...member,
-      bumpRevision: 0,
-      skipHashCheck: false,
-    })
+    const revision = await restoreSnapshot(file, { ...member, migration, bumpRevision: 0, skipHashCheck: false })
+    leftover = file
+    await giveToOwnerOf(dataDir, dataDir)
     say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
 Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
   } finally {
-    await rm(file, { force: true })
+    await rm(leftover, { recursive: true, force: true })
   }
 }
 
 async function saveSnapshot(from: Access, path: string): Promise<void> {
-  using connection = await connect(from)
+  await using client = etcdClient({ ...from, waitForReady: false })
   await using file = await open(path, 'w', 0o600)
   using bar = progressBar(process.stderr)
   let count: ((bytes: number) => void) | null = null
-  for await (const { blob, remaining_bytes: left } of connection.snapshot()) {
+  for await (const { blob, remaining_bytes: left } of client.raw.stream('etcdserverpb.Maintenance/Snapshot')) {
     count ??= bar.begin('copying', blob.length + toSafeInteger(left))
     count(blob.length)
-    await file.write(blob)
+    await file.appendFile(blob)
   }
-}
-
-function say(text: string): void {
-  process.stderr.write(`${text}\n`)
 }

@@ -1,0 +1,83 @@
+/** 100 writes a second: most of a few kB, some with a lease, and some of 900 kB. */
+import { etcdClient } from '@coracle/etcd-client'
+import { Violation } from '../report.ts'
+
+/** A client of the cluster, which has to be restarted with the new endpoints. */
+export interface Application extends AsyncDisposable {
+  /** Resolves with the revision of the write. */
+  write(name: string, value: string): Promise<number>
+  /** Writes something that expires. */
+  writeEvent(name: string): Promise<unknown>
+  /** The revision of the last write of this name; 0 if there is none. */
+  revisionOf(name: string): Promise<number>
+}
+
+export function plainApplication(endpoints: readonly string[]): Application {
+  const client = etcdClient({ endpoints })
+  return {
+    write: async (name, value) => (await client.put(`objects/${name}`, value)).revision,
+    writeEvent: async (name) =>
+      client.put(`events/${name}`, '', { lease: await client.leases.grant(3) }),
+    revisionOf: async (name) => (await client.get(`objects/${name}`))?.modRevision ?? 0,
+    [Symbol.asyncDispose]: () => client.close(),
+  }
+}
+
+const INTERVAL_MS = 10
+const MAX_IN_FLIGHT = 200
+const OBJECTS = 499
+
+export class Load implements AsyncDisposable {
+  acknowledged = 0
+  failed = 0
+  readonly #application: Application
+  readonly #revisions = new Map<string, number>()
+  readonly #inFlight = new Set<Promise<void>>()
+  readonly #begun = performance.now()
+  readonly #timer = setInterval(() => this.#sendDue(), INTERVAL_MS)
+  #count = 0
+
+  constructor(application: Application) {
+    this.#application = application
+  }
+
+  get perSecond(): number {
+    return Math.round((1_000 * this.acknowledged) / (performance.now() - this.#begun))
+  }
+
+  /** Rejects unless this application sees every acknowledged write, or a later one. */
+  async checkAt(application: Application): Promise<void> {
+    for (const [name, revision] of this.#revisions)
+      if ((await application.revisionOf(name)) < revision)
+        throw new Violation('no acknowledged write is lost', `${name} lacks revision ${revision}`)
+  }
+
+  #sendDue(): void {
+    for (; this.#count * INTERVAL_MS < performance.now() - this.#begun; this.#count++) {
+      if (this.#inFlight.size >= MAX_IN_FLIGHT) continue
+      const count = (outcome: 'acknowledged' | 'failed') => (): void => {
+        this[outcome] += 1
+        this.#inFlight.delete(write)
+      }
+      const write: Promise<void> = this.#write(this.#count).then(
+        count('acknowledged'),
+        count('failed'),
+      )
+      this.#inFlight.add(write)
+    }
+  }
+
+  async #write(count: number): Promise<unknown> {
+    if (count % 20 === 1) return this.#application.writeEvent(`event-${count}`)
+    const isLarge = count % 300 === 0
+    const name = isLarge ? `large-${count % 7}` : `small-${count % OBJECTS}`
+    const value = `${performance.now()}`.padEnd(isLarge ? 900_000 : 1_000 * (1 + (count % 4)), 'x')
+    const revision = await this.#application.write(name, value)
+    return this.#revisions.set(name, Math.max(revision, this.#revisions.get(name) ?? 0))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    clearInterval(this.#timer)
+    await Promise.all(this.#inFlight)
+  }
+}

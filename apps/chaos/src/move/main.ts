@@ -1,0 +1,83 @@
+#!/usr/bin/env node
+/** A live move from etcd under load. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type MoveOptions, runMove } from './run.ts'
+
+const USAGE = `Moves from three members of etcd to three of Coracle under 100 writes a second, with compactions, leases and a
+held lock, and kills \`coracle migrate\` once. Checks keys, revisions, the lock and the pause.
+
+  pnpm chaos:move --kube-apiserver FILE --wait 120 --runs 10
+
+  --etcd FILE             the old cluster's program (default: etcd on the PATH)
+  --kube-apiserver FILE   writes through this program (default: plain clients)
+  --wait 120              seconds between the steps (default: 6)
+  --runs 10               the number of moves (default: 1)
+  --max-pause 1000        the longest time in ms in which no cluster may accept writes (default: 1000)
+  --keys N, --leases N    data in the old cluster besides the load (default: 1000 and 100)`
+
+const interruption = new AbortController()
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.once(signal, () => interruption.abort())
+
+process.exit(await main())
+
+async function main(): Promise<number> {
+  let options: ReturnType<typeof parse>
+  try {
+    options = parse()
+  } catch (error) {
+    console.error(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`)
+    return 2
+  }
+  if (options === null) {
+    console.log(USAGE)
+    return 0
+  }
+  let passed = 0
+  for (let run = 1; run <= options.runs && !interruption.signal.aborted; run++) {
+    const directory = await mkdtemp(join(tmpdir(), 'coracle-move-'))
+    try {
+      await runMove(directory, options)
+      passed += 1
+    } catch (error) {
+      console.log(`move ${run} FAILED:`, error)
+    }
+    await rm(directory, { recursive: true, force: true })
+  }
+  console.log(`${passed} of ${options.runs} moves passed`)
+  return passed === options.runs ? 0 : 1
+}
+
+function parse(): (MoveOptions & { readonly runs: number }) | null {
+  const { values } = parseArgs({
+    options: {
+      etcd: { type: 'string', default: 'etcd' },
+      'kube-apiserver': { type: 'string' },
+      wait: { type: 'string', default: '6' },
+      runs: { type: 'string', default: '1' },
+      'max-pause': { type: 'string', default: '1000' },
+      keys: { type: 'string', default: '1000' },
+      leases: { type: 'string', default: '100' },
+      help: { type: 'boolean', default: false },
+    },
+  })
+  const count = (name: 'wait' | 'runs' | 'max-pause' | 'keys' | 'leases'): number => {
+    if (!/^\d+$/.test(values[name]))
+      throw new RangeError(`invalid value '${values[name]}' for --${name}`)
+    return Number(values[name])
+  }
+  if (values.help) return null
+  return {
+    etcd: values.etcd,
+    kubeApiserver: values['kube-apiserver'] ?? null,
+    waitSeconds: count('wait'),
+    runs: count('runs'),
+    maxPauseMs: count('max-pause'),
+    keys: count('keys'),
+    leases: count('leases'),
+    interruption: interruption.signal,
+  }
+}

@@ -1,0 +1,101 @@
+/** One live move by the steps of the guide. */
+import { setTimeout } from 'node:timers/promises'
+import { Violation } from '../report.ts'
+import { checkEqual, type Clients, measurePause, revisionOf } from './checks.ts'
+import { type Side, startNew, startOld } from './clusters.ts'
+import { fill } from './fill.ts'
+import { kubeApiserver } from './kube-apiserver.ts'
+import { type Application, Load, plainApplication } from './load.ts'
+import { holdLock } from './lock.ts'
+import { outputOf, type Program, startCoracle } from './programs.ts'
+import { repeat } from './repeat.ts'
+
+export interface MoveOptions {
+  readonly etcd: string
+  /** Null: plain clients. */
+  readonly kubeApiserver: string | null
+  /** Between two steps. */
+  readonly waitSeconds: number
+  readonly maxPauseMs: number
+  readonly keys: number
+  readonly leases: number
+  readonly interruption: AbortSignal
+}
+
+/** Rejects if the move fails, with a {@link Violation} if it breaks a promise. */
+export async function runMove(directory: string, options: MoveOptions): Promise<void> {
+  const { waitSeconds, kubeApiserver: program, interruption: signal } = options
+  const begun = performance.now()
+  const note = (text: string): void =>
+    console.log(`${((performance.now() - begun) / 1_000).toFixed(0).padStart(5)} s  ${text}`)
+  const wait = (share = 1): Promise<void> =>
+    setTimeout(1_000 * waitSeconds * share, undefined, { signal })
+  const startApplication = async ({ urls }: Side): Promise<Application> =>
+    program === null ? plainApplication(urls) : kubeApiserver(urls, { program, directory })
+
+  await using old = await startOld(directory, options.etcd)
+  await fill(old.client, options)
+  await using before = await startApplication(old)
+  await using load = new Load(before)
+  await using lock = await holdLock(old.client, Math.min(Math.max(waitSeconds / 2, 5), 15))
+  note(`etcd ${(await old.client.status()).version} is under load`)
+
+  await using next = await startNew(directory, old, [
+    `--auto-compaction-retention=${Math.ceil(1 + waitSeconds / 4)}s`,
+  ])
+  const clients = { old: old.client, next: next.client }
+  const migrate = (...flags: string[]): Program =>
+    startCoracle('migrate', `--from=${old.urls.join()}`, `--to=${next.urls.join()}`, ...flags)
+  await using _ = lock.contendAt(next.client)
+  await using compactor = compactBehind(clients)
+  note('the new cluster is started')
+  await wait()
+
+  // Most kills fall into the time of catching up.
+  const share = Math.random() ** 3
+  await using killed = migrate()
+  await wait(share)
+  await killed[Symbol.asyncDispose]()
+  note(
+    `the command is killed at revision ${await revisionOf(next.client)} of ${await revisionOf(old.client)}`,
+  )
+  await using command = migrate()
+  await wait(1 - share)
+
+  note(`switching under ${load.perSecond} writes/s; ${load.failed} have failed`)
+  const pauseMs = await measurePause(clients, () => {
+    command.enter('switch')
+    return outputOf(command)
+  })
+  note(
+    `writes paused for ${pauseMs} ms; the command measured ${/for (\d+ ms)/.exec(command.output)?.[1]}`,
+  )
+  for (const each of [load, before, compactor]) await each[Symbol.asyncDispose]()
+  note(`both clusters have ${await checkEqual(clients)}`)
+
+  await using after = await startApplication(next)
+  await load.checkAt(after)
+  await using movedLoad = new Load(after)
+  await outputOf(migrate('--switch'))
+  await outputOf(migrate('--finish'), 1)
+  await wait()
+  await old.stop()
+  await outputOf(migrate('--finish'))
+  await lock.handedOver()
+  note(
+    `finished under ${movedLoad.perSecond} writes/s; ${movedLoad.failed} have failed; the lock had one holder at a time`,
+  )
+  await after.write('last', 'write')
+  if (pauseMs > options.maxPauseMs)
+    throw new Violation('the pause is short', `it was ${pauseMs} ms`)
+}
+
+/** Compacts the old cluster far more often than Kubernetes does, but never what is still to be copied. */
+function compactBehind({ old, next }: Clients): AsyncDisposable {
+  let revision = 1
+  return repeat(3_000, async () => {
+    const earlier = revision
+    revision = await revisionOf(next)
+    await old.compact(earlier)
+  })
+}

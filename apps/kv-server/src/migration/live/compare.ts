@@ -1,0 +1,103 @@
+/** Compares two clusters while clients write. */
+import { inspect } from 'node:util'
+import { Code } from '@coracle/etcd-client'
+import { toBigInt } from '@coracle/etcd-protocol'
+import type { KeyValue } from '@coracle/etcd-protocol/wire'
+import { MigrationError, START_AGAIN } from '../error.ts'
+import { ANY_KEY, type Cluster, hasCode, keyAfter, nullIf, revisionOf } from './cluster.ts'
+import { usersOf } from './users.ts'
+
+interface Sides {
+  readonly source: Cluster
+  readonly target: Cluster
+}
+
+/** Rejects with a {@link MigrationError} that names the users and roles that differ. */
+export async function compareUsers({ source, target }: Sides): Promise<void> {
+  const [old, copied] = await Promise.all([usersOf(source), usersOf(target)])
+  const names = new Set([...old.keys(), ...copied.keys()])
+  const changed = [...names].filter((name) => old.get(name) !== copied.get(name))
+  if (changed.length > 0)
+    throw new MigrationError(`users and roles differ: ${changed.join(', ')}. Make the same changes at the new cluster`)
+}
+
+/**
+ * Resolves with a revision at which both have the same keys. Rejects with a {@link MigrationError} that names
+ * the first key that differs. A hash covers history and the traces of compactions, so only equal hashes decide.
+ */
+export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
+  let revision = await commonRevisionOf(sides)
+  if (await haveEqualHashes(sides, revision, signal)) return revision
+  for (let page: Page | null = { key: ANY_KEY, limit: MIN_PAGE_KEYS }; page !== null; ) {
+    try {
+      page = await comparePage(sides, { ...page, revision }, signal)
+    } catch (cause) {
+      if (!hasCode(cause, Code.OUT_OF_RANGE)) throw cause
+      // The keys before this page stay equal, since both clusters apply the same writes.
+      const later = await commonRevisionOf(sides)
+      if (later === revision)
+        throw new MigrationError(`the clusters have no revision in common, because ${revision} is compacted: ${START_AGAIN}`, { cause })
+      revision = later
+    }
+  }
+  return revision
+}
+
+async function commonRevisionOf({ source, target }: Sides): Promise<number> {
+  return Math.min(await revisionOf(target), await revisionOf(source))
+}
+
+/** etcd 3.4 has no hash of its compacted revision. */
+async function haveEqualHashes({ source, target }: Sides, revision: number, signal: AbortSignal): Promise<boolean> {
+  const [old, copied] = await Promise.all(
+    [source, target].map(({ client }) =>
+      client.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, { signal }).catch(nullIf(Code.OUT_OF_RANGE)),
+    ),
+  )
+  return typeof old?.hash === 'number' && old.hash === copied?.hash
+}
+
+interface Page {
+  readonly key: Uint8Array
+  readonly limit: number
+}
+
+const MIN_PAGE_KEYS = 16
+const MAX_PAGE_KEYS = 1_000
+const PAGE_BYTES = 4 << 20
+const PAGE_TIMEOUT_MS = 60_000
+
+/** Resolves with the next page, or null after the last. */
+async function comparePage({ source, target }: Sides, page: Page & { readonly revision: number }, signal: AbortSignal): Promise<Page | null> {
+  const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
+  const { kvs: copied, more } = await target.client.raw.call('etcdserverpb.KV/Range', { ...page, range_end: ANY_KEY }, options)
+  // etcd visits every key of a range whatever the limit, so the range ends with the page.
+  const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
+  const { kvs: old } = await source.client.raw.call('etcdserverpb.KV/Range', { ...page, range_end: end, limit: page.limit + 1 }, options)
+  for (let at = 0; at < Math.max(old.length, copied.length); at++) {
+    const difference = differenceOf(old[at], copied[at])
+    if (difference !== null)
+      throw new MigrationError(`the keys differ at revision ${page.revision}: ${difference}; ${START_AGAIN}`)
+  }
+  if (!more) return null
+  const bytes = copied.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
+  const limit = Math.min(Math.ceil((page.limit * PAGE_BYTES) / bytes), 2 * page.limit, MAX_PAGE_KEYS)
+  return { key: end, limit }
+}
+
+const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const
+
+/** Of the pairs at the same position of two lists that are equal before it. */
+function differenceOf(old: KeyValue | undefined, copied: KeyValue | undefined): string | null {
+  const order = old && copied ? Buffer.compare(old.key, copied.key) : 0
+  if (!copied || order < 0) return `${nameOf(old)} is only in the old cluster`
+  if (!old || order > 0) return `${nameOf(copied)} is only in the new cluster`
+  const field = NUMBERS.find((name) => toBigInt(old[name]) !== toBigInt(copied[name]))
+  if (field !== undefined)
+    return `${nameOf(old)} has the ${field} ${toBigInt(old[field])} in the old cluster and ${toBigInt(copied[field])} in the new`
+  return Buffer.compare(old.value, copied.value) === 0 ? null : `${nameOf(old)} has another value in the new cluster`
+}
+
+function nameOf(pair: KeyValue | undefined): string {
+  return inspect(new TextDecoder().decode(pair?.key))
+}

@@ -1,0 +1,108 @@
+/** A target with the service coracle.Migration. */
+import { addAbortListener, once } from 'node:events'
+import { ClientError, Code, type DuplexStream, type EtcdClient } from '@coracle/etcd-client'
+import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
+import type { Event, MigrationState, ReplayRequest } from '@coracle/etcd-protocol/wire'
+import type { MigrationPhase } from '@coracle/kv-state-machine'
+import type { Cluster } from './cluster.ts'
+import { bytesOf } from './revisions.ts'
+import type { Batch, Target, TargetState } from './target.ts'
+import { chunksOf } from './tasks.ts'
+
+type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
+
+/** Every member accepts a message of this size, whatever its --max-request-bytes. */
+const FRAGMENT_BYTES = 256 << 10
+const LEASES_PER_FRAGMENT = 8_192
+
+export function coracleTarget(cluster: Cluster): Target {
+  const { client } = cluster
+  let stream: ReplayStream | null = null
+  return {
+    ...cluster,
+    hasPhases: true,
+    state: () => migrationStateOf(client),
+    async enter(phase, { epoch, revision, source, sourceUrls }) {
+      const request = { phase, epoch, revision, source, source_urls: sourceUrls }
+      return stateOf(await client.raw.call('coracle.Migration/Transition', request))
+    },
+    async apply(batch, signal) {
+      const open = (stream ??= await client.raw.open('coracle.Migration/Replay'))
+      const close = (): void => {
+        open.close()
+        stream = null
+      }
+      signal.throwIfAborted()
+      using _ = addAbortListener(signal, close)
+      await send(open, batch).catch((error: unknown) => {
+        close()
+        throw error
+      })
+    },
+    // The cluster holds them itself.
+    async holdLeases(signal) {
+      if (!signal.aborted) await once(signal, 'abort')
+      throw signal.reason
+    },
+    renewLeases: () => Promise.resolve(),
+  }
+}
+
+/** Rejects with UNIMPLEMENTED if the member lacks the service. */
+export async function migrationStateOf(client: EtcdClient): Promise<TargetState> {
+  return stateOf(await client.raw.call('coracle.Migration/State'))
+}
+
+function stateOf({
+  phase,
+  epoch,
+  revision,
+  source,
+  source_urls: sourceUrls,
+}: MigrationState): TargetState {
+  return {
+    phase: phase as MigrationPhase,
+    epoch: toSafeInteger(epoch),
+    revision: toSafeInteger(revision),
+    source,
+    sourceUrls,
+  }
+}
+
+const FRAGMENTS_IN_FLIGHT = 8
+
+async function send(stream: ReplayStream, batch: Batch): Promise<void> {
+  const fragments = [...fragmentsOf(batch)]
+  for (const window of chunksOf(fragments, FRAGMENTS_IN_FLIGHT)) {
+    for (const each of window) stream.send({ ...each, fragment: each !== fragments.at(-1) })
+    for (const _ of window)
+      if ((await stream.next()) === null)
+        throw new ClientError({
+          code: Code.UNAVAILABLE,
+          message: 'the stream to the new cluster has ended',
+        })
+  }
+}
+
+function* fragmentsOf({
+  granted = [],
+  revisions = [],
+  ended = [],
+}: Batch): Generator<Init<ReplayRequest>> {
+  for (const some of chunksOf(granted, LEASES_PER_FRAGMENT))
+    yield { granted: some.map(({ id, ttl }) => ({ ID: fromBigInt(id), TTL: ttl })) }
+  let events: Event[] = []
+  let bytes = 0
+  for (const event of revisions.flatMap((revision) => revision.events)) {
+    if (events.length > 0 && bytes + bytesOf(event) > FRAGMENT_BYTES) {
+      yield { events }
+      events = []
+      bytes = 0
+    }
+    events.push(event)
+    bytes += bytesOf(event)
+  }
+  if (events.length > 0) yield { events }
+  for (const some of chunksOf(ended, LEASES_PER_FRAGMENT))
+    yield { ended: some.map((id) => ({ ID: fromBigInt(id) })) }
+}

@@ -1,0 +1,71 @@
+/** The ends of a move: at the new cluster, or back at the old one. */
+import { ClientError, etcdClient } from '@coracle/etcd-client'
+import type { Access } from '../access.ts'
+import { MigrationError } from '../error.ts'
+import { say } from '../say.ts'
+import { revisionOf } from './cluster.ts'
+import { unfreeze } from './freeze.ts'
+import { follow, standingOf } from './standing.ts'
+import type { Clusters, Target, TargetState } from './target.ts'
+
+export const FINISHED = 'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
+
+/** Lets the copied leases expire. Without `from`, the operator vouches that the source is stopped. */
+export async function finish(target: Target, from: Access | null): Promise<void> {
+  const state = await target.state()
+  if (state.phase === 'none') return say('The cluster has no move to finish.')
+  if (state.phase === 'copied' || state.phase === 'following')
+    throw new MigrationError('nothing was changed: the move has not switched yet. Use --switch first')
+  if (state.phase === 'switched') {
+    if (from !== null) await checkStopped(from, state)
+    await target.enter('finished', { ...state, revision: 0 })
+  }
+  say(FINISHED)
+}
+
+/** Makes a target writable whose source is lost. */
+export async function release(target: Target): Promise<void> {
+  const state = await target.state()
+  if (state.phase === 'copied' || state.phase === 'following' || !target.hasPhases)
+    await target.enter('finished', { ...state, revision: 0 })
+  say(`The cluster accepts writes, from revision ${(await revisionOf(target)) + 1} on.`)
+}
+
+/** Undoes a switch, or the part of one, unless a client has written to the target. */
+export async function abort(clusters: Clusters): Promise<void> {
+  const { source, target } = clusters
+  const { phase, state, freezes } = await standingOf(clusters)
+  if (phase === 'frozen') await follow(clusters, state)
+  if (phase === 'switched' || phase === 'split') {
+    const switchedAt = target.hasPhases ? state.revision : await revisionOf(source)
+    const writes = (await revisionOf(target)) - switchedAt
+    if (writes > 0 || state.phase === 'finished')
+      throw new MigrationError(
+        `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
+      )
+    await follow(clusters, state, switchedAt)
+  }
+  for (const each of freezes) await unfreeze(source, each)
+  say('The old cluster accepts writes. Without --abort, the command continues the move.')
+}
+
+async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {
+  const urls = new Set([...from.endpoints, ...sourceUrls])
+  const found = await Promise.all(Array.from(urls, (url) => doubtAbout(url, from, source)))
+  const doubts = found.filter((doubt) => doubt !== null)
+  if (doubts.length > 0)
+    throw new MigrationError(
+      `nothing was changed: the old cluster may still renew leases: ${doubts.join('; ')}. Stop its members, and repeat the command. If you know that they are stopped, leave out --from`,
+    )
+}
+
+/** Null if nothing listens there, or another cluster. Silence may be a partition. */
+async function doubtAbout(url: string, { tls }: Access, source: string): Promise<string | null> {
+  await using client = etcdClient({ endpoints: url, tls, waitForReady: false })
+  try {
+    return (await client.status()).clusterId.toString(16) === source ? `${url} answers` : null
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error
+    return /ECONNREFUSED|ENOENT/.test(error.message) ? null : `${url}: ${error.message}`
+  }
+}

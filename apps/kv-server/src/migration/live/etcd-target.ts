@@ -1,0 +1,41 @@
+/** A target that has only etcd's API. */
+import { Code, type GrantedLease } from '@coracle/etcd-client'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import { type Cluster, nullIf } from './cluster.ts'
+import { EtcdWriter } from './etcd-writer.ts'
+import { KeepAlives } from './keep-alives.ts'
+import type { Target, TargetState } from './target.ts'
+import { inParallel } from './tasks.ts'
+
+const STATELESS: TargetState = { phase: 'none', epoch: 0, revision: 0, source: '', sourceUrls: [] }
+
+export function etcdTarget(cluster: Cluster): Target {
+  const { client } = cluster
+  const writer = new EtcdWriter(client)
+  const keepAlives = new KeepAlives(client)
+  const grant = async ({ id, ttl }: GrantedLease): Promise<void> => {
+    // It may exist after a request without an answer.
+    await client.raw.call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(id), TTL: ttl }).catch(nullIf(Code.FAILED_PRECONDITION))
+    keepAlives.add(id)
+  }
+  const remove = async (id: bigint): Promise<void> => {
+    if ((await client.leases.get(id, { keys: true }))?.keys.length === 0) await client.leases.revoke(id)
+  }
+  return {
+    ...cluster,
+    hasPhases: false,
+    state: () => Promise.resolve(STATELESS),
+    async enter(phase) {
+      // Earlier releases of Coracle can reject the writes of clients.
+      await client.raw.call('coracle.Migration/Follow', { following: phase === 'following' }).catch(nullIf(Code.UNIMPLEMENTED))
+      return STATELESS
+    },
+    async apply({ granted = [], revisions = [], ended = [] }, signal) {
+      await inParallel(granted, grant)
+      await writer.write(revisions, signal)
+      await inParallel(ended, remove)
+    },
+    holdLeases: (signal) => keepAlives.run(signal),
+    renewLeases: (signal) => keepAlives.renewAll(signal),
+  }
+}

@@ -1,0 +1,84 @@
+/** The revisions of the source, read ahead from one watch of all keys. */
+import { EventEmitter, once } from 'node:events'
+import { ClientError, Code } from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { Event } from '@coracle/etcd-protocol/wire'
+import { MigrationError, START_AGAIN } from '../error.ts'
+import { ANY_KEY, type Cluster } from './cluster.ts'
+
+/** All changes of one write, in their order. */
+export interface Revision {
+  readonly number: number
+  /** At least one. */
+  readonly events: readonly Event[]
+  readonly bytes: number
+}
+
+/** Fits into one log entry at the default of --max-request-bytes. */
+const BATCH_BYTES = 1 << 20
+const READ_AHEAD_BYTES = 16 << 20
+/** More than the encoding of an event takes beside key and value. */
+const EVENT_BYTES = 64
+
+export function bytesOf({ kv }: Event): number {
+  return EVENT_BYTES + (kv?.key.length ?? 0) + (kv?.value.length ?? 0)
+}
+
+export class RevisionQueue {
+  readonly #waiting: { number: number; events: Event[]; bytes: number }[] = []
+  readonly #changes = new EventEmitter()
+  #bytes = 0
+  #last: number
+
+  constructor(after: number) {
+    this.#last = after
+  }
+
+  /**
+   * Fills the queue until the watch fails. It asks for no fragments: etcd measures a fragment again for each
+   * event that it adds, which takes seconds for a large deletion.
+   */
+  async fill({ client }: Cluster, signal: AbortSignal): Promise<never> {
+    using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal })
+    watch.send({ create_request: { key: ANY_KEY, range_end: ANY_KEY, start_revision: this.#last + 1 } })
+    for (;;) {
+      const response = await watch.next()
+      if (toSafeInteger(response?.compact_revision) > 0) throw this.#compacted()
+      if (response === null || response.canceled)
+        throw new ClientError({ code: Code.UNAVAILABLE, message: response?.cancel_reason || 'the old cluster has ended the watch' })
+      for (const event of response.events) this.#add(event)
+      this.#changes.emit('added')
+      while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
+    }
+  }
+
+  /** The next revision, and those after it that have arrived and fit into a batch. */
+  async take(signal: AbortSignal): Promise<readonly Revision[]> {
+    signal.throwIfAborted()
+    while (this.#waiting.length === 0) await once(this.#changes, 'added', { signal })
+    let bytes = 0
+    const beyond = this.#waiting.findIndex((each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0)
+    const batch = this.#waiting.splice(0, beyond < 0 ? Infinity : beyond)
+    for (const each of batch) this.#bytes -= each.bytes
+    this.#changes.emit('taken')
+    return batch
+  }
+
+  #add(event: Event): void {
+    const number = toSafeInteger(event.kv?.mod_revision)
+    let revision = this.#waiting.at(-1)
+    if (revision?.number !== number) {
+      // Before 3.5.16, a watch from the compacted revision silently lacks the deletions of that revision.
+      if (number !== this.#last + 1) throw this.#compacted()
+      this.#waiting.push((revision = { number, events: [], bytes: 0 }))
+      this.#last = number
+    }
+    revision.events.push(event)
+    revision.bytes += bytesOf(event)
+    this.#bytes += bytesOf(event)
+  }
+
+  #compacted(): MigrationError {
+    return new MigrationError(`the old cluster has compacted revision ${this.#last + 1}: ${START_AGAIN}`)
+  }
+}

@@ -1,0 +1,107 @@
+/** Where a move stands. The command keeps no state: it reads both clusters before it changes either. */
+import type { Freeze } from '@coracle/etcd-api'
+import { Code } from '@coracle/etcd-client'
+import { MigrationError, START_AGAIN } from '../error.ts'
+import { nullIf, revisionOf } from './cluster.ts'
+import { migrationStateOf } from './coracle-target.ts'
+import { freezeFor, freezesOf } from './freeze.ts'
+import type { Clusters, Target, TargetState } from './target.ts'
+
+export interface Standing {
+  /**
+   * - `apart`: nothing shows that the target is a copy of the source.
+   * - `following`: only the source accepts writes.
+   * - `frozen`: neither does.
+   * - `switched`: only the target does.
+   * - `split`: both do, because the alarm was cleared after the switch.
+   */
+  readonly phase: 'apart' | 'following' | 'frozen' | 'switched' | 'split'
+  readonly state: TargetState
+  /** The alarms of this move at the source. */
+  readonly freezes: readonly Freeze[]
+  /** Whether the source stops renewing leases for a target that cannot hold them. */
+  readonly isSourceCoracle: boolean
+}
+
+/** Rejects with a {@link MigrationError} if the clusters are not those of one move. */
+export async function standingOf(clusters: Clusters): Promise<Standing> {
+  const { source, target } = clusters
+  const ofSource = await migrationStateOf(source.client).catch(nullIf(Code.UNIMPLEMENTED))
+  const isSourceCoracle = ofSource !== null
+  // In containers, etcd and Coracle may both have the default id and URLs.
+  const isAlike = source.id === target.id && source.urls.join() === target.urls.join()
+  if (isAlike && isSourceCoracle === target.hasPhases)
+    throw refusal('--from and --to are the same cluster, or have the same id and client URLs')
+  if (ofSource?.phase === 'following')
+    throw refusal('the cluster of --from follows another one: are --from and --to swapped?')
+  if ((await freezesOf(target)).length > 0)
+    throw refusal(
+      'the cluster of --to has a CORRUPT alarm, as the old one has after a switch: are --from and --to swapped?',
+    )
+  const alarms = await freezesOf(source)
+  const state = await target.state()
+  if (state.source !== '' && state.source !== source.id.toString(16))
+    throw refusal(
+      `the new cluster is a copy of cluster ${state.source}, and --from is ${source.id.toString(16)}`,
+    )
+  const freezes = alarms.filter(
+    (each): each is Freeze => each?.target === freezeFor(target, state).target,
+  )
+  if (freezes.length < alarms.length)
+    throw refusal(
+      'the old cluster has a CORRUPT alarm that is not of this move. If its data is sound and its clients have not moved, `etcdctl alarm disarm` clears it',
+    )
+  const phase = await phaseOf(clusters, state, freezes.length > 0)
+  return { phase, state, freezes, isSourceCoracle }
+}
+
+async function phaseOf(
+  { source, target }: Clusters,
+  { phase }: TargetState,
+  isFrozen: boolean,
+): Promise<Standing['phase']> {
+  if (phase === 'following') return isFrozen ? 'frozen' : 'following'
+  if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
+  if (!isFrozen || target.hasPhases) return 'apart'
+  return (await revisionOf(target)) < (await revisionOf(source)) ? 'frozen' : 'switched'
+}
+
+/** Rejects with a {@link MigrationError} if the target is ahead. */
+export async function revisionsOf({
+  source,
+  target,
+}: Clusters): Promise<{ readonly copied: number; readonly last: number }> {
+  const copied = await revisionOf(target)
+  const last = await revisionOf(source)
+  if (copied <= last) return { copied, last }
+  throw new MigrationError(
+    `the new cluster is at revision ${copied}, and the old one at ${last}: another client has written there. Unless clients have moved already, ${START_AGAIN}`,
+  )
+}
+
+/** Rejects with a {@link MigrationError} if another command has made the target writable. */
+export async function followingState(target: Target): Promise<TargetState> {
+  const state = await target.state()
+  if (state.phase === 'following' || !target.hasPhases) return state
+  throw new MigrationError(
+    'another command has switched to the new cluster. Repeat this one to see where the move stands',
+  )
+}
+
+/** Makes the target follow, in a new epoch: no earlier attempt can switch any more. A `revision` must be its own. */
+export function follow(
+  { source, target }: Clusters,
+  state: TargetState,
+  revision = 0,
+): Promise<TargetState> {
+  return target.enter('following', {
+    ...state,
+    revision,
+    source: source.id.toString(16),
+    sourceUrls: source.urls,
+  })
+}
+
+function refusal(reason: string): MigrationError {
+  return new MigrationError(`nothing was changed: ${reason}`)
+}

@@ -1,0 +1,208 @@
+/** A move between two servers in this process, with a failure at each of its steps. */
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import type { Access } from '../../src/migration/access.ts'
+import { connect } from '../../src/migration/live/cluster.ts'
+import { compareKeys } from '../../src/migration/live/compare.ts'
+import { connectTarget } from '../../src/migration/live/connect-target.ts'
+import { abort, finish, release } from '../../src/migration/live/endings.ts'
+import { moveClients } from '../../src/migration/live/move.ts'
+import { follow, standingOf } from '../../src/migration/live/standing.ts'
+import type { Clusters, Target } from '../../src/migration/live/target.ts'
+import { until } from '../members.ts'
+import { contentOf, putMany } from './data.ts'
+
+vi.mock('../../src/migration/say.ts')
+
+const { signal } = new AbortController()
+let old: EmbeddedServer
+let next: EmbeddedServer
+let clusters: Clusters
+
+beforeEach(async () => {
+  const start = (): Promise<EmbeddedServer> =>
+    startServer({ listen: ['127.0.0.1:0'], limits: { maxRequestBytes: 50_000 } })
+  ;[old, next] = await Promise.all([start(), start()])
+  clusters = { source: await connect(accessOf(old)), target: await connectTarget(accessOf(next)) }
+  onTestFinished(async () => {
+    for (const each of [clusters.source, clusters.target, old, next])
+      await each[Symbol.asyncDispose]()
+  })
+  await old.client.put('key', 'value')
+})
+
+function accessOf({ addresses }: EmbeddedServer): Access {
+  return { endpoints: addresses, tls: undefined, user: undefined }
+}
+
+function move(changes: Partial<Target> = {}): Promise<void> {
+  return moveClients(
+    { ...clusters, target: { ...clusters.target, ...changes } },
+    { mode: 'switch', signal },
+  )
+}
+
+/** Intercepts the request that makes the target writable. */
+function atSwitch(intercept: (send: () => Promise<unknown>) => Promise<unknown>): Partial<Target> {
+  return {
+    async enter(phase, from) {
+      const send = () => clusters.target.enter(phase, from)
+      if (phase !== 'switched') return send()
+      await intercept(send)
+      throw new Error('no answer')
+    },
+  }
+}
+
+/** The servers that accept writes, found without a new revision. */
+async function writable(): Promise<string[]> {
+  const outcomes = await Promise.allSettled(
+    [old, next].map(({ client }) => client.delete('absent')),
+  )
+  return ['old', 'new'].filter((_, at) => outcomes[at]!.status === 'fulfilled')
+}
+
+test('a revision may be far larger than a request', async () => {
+  await putMany(old.client, 8_000, (i) => ({ put: `many/${i}`.padEnd(300, 'x') }))
+  await old.client.delete({ prefix: 'many/' })
+  await move()
+  expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
+})
+
+test('compactions and the end of leases are copied while the cluster follows', async () => {
+  const lease = await old.client.leases.grant(600)
+  const { revision } = await old.client.put('lock', '', { lease })
+  const end = new AbortController()
+  const following = moveClients(clusters, { mode: 'follow', signal: end.signal })
+  await until('the lock is copied', () => next.client.get('lock'))
+  await old.client.leases.revoke(lease)
+  await old.client.compact(revision)
+  await until(
+    'the lease is removed',
+    async () => (await next.client.leases.list()).length === 0 || null,
+  )
+  await until('the history is compacted', () =>
+    next.client.get('key', { revision: revision - 1 }).then(() => null, String),
+  )
+  expect(await next.client.get('lock', { revision })).not.toBeNull()
+  end.abort(new Error('enough'))
+  await expect(following).rejects.toThrow('enough')
+  expect(await writable()).toEqual(['old'])
+})
+
+test('a lease without keys that is granted in the last moment is copied', async () => {
+  await move({
+    async enter(phase, from) {
+      if (phase === 'following') await old.client.leases.grant(600)
+      return clusters.target.enter(phase, from)
+    },
+  })
+  expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
+})
+
+test('a repeated command does not bring back a lease that has ended at the new cluster', async () => {
+  const lease = await old.client.leases.grant(600)
+  await old.client.put('lock', '', { lease })
+  await move()
+  await next.client.leases.revoke(lease)
+  const own = await next.client.leases.grant(600)
+  await move()
+  expect(await next.client.leases.list()).toEqual([own.id])
+})
+
+describe('a switch', () => {
+  test('succeeds if only its answer is lost', async () => {
+    await move(atSwitch((send) => send()))
+    expect(await writable()).toEqual(['new'])
+  })
+
+  test('is undone if its request is delayed, and the request then has no effect', async () => {
+    let late!: () => Promise<unknown>
+    await expect(move(atSwitch((send) => Promise.resolve((late = send))))).rejects.toThrow(
+      'clients continue at the old',
+    )
+    await expect(late()).rejects.toThrow('another phase')
+    expect(await writable()).toEqual(['old'])
+  })
+
+  test('is undone if the answer to the alarm is lost', async () => {
+    const { raw } = clusters.source.client
+    const call = raw.call.bind(raw)
+    raw.call = async (path, request, options) => {
+      const response = await call(path, request, options)
+      if (path.endsWith('/Alarm')) throw new Error('no answer')
+      return response
+    }
+    await expect(move()).rejects.toThrow('clients continue at the old')
+    expect(await writable()).toEqual(['old'])
+  })
+
+  test.each([
+    ['completed', () => move(), 'new'],
+    ['aborted', () => abort(clusters), 'old'],
+  ])('that ends within the pause is %s by the next command', async (_, command, side) => {
+    await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
+    expect(await writable()).toEqual([])
+    clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
+    await command()
+    expect(await writable()).toEqual([side])
+  })
+
+  test('can be aborted until a client writes to the new cluster', async () => {
+    await move()
+    await abort(clusters)
+    expect(await writable()).toEqual(['old'])
+    await move()
+    await next.client.put('key', 'new')
+    await expect(abort(clusters)).rejects.toThrow('1 writes that the old one lacks')
+    expect(await writable()).toEqual(['new'])
+  })
+
+  test('whose alarm was cleared by hand is reported', async () => {
+    await move()
+    for (const alarm of await old.client.alarms.list()) await old.client.alarms.disarm(alarm)
+    await expect(move()).rejects.toThrow('both clusters accept writes')
+  })
+
+  test('needs no old cluster if that is lost', async () => {
+    await follow(clusters, await clusters.target.state())
+    await expect(finish(clusters.target, null)).rejects.toThrow('has not switched')
+    await release(clusters.target)
+    expect(await writable()).toContain('new')
+  })
+})
+
+describe('nothing is changed', () => {
+  test('if the new cluster has other data', async () => {
+    await next.client.put('key', 'other')
+    await expect(move()).rejects.toThrow("'key' has another value")
+    await next.client.put('key', 'more')
+    await expect(move()).rejects.toThrow('another client has written')
+    expect(await writable()).toEqual(['old', 'new'])
+  })
+
+  test('if the clusters are swapped, or the same', async () => {
+    await using target = await connectTarget(accessOf(old))
+    await expect(standingOf({ ...clusters, target })).rejects.toThrow('the same cluster')
+    await follow(clusters, await clusters.target.state())
+    await expect(standingOf({ source: clusters.target, target })).rejects.toThrow('swapped')
+    await move()
+    await expect(standingOf({ source: clusters.target, target })).rejects.toThrow('swapped')
+  })
+})
+
+test('a comparison ignores compactions, and names the first key that differs', async () => {
+  await next.client.put('key', 'another history')
+  for (const { client } of [old, next]) {
+    await client.delete('key')
+    await putMany(client, 300, (i) => ({ put: `many/${1_000 + i}` }))
+  }
+  await old.client.compact(6)
+  expect(await compareKeys(clusters, signal)).toBe(6)
+  await old.client.delete('many/1250')
+  await next.client.delete('many/1200')
+  await expect(compareKeys(clusters, signal)).rejects.toThrow("'many/1200' is only in the old")
+  await expect(
+    compareKeys({ source: clusters.target, target: clusters.source }, signal),
+  ).rejects.toThrow("'many/1200' is only in the new")
+})
