@@ -1,13 +1,19 @@
 /** A client of the discovery service that retries at all endpoints, with exponential backoff. */
 import { setTimeout } from 'node:timers/promises'
-import { status } from '@grpc/grpc-js'
-import { type CallOptions, type ClientTls, type MemberClient, memberClient } from '../client.ts'
+import {
+  ClientError,
+  type ClientTls,
+  Code,
+  type EtcdClient,
+  etcdClient,
+} from '@coracle/etcd-client'
+import { authOldRevision } from '@coracle/etcd-protocol/errors'
 import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts'
 import type { Log } from '../log/log.ts'
 import { readAuthorities, readPair } from '../tls/files.ts'
 import { DiscoveryError } from './srv.ts'
 
-export interface Endpoints extends Disposable {
+export interface Endpoints extends AsyncDisposable {
   /**
    * Resolves with the response of the first endpoint that answers. As in etcd, it retries without limit: the
    * discovery service may be starting. Rejects with a {@link DiscoveryError} if the service rejects this
@@ -17,7 +23,10 @@ export interface Endpoints extends Disposable {
 }
 
 /** May be called several times, each time with another client. */
-export type Request<Answer> = (client: MemberClient, options: CallOptions) => Promise<Answer>
+export type Request<Answer> = (
+  client: EtcdClient,
+  options: { readonly signal: AbortSignal },
+) => Promise<Answer>
 
 export interface EndpointsOptions {
   readonly log: Log
@@ -32,89 +41,57 @@ const MIN_KEEPALIVE_MS = 10_000
 /** Rejects with a CertificateError if files are missing or invalid. */
 export async function openEndpoints(
   service: DiscoveryService,
-  options: EndpointsOptions,
+  { log, signal }: EndpointsOptions,
 ): Promise<Endpoints> {
-  return new RetryingEndpoints(service, await readTls(service), options)
+  const tls = await readTls(service)
+  // A client for each, so that the log can name every endpoint that fails. The first is in use.
+  const queue = service.endpoints.map((each) => ({ ...each, client: clientOf(each, service, tls) }))
+  return {
+    async ask(request) {
+      for (let round = 0; ; round++)
+        for (const [i, { address, client }] of queue.slice().entries()) {
+          try {
+            return await request(client, { signal })
+          } catch (error) {
+            if (!(error instanceof ClientError)) throw error
+            if (isRefusal(error))
+              throw new DiscoveryError(`failed to join discovery cluster (${error.message})`, {
+                cause: error,
+              })
+            queue.push(...queue.splice(0, 1))
+            const backoffMs =
+              i < queue.length - 1 ? 0 : Math.min(FIRST_BACKOFF_MS * 2 ** round, MAX_BACKOFF_MS)
+            log.warn(
+              { endpoint: address, error: error.message, 'backoff-ms': backoffMs },
+              'retry connecting to discovery service',
+            )
+            await pause(backoffMs, signal)
+          }
+        }
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all(queue.map(({ client }) => client.close()))
+    },
+  }
 }
 
-class RetryingEndpoints implements Endpoints {
-  readonly #service: DiscoveryService
-  readonly #tls: ClientTls
-  readonly #log: Log
-  readonly #signal: AbortSignal
-  /** The number of failed endpoints so far. Selects the next one, round-robin. */
-  #turn = 0
-  /** The client of the present endpoint. Null: not connected. */
-  #client: MemberClient | null = null
-
-  constructor(service: DiscoveryService, tls: ClientTls, { log, signal }: EndpointsOptions) {
-    this.#service = service
-    this.#tls = tls
-    this.#log = log
-    this.#signal = signal
-  }
-
-  async ask<Answer>(request: Request<Answer>): Promise<Answer> {
-    const { length } = this.#service.endpoints
-    for (let failures = 1; ; failures++) {
-      this.#signal.throwIfAborted()
-      const endpoint = this.#endpoint
-      try {
-        return await this.#askOne(endpoint, request)
-      } catch (error) {
-        this.#signal.throwIfAborted()
-        this.#client?.[Symbol.dispose]()
-        this.#client = null
-        this.#turn++
-        const why = reasonOf(error)
-        if (isRefusal(error))
-          throw new DiscoveryError(`failed to join discovery cluster (${why})`, { cause: error })
-        // Backoff applies after each round, when all endpoints have failed.
-        const rounds = failures / length
-        const backoffMs = Number.isInteger(rounds)
-          ? Math.min(FIRST_BACKOFF_MS * 2 ** (rounds - 1), MAX_BACKOFF_MS)
-          : 0
-        this.#log.warn(
-          { endpoint: endpoint.address, error: why, 'backoff-ms': backoffMs },
-          'retry connecting to discovery service',
-        )
-        if (backoffMs > 0) await pause(backoffMs, this.#signal)
-      }
-    }
-  }
-
-  [Symbol.dispose](): void {
-    this.#client?.[Symbol.dispose]()
-    this.#client = null
-  }
-
-  get #endpoint(): DiscoveryEndpoint {
-    const { endpoints } = this.#service
-    return endpoints[this.#turn % endpoints.length] as DiscoveryEndpoint
-  }
-
-  async #askOne<Answer>(endpoint: DiscoveryEndpoint, request: Request<Answer>): Promise<Answer> {
-    const { dialTimeoutMs, requestTimeoutMs, user } = this.#service
-    const options = { timeoutMs: requestTimeoutMs, signal: this.#signal, failsFast: true }
-    if (this.#client !== null) return await request(this.#client, options)
-    const first = { ...options, timeoutMs: dialTimeoutMs + requestTimeoutMs }
-    const client = this.#clientOf(endpoint)
-    this.#client = client
-    if (user !== null)
-      await client.authenticate(user, first).catch((error: unknown) => {
-        // As in etcd, continue without a token if authentication is disabled.
-        if (codeOf(error) !== status.FAILED_PRECONDITION) throw error
-      })
-    return await request(client, first)
-  }
-
-  #clientOf({ address, isSecure }: DiscoveryEndpoint): MemberClient {
-    const { keepaliveMs, keepaliveTimeoutMs } = this.#service
-    return memberClient(address, isSecure ? this.#tls : null, {
-      keepaliveMs: Math.max(keepaliveMs, MIN_KEEPALIVE_MS),
-      keepaliveTimeoutMs,
-    })
-  }
+function clientOf(
+  { address, isSecure }: DiscoveryEndpoint,
+  service: DiscoveryService,
+  tls: ClientTls,
+): EtcdClient {
+  return etcdClient({
+    ...(isSecure
+      ? { endpoints: address.replace(/^unix:/, 'unixs:'), tls }
+      : { endpoints: address }),
+    user: service.user ?? undefined,
+    waitForReady: false,
+    // The flags may be 0, which leaves the client's default.
+    connectTimeoutMs: service.dialTimeoutMs || undefined,
+    timeoutMs: service.dialTimeoutMs + service.requestTimeoutMs || undefined,
+    keepaliveIntervalMs: Math.max(service.keepaliveMs, MIN_KEEPALIVE_MS),
+    keepaliveTimeoutMs: service.keepaliveTimeoutMs || undefined,
+  })
 }
 
 async function readTls(service: DiscoveryService): Promise<ClientTls> {
@@ -127,21 +104,9 @@ async function readTls(service: DiscoveryService): Promise<ClientTls> {
 }
 
 /** Whether a retry is useless: authentication failed, or permission is denied. */
-export function isRefusal(error: unknown): boolean {
-  const code = codeOf(error)
-  if (code === status.PERMISSION_DENIED) return true
-  // Users changed since the authentication: the retry authenticates again.
-  return code === status.INVALID_ARGUMENT && !reasonOf(error).includes('auth store is old')
-}
-
-export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined
-}
-
-/** The message of the server, without gRPC's prefix with the status code. */
-export function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  return 'details' in error ? String(error.details) : error.message
+function isRefusal({ code, message }: ClientError): boolean {
+  if (code === Code.PERMISSION_DENIED) return true
+  return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
 }
 
 /** Rejects with the signal's reason when it aborts. */

@@ -21,7 +21,7 @@ export async function foundersByRegistry(
   itself: InitialMember,
   { log, signal }: EndpointsOptions,
 ): Promise<readonly string[]> {
-  using endpoints = await openEndpoints(service, { log, signal })
+  await using endpoints = await openEndpoints(service, { log, signal })
   const registry = new Registry(service.token, endpoints)
   const ownKey = registry.keyOf(itself)
   // Check before registering, so that a surplus member does not leave a key.
@@ -62,12 +62,12 @@ class Registry {
   /** Rejects with a {@link DiscoveryError} if the cluster is complete without `ownKey`. */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()
-    const registered = await this.#endpoints.ask((client, options) =>
-      client.list(this.#members, { ...options, byCreation: true }),
+    const { pairs } = await this.#endpoints.ask((client, options) =>
+      client.range({ prefix: this.#members }, { ...options, sortBy: 'createRevision' }),
     )
     // As in etcd, invalid values are ignored.
-    const members = [...registered]
-      .map(([key, value]) => ({ key: key.trim(), value: value.trim() }))
+    const members = pairs
+      .map(({ keyText, text }) => ({ key: keyText.trim(), value: text.trim() }))
       .filter(({ value }) => value.includes('='))
     const founders = members.slice(0, size)
     if (founders.length === size && !founders.some(({ key }) => key === ownKey))
@@ -85,9 +85,15 @@ class Registry {
       .toSorted()
       .join(',')
     const key = this.keyOf(itself)
-    const found = await this.#endpoints.ask((client, options) =>
-      client.putIfAbsent(key, value, options),
+    const putIfAbsent = {
+      compare: [{ key, createRevision: 0 }],
+      success: [{ put: key, value }],
+      failure: [{ get: key }],
+    }
+    const { results } = await this.#endpoints.ask((client, options) =>
+      client.txn(putIfAbsent, options),
     )
+    const found = results[0]?.[0]?.text ?? value
     if (found !== value)
       throw refused('duplicate member', `${key} is ${found}, and this member is ${value}`)
   }
@@ -98,8 +104,9 @@ class Registry {
 
   async #size(): Promise<number> {
     const key = `${this.#directory}/_config/size`
-    const text = await this.#endpoints.ask((client, options) => client.get(key, options))
-    if (text === null) throw refused('size key not found', `put the number of members at ${key}`)
+    const pair = await this.#endpoints.ask((client, options) => client.get(key, options))
+    if (pair === null) throw refused('size key not found', `put the number of members at ${key}`)
+    const { text } = pair
     const size = /^\+?\d{1,9}$/.test(text) ? Number(text) : 0
     if (size > 0) return size
     throw refused('size key is bad', `${key} must be the number of members, not '${text}'`)
