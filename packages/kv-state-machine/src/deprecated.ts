@@ -1,12 +1,7 @@
 /** Names of earlier releases. */
 import type { CooperativeKvStateMachine } from './machine/cooperative-state-machine.ts'
-import {
-  type Cancellable,
-  type MaybePromise,
-  type Task,
-  type TaskScheduler,
-  taskScheduler,
-} from './tasks/task.ts'
+import { type TaskScheduler, taskScheduler } from './tasks/scheduler.ts'
+import type { Cancellable, MaybePromise, Task } from './tasks/task.ts'
 
 /** @deprecated Renamed to {@link Task}. */
 export type Steps<Result> = Task<Result>

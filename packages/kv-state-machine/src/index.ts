@@ -42,16 +42,29 @@ export {
 export type { KvCounts } from './engine/mvcc/counts.ts'
 export type { KvHash } from './snapshot/hash.ts'
 export {
-  type EventLoop,
-  finish,
-  mapped,
   type Cancellable,
+  finish,
+  type IoTask,
+  mapped,
   type MaybePromise,
   type Task,
+  type Wait,
+  waitFor,
+} from './tasks/task.ts'
+export {
+  type EventLoop,
+  type IoScheduler,
   type TaskScheduler,
   taskScheduler,
-} from './tasks/task.ts'
-export { type Pairs, PairsGoneError } from './engine/mvcc/read-views.ts'
+} from './tasks/scheduler.ts'
+export {
+  isPlanned,
+  type PairBatch,
+  type Pairs,
+  PairsGoneError,
+  type PlannedPairs,
+} from './engine/pairs.ts'
+export type * from './engine/files/disk-health.ts'
 export type {
   CooperativeKvStateMachine,
   RangeReading,

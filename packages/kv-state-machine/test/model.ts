@@ -65,6 +65,11 @@ export class Model {
         if (this.#putFails(request)) return fail('KEY_NOT_FOUND')
         return this.#operate({ type: 'put', request }) as KvResult
       }
+      case 'new-cluster': {
+        const revision = (this.revision += command.request.bumpRevision)
+        this.#carryOut({ type: 'compact', request: { revision } })
+        return { type: 'new-cluster', revision }
+      }
       case 'delete-range':
         return this.#operate(command) as KvResult
       case 'txn': {
@@ -128,7 +133,6 @@ export class Model {
       case 'forget-members':
       case 'alarm':
       case 'downgrade':
-      case 'new-cluster':
         throw new Error(`${command.type} is not about keys: it has tests of its own`)
     }
   }

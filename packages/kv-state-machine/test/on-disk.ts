@@ -1,9 +1,21 @@
 /** Durable stores for tests. */
-import { bootstrapMembership, type SnapshotMeta, type StateFiles } from '@coracle/raft-core'
+import {
+  bootstrapMembership,
+  memoryStateFiles,
+  type SnapshotMeta,
+  type StateFiles,
+} from '@coracle/raft-core'
 import {
   durableKvStateMachine,
   type DurableKvStateMachine,
   type DurableKvStateMachineOptions,
+  type CooperativeKvStateMachine,
+  encodeCommand,
+  type EventLoop,
+  isPlanned,
+  type KvCommand,
+  type KvResult,
+  type Pairs,
 } from '../src/index.ts'
 
 export const signal: AbortSignal = new AbortController().signal
@@ -36,4 +48,65 @@ export async function rounds(count: number): Promise<void> {
 export async function bytesIn(files: StateFiles): Promise<number> {
   const names = await files.names()
   return names.reduce((sum, name) => sum + files.readNow(name, 0, Infinity).byteLength, 0)
+}
+
+/** Turns are microtasks, and no time passes. */
+export const loop: EventLoop = { schedule: (turn) => queueMicrotask(turn), now: () => 0 }
+
+export async function until(holds: () => boolean): Promise<void> {
+  for (let left = 1_000_000; !holds(); left--) {
+    if (left === 0) throw new Error(`never true: ${String(holds)}`)
+    await Promise.resolve()
+  }
+}
+
+export async function applyTo(
+  face: CooperativeKvStateMachine,
+  command: KvCommand,
+): Promise<KvResult> {
+  return (await face.apply([{ index: 1, term: 1, data: encodeCommand(command) }]))[0]!
+}
+
+/** The result with all its pairs, fetched without blocking. */
+export async function fetched(result: object): Promise<unknown> {
+  const lazy = result as { deferred?: Pairs; kvs?: Pairs; results?: object[] }
+  if (lazy.results !== undefined)
+    return { ...result, results: await Promise.all(lazy.results.map(fetched)) }
+  const pairs = lazy.deferred ?? lazy.kvs
+  if (pairs !== undefined && isPlanned(pairs)) await pairs.fetchAll()
+  return lazy.kvs === undefined ? { ...result } : { ...result, kvs: [...lazy.kvs] }
+}
+
+/** A disk on which every read takes a while, and one that would block throws. */
+export class SlowFiles implements StateFiles {
+  readonly inner: StateFiles = memoryStateFiles()
+  reads = 0
+  readBytes = 0
+  /** Awaited by each read. */
+  delay = (): Promise<void> => rounds(3)
+
+  async read(name: string, offset: number, length: number): Promise<Uint8Array> {
+    this.reads += 1
+    this.readBytes += length
+    await this.delay()
+    return this.inner.readNow(name, offset, length)
+  }
+
+  readNow(): Uint8Array {
+    throw new Error('a read blocks the event loop')
+  }
+
+  names(): Promise<readonly string[]> {
+    return this.inner.names()
+  }
+
+  write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.inner.write(name, chunks)
+  }
+
+  remove(name: string): Promise<void> {
+    return this.inner.remove(name)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {}
 }

@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { ChangeLog, forEachChange } from '../src/engine/log/change-log.ts'
-import { boundsOf } from '../src/engine/key.ts'
+import { readKey, readSub } from '../src/engine/log/record.ts'
+import { boundsOf, keyOf } from '../src/engine/key.ts'
 import { keysIn, select } from '../src/engine/mvcc/reading.ts'
 import { finish } from '../src/tasks/task.ts'
 import { Store } from '../src/engine/mvcc/store.ts'
@@ -16,7 +17,9 @@ function changes(store: Store, after: number, upTo: number): string[] {
   forEachChange(store.log, { from, to }, (segment, slot) => {
     if (segment.isDead(slot)) return
     const kind = segment.isTombstone(slot) ? 'delete' : 'put'
-    found.push(`${segment.main(slot)}/${segment.sub(slot)} ${kind} ${segment.key(slot)}`)
+    found.push(
+      `${segment.main(slot)}/${readSub(segment.record(slot))} ${kind} ${keyOf(readKey(segment.record(slot)))}`,
+    )
   })
   return found
 }
@@ -27,7 +30,8 @@ function put(store: Store, ...keys: string[]): void {
 }
 
 function selectNow(...[of, bounds, options]: Parameters<typeof select>): number[] {
-  return finish(select(of, bounds, options))
+  const selection = finish(select(of, bounds, options))
+  return selection.segments.map((_, at) => selection.ref(at))
 }
 
 function del(store: Store, from: string, to: string): void {

@@ -25,7 +25,13 @@ const key = fc.oneof(
 )
 
 const newest: fc.Arbitrary<Newest> = fc.record({
-  ref: fc.oneof(fc.nat(1_000), fc.nat(2 ** 31), fc.constant(2 ** 47 - 2)).map((ref) => ref + 1),
+  ref: fc
+    .oneof(
+      fc.nat(1_000),
+      fc.nat(2 ** 31),
+      fc.constantFrom(2 ** 48 - 3, 2 ** 48 - 2, 2 ** 48 - 1, 2 ** 53 - 3),
+    )
+    .map((ref) => ref + 2),
   createRevision: fc.oneof(fc.nat(300), fc.constant(Number.MAX_SAFE_INTEGER)),
   version: fc.oneof(fc.nat(300), fc.nat(2 ** 31)),
   lease: fc.constantFrom(0n, 1n, -1n, 2n ** 63n - 1n, -(2n ** 63n), 0x1234_5678_9abcn),
@@ -92,7 +98,10 @@ describe('the index', () => {
     const tree = new Tree()
     const version = { createRevision: 2, version: 1, lease: 0n }
     for (let at = 1; at <= 20_000; at++)
-      tree.set(`/registry/pods/${String(at).padStart(9, '0')}`, () => ({ ...version, ref: 2 * at }))
+      tree.set(`/registry/pods/${String(at).padStart(9, '0')}`, () => ({
+        ...version,
+        ref: 2 * at + 2,
+      }))
     const pages = new Set<unknown>()
     scan(tree.root, ALL, (page) => pages.add(page).size > 0)
     expect(20_000 / pages.size).toBeGreaterThan(200)

@@ -22,11 +22,16 @@ export class Latency {
   #averageMs = 0
   #poolUntil = -Infinity
   #callsInPool = 0
+  readonly #quickMs: number
+
+  constructor(quickMs: number = QUICK_MS) {
+    this.#quickMs = quickMs
+  }
 
   /** Whether the next call is made on the event loop. */
   usesEventLoop(nowMs: number): boolean {
     if (nowMs < this.#poolUntil) return false
-    if (this.#averageMs < QUICK_MS) return true
+    if (this.#averageMs < this.#quickMs) return true
     this.#callsInPool = (this.#callsInPool + 1) % TRIAL_INTERVAL
     return this.#callsInPool === 0
   }

@@ -44,7 +44,7 @@ export class OpenFile {
   }
 
   #allocate(offset: number, length: number): Uint8Array {
-    return new Uint8Array(Math.max(0, Math.min(length, this.#bytes - offset)))
+    return allocate(Math.max(0, Math.min(length, this.#bytes - offset)))
   }
 
   #readPart(bytes: Uint8Array, at: number, position: number): Promise<number> {
@@ -65,4 +65,21 @@ export class OpenFile {
 function checkRead(count: number): number {
   if (count === 0) throw new Error('the file was truncated')
   return count
+}
+
+/** A buffer of its own would cost more than a small read. A result keeps its slab in memory. */
+const SLAB_BYTES = 64 * 1024
+let slab: ArrayBufferLike = new ArrayBuffer(0)
+let slabFree = 0
+
+/** The bytes are not zeroed: a read fills all of them, or fails. */
+function allocate(length: number): Uint8Array {
+  if (length > SLAB_BYTES / 4)
+    return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+  if (length > slabFree) {
+    slab = Buffer.allocUnsafeSlow(SLAB_BYTES).buffer
+    slabFree = SLAB_BYTES
+  }
+  slabFree -= length
+  return new Uint8Array(slab, slabFree, length)
 }

@@ -1,8 +1,8 @@
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { checkStateFileName, RaftError, type StateFiles } from '@coracle/raft-core'
+import { join } from 'node:path'
+import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
 import { attempt, ioFailed } from './errors.ts'
-import { BackgroundSync, syncDirectory, writeFully } from './files.ts'
+import { BackgroundSync, syncDirectory, syncPath, writeFully } from './files.ts'
 import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { Latency } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
@@ -22,7 +22,7 @@ export function fileStateFiles({
   location,
   fsync = true,
   waitForSpace,
-}: FileStateFilesOptions): StateFiles {
+}: FileStateFilesOptions): StateFiles & Closable {
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
   return new DirectoryFiles(location, fsync, waitForSpace)
@@ -36,6 +36,8 @@ const MIN_SYNC_BYTES = 192 << 10
 const MAX_SYNC_BYTES = 1 << 20
 /** A read of this size goes to the thread pool: it rarely is all in the page cache. */
 const MIN_POOL_BYTES = 128 << 10
+/** A request may need thousands of reads, so only those of the page cache count as quick. */
+const QUICK_READ_MS = 0.1
 /** The maximum number of open files: a server reserves few descriptors for its storage. */
 const MAX_OPEN = 32
 
@@ -43,7 +45,7 @@ class DirectoryFiles implements StateFiles {
   readonly location: string
   readonly #fsync: boolean
   readonly #waitForSpace: WaitForSpace | undefined
-  readonly #latency = new Latency()
+  readonly #latency = new Latency(QUICK_READ_MS)
   /** Settles when the directory is locked. */
   #lock: Promise<AsyncDisposable> | null = null
   #isDisposed = false
@@ -71,26 +73,31 @@ class DirectoryFiles implements StateFiles {
     try {
       if (await attempt(this.location, () => exists(this.#path(name))))
         throw new RangeError(`the file ${name} exists`)
-      await this.#create(this.#path(name), chunks)
+      await this.#create(name, chunks)
     } finally {
       this.#writing.delete(name)
     }
   }
 
   read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array> {
-    if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(performance.now()))
-      return this.readNow(name, offset, length)
-    return attempt(this.location, () => this.#file(name).read(offset, length))
+    this.#checkOpen()
+    const nowMs = performance.now()
+    if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
+      return this.#readTimed(name, offset, length, nowMs)
+    return attempt(this.location, () => this.#file(name).read(offset, length), name)
   }
 
   readNow(name: string, offset: number, length: number): Uint8Array {
-    const startedMs = performance.now()
+    return this.#readTimed(name, offset, length, performance.now())
+  }
+
+  #readTimed(name: string, offset: number, length: number, startedMs: number): Uint8Array {
     try {
       const bytes = this.#file(name).readNow(offset, length)
       this.#latency.add(startedMs, performance.now())
       return bytes
     } catch (error) {
-      throw error instanceof RaftError ? error : ioFailed(this.location, error)
+      throw error instanceof RaftError ? error : ioFailed(this.location, error, name)
     }
   }
 
@@ -102,7 +109,11 @@ class DirectoryFiles implements StateFiles {
     await attempt(this.location, () => rm(this.#path(name), { force: true }))
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     if (this.#isDisposed) return
     this.#isDisposed = true
     for (const file of this.#open.values()) file.close()
@@ -125,9 +136,7 @@ class DirectoryFiles implements StateFiles {
     try {
       await attempt(location, () => removeUnfinished(location))
       // The directory may be new, or a process was killed before it had synced the name of a file.
-      if (this.#fsync)
-        for (const path of [location, dirname(location)])
-          await attempt(location, () => syncDirectory(path))
+      if (this.#fsync) await attempt(location, () => syncPath(location))
       return lock
     } catch (error) {
       await lock[Symbol.asyncDispose]()
@@ -135,10 +144,11 @@ class DirectoryFiles implements StateFiles {
     }
   }
 
-  async #create(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #create(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { location } = this
+    const path = this.#path(name)
     const unfinished = `${path}${UNFINISHED}`
-    const file = await this.#withSpace(() => open(unfinished, 'w', 0o600))
+    const file = await this.#withSpace(name, () => open(unfinished, 'w', 0o600))
     const sync = new BackgroundSync(file)
     try {
       let position = 0
@@ -146,30 +156,34 @@ class DirectoryFiles implements StateFiles {
       for await (const chunk of chunks)
         for (let at = 0; at < chunk.byteLength;) {
           const part = chunk.subarray(at, at + MAX_SYNC_BYTES - unsynced)
-          await this.#withSpace(() => writeFully(file, part, position))
+          await this.#withSpace(name, () => writeFully(file, part, position))
           at += part.byteLength
           position += part.byteLength
           unsynced += part.byteLength
           if (unsynced < (sync.isSyncing ? MAX_SYNC_BYTES : MIN_SYNC_BYTES)) continue
-          if (this.#fsync) await attempt(location, () => sync.begin())
+          if (this.#fsync) await attempt(location, () => sync.begin(), name)
           unsynced = 0
         }
-      if (this.#fsync) await attempt(location, () => sync.finish())
+      if (this.#fsync) await attempt(location, () => sync.finish(), name)
     } catch (error) {
       await sync.settled()
-      await file.close()
-      await rm(unfinished, { force: true })
+      // The first error is the cause. What cannot be removed now is removed at the next start.
+      await Promise.allSettled([file.close().finally(() => rm(unfinished, { force: true }))])
       throw error
     }
-    await attempt(location, async () => {
-      await file.close()
-      await this.#withSpace(() => rename(unfinished, path))
-      if (this.#fsync) await syncDirectory(location)
-    })
+    await attempt(
+      location,
+      async () => {
+        await file.close()
+        await this.#withSpace(name, () => rename(unfinished, path))
+        if (this.#fsync) await syncDirectory(location)
+      },
+      name,
+    )
   }
 
-  #withSpace<Result>(work: () => Promise<Result>): Promise<Result> {
-    return attempt(this.location, () => whenThereIsSpace(this.#waitForSpace, work))
+  #withSpace<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+    return attempt(this.location, () => whenThereIsSpace(this.#waitForSpace, work), name)
   }
 
   #file(name: string): OpenFile {

@@ -25,9 +25,10 @@ import { checkOrigin } from '../peers/origin.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
+import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { startFirst } from './first-start.ts'
 import { collectBuffersEarly } from './garbage-collection.ts'
-import { howToRepair, howToReplace } from './replacement.ts'
+import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
 import { type MemberState, stateOf } from './state.ts'
@@ -50,17 +51,20 @@ export async function runMember(
   { log, tell, warnings }: RunOptions,
 ): Promise<number> {
   // Before the first log line, because a process that reads it may send a signal immediately.
-  const stop = stopSignal(log)
+  const faults = diskFaults(config, log, stopSignal(log))
+  const { stop } = faults
+  const stopped = (): number => {
+    const failure = faults.failure()
+    if (failure === null) log.info('stopped')
+    else log.fatal(failure)
+    return failure === null ? OK : FAILED
+  }
   for (const warning of warnings) log.warn(warning)
   try {
-    await runUntil(stop, withHealthSocket(config), { log, tell })
-    log.info('stopped')
-    return OK
+    await runUntil(faults, withHealthSocket(config), { log, tell })
+    return stopped()
   } catch (error) {
-    if (stop.aborted && error === stop.reason) {
-      log.info('stopped')
-      return OK
-    }
+    if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
     if (error instanceof RemovedError) {
       // As in etcd, exit code 0: a service manager must not restart a removed member.
       log.warn(error.message)
@@ -95,7 +99,7 @@ function stopSignal(log: Log): AbortSignal {
 }
 
 async function runUntil(
-  stop: AbortSignal,
+  { stop, onFault }: DiskFaults,
   flags: ServerConfig,
   { log, tell }: Pick<RunOptions, 'log' | 'tell'>,
 ): Promise<void> {
@@ -110,13 +114,11 @@ async function runUntil(
   using peers = peerServer({ maxRequestBytes: config.maxRequestBytes })
   const limits = connectionLimits(config)
   const space = diskSpace(config.dataDir, log, stop)
-  const storage = await storageOf(config, { waitForSpace: space })
-  const onCorruption = (error: Error): never => {
-    // Fail-stop: clients go to other members, instead of getting errors for some keys here.
-    log.fatal(explain(error) + howToRepair(config))
-    process.exit(FAILED)
-  }
-  const state = stateOf(config, { waitForSpace: space, onCorruption })
+  const state = stateOf(config, { waitForSpace: space, onFault })
+  // The log's own writes stop the node if they fail. These are of its work in the background.
+  const onError = (error: Error): void =>
+    state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal: false })
+  const storage = await storageOf(config, { waitForSpace: space, onError })
   const transport = await transportOf(config, {
     log,
     security,

@@ -4,6 +4,7 @@ import {
   type DurableKvStateMachine,
   type DurableKvStateMachineOptions,
 } from '@coracle/kv-state-machine'
+import { systemEnvironment } from '@coracle/raft-core'
 import { fileStateFiles, type FileStateFilesOptions } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
 import { stateLocation } from '../data-dir/identity.ts'
@@ -19,7 +20,12 @@ export function stateOf(
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},
 ): MemberState {
   const files = fileStateFiles({ location: stateLocation(config), fsync: config.fsync, ...options })
-  const stateMachine = durableKvStateMachine(files, { throttle: createThrottle(), ...options })
+  const stateMachine = durableKvStateMachine(files, {
+    eventLoop: systemEnvironment(),
+    deferValues: true,
+    throttle: createThrottle(),
+    ...options,
+  })
   return {
     stateMachine,
     async [Symbol.asyncDispose]() {

@@ -17,13 +17,13 @@ export async function storageOf(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
   {
     createIfMissing = false,
-    waitForSpace,
-  }: Pick<FileStorageOptions, 'createIfMissing' | 'waitForSpace'> = {},
+    ...ofFiles
+  }: Pick<FileStorageOptions, 'createIfMissing' | 'waitForSpace' | 'onError'> = {},
 ): Promise<MemberStorage> {
   const location = storageLocation(config)
   const options = { location, fsync: config.fsync, createIfMissing }
   const kind = (await existingKind(location)) ?? config.storage
-  if (kind === 'file') return fileStorage({ ...options, waitForSpace })
+  if (kind === 'file') return fileStorage({ ...options, ...ofFiles })
   // Most members do not need LevelDB.
   const { levelStorage } = await import('@coracle/storage-level')
   return levelStorage(options)

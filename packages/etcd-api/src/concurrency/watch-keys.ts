@@ -34,6 +34,7 @@ export async function* watchKeys(
         wake()
       },
       compacted: () => fail(errors.compacted),
+      failed: (error) => fail(errors.retryable(error)),
     },
   )
   call.onceOver(() => fail(errors.canceled))

@@ -8,7 +8,7 @@ import type {
   Stream,
 } from '@coracle/etcd-client/carrier'
 import { complete } from '@coracle/etcd-protocol'
-import type { TaskScheduler } from '@coracle/kv-state-machine'
+import type { IoScheduler } from '@coracle/kv-state-machine'
 import type { Rpc } from '../call/method.ts'
 import { isEncoded } from '../protocol/encoded.ts'
 import { canceled, unexpected } from '../protocol/errors.ts'
@@ -21,9 +21,9 @@ export class InProcessCarrier implements Carrier, Connection {
   readonly endpoint = 'in-process'
   readonly ended: AbortSignal
   readonly #rpcs: ReadonlyMap<string, Rpc>
-  readonly #scheduler: TaskScheduler
+  readonly #scheduler: IoScheduler
 
-  constructor(rpcs: ReadonlyMap<string, Rpc>, scheduler: TaskScheduler, ended: AbortSignal) {
+  constructor(rpcs: ReadonlyMap<string, Rpc>, scheduler: IoScheduler, ended: AbortSignal) {
     this.#rpcs = rpcs
     this.#scheduler = scheduler
     this.ended = ended

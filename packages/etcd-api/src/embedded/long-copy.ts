@@ -1,22 +1,31 @@
 /** Copies a long response in steps, so that the event loop is not blocked. */
 import { codecNamed, codecOf, complete } from '@coracle/etcd-protocol'
-import type { Task } from '@coracle/kv-state-machine'
+import { type IoTask, waitFor } from '@coracle/kv-state-machine'
 import { keyValue } from '../protocol/key-value.ts'
-import { longPartOf, type LongResponse, PAIRS_PER_TURN } from '../protocol/long-response.ts'
+import {
+  fetchedPairs,
+  longPartOf,
+  type LongResponse,
+  PAIRS_PER_TURN,
+} from '../protocol/long-response.ts'
 
 const operations = codecOf('etcdserverpb.ResponseOp')
 
 /** The response as a client would decode it. */
-export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): Task<object> {
+export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTask<object> {
   const items: object[] = []
   if ('pairs' in list)
-    for (const pair of list.pairs) {
-      const copy = {
-        ...keyValue(pair),
-        key: new Uint8Array(pair.key),
-        value: new Uint8Array(pair.value),
-      }
-      if (items.push(copy) % PAIRS_PER_TURN === 0) yield
+    for (const some of fetchedPairs(list.pairs)) {
+      if (some instanceof Promise) yield* waitFor(() => some)
+      else
+        for (const pair of some) {
+          const copy = {
+            ...keyValue(pair),
+            key: new Uint8Array(pair.key),
+            value: new Uint8Array(pair.value),
+          }
+          if (items.push(copy) % PAIRS_PER_TURN === 0) yield
+        }
     }
   else
     for (const response of list.responses) {

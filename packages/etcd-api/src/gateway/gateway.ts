@@ -84,13 +84,13 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
 /** Streams a long message with backpressure. If encoding fails, the connection is reset. */
 async function sendPieces(
   call: HttpCall,
-  pieces: Iterable<string>,
+  pieces: AsyncIterable<string>,
   environment: Environment,
 ): Promise<void> {
   const { response } = call.exchange
   beginMessage(call.exchange)
   try {
-    for (const piece of pieces) {
+    for await (const piece of pieces) {
       if (call.cancelled) return
       if (!response.write(piece)) await drained(call)
       await yieldToEventLoop(environment)

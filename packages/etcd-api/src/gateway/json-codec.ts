@@ -20,7 +20,7 @@ export interface JsonCodec {
   /** Accepts a message or an encoded one. */
   encode(message: object): string
   /** Encodes a long response lazily, in pieces. */
-  encodeLong(message: LongResponse): Iterable<string>
+  encodeLong(message: LongResponse): AsyncIterable<string>
 }
 
 /** Base64 adds a third; the rest allows for names and white space. */
@@ -64,8 +64,12 @@ export function jsonCodec(
       traffic.sent += text.length
       return text
     },
-    *encodeLong(message) {
+    async *encodeLong(message) {
       for (const piece of jsonOf(message)) {
+        if (piece instanceof Promise) {
+          await piece
+          continue
+        }
         traffic.sent += piece.length
         yield piece
       }

@@ -103,7 +103,7 @@ export class WebSocketCall implements DuplexCall<object, object> {
   }
 
   /** The same for a long response, to be sent with {@link writePiece} and {@link endPieces}. */
-  piecesOf(message: LongResponse): Iterable<string> {
+  piecesOf(message: LongResponse): AsyncIterable<string> {
     return this.#codec.encodeLong(message)
   }
 

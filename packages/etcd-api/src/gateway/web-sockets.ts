@@ -114,7 +114,7 @@ async function sendPieces(
   environment: Environment,
 ): Promise<void> {
   const untilDrained = drainOf(call)
-  for (const piece of call.piecesOf(response)) {
+  for await (const piece of call.piecesOf(response)) {
     if (call.cancelled) return
     if (!call.writePiece(piece)) await untilDrained()
     await yieldToEventLoop(environment)

@@ -8,9 +8,13 @@ import { type EndpointResponse, type Endpoint, json, text } from './endpoints.ts
 /** Resolves with the problem, or with null if the check succeeds. */
 type Check = (context: ServiceContext, call: Call) => Promise<string | null>
 
-/** The applied state can always be read if there is one, so no request is needed. */
+/** The applied state can be read unless its disk fails, so no request is needed. */
 const serializableRead: Check = async ({ options: { stateMachine } }) => {
-  return stateMachine.revision > 0 ? null : 'no state'
+  const fault = (await stateMachine.disk?.check()) ?? null
+  // These endpoints need no credentials, so the path of the file is only in the log.
+  return fault === null
+    ? null
+    : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
 }
 
 const linearizableRead: Check = async (context, call) => {
@@ -99,6 +103,8 @@ async function reasonOf(
   const excluded = query.getAll('exclude')
   const alarm = alarmsOf(context).find((each) => !excluded.includes(each))
   if (alarm !== undefined) return `ALARM ${alarm}`
+  const fault = await serializableRead(context, call)
+  if (fault !== null) return `DISK ERROR:${fault}`
   if (query.get('serializable') === 'true') return ''
   if (context.leadership.leader === null) return 'RAFT NO LEADER'
   const problem = await linearizableRead(context, call)

@@ -4,11 +4,14 @@ import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 import { keyValue } from '../protocol/key-value.ts'
 import { isShort, longPartOf, longResponse } from '../protocol/long-response.ts'
+import { longPairsOf } from './deferred-pairs.ts'
 
 export function rangeResponse(
   header: Init<wire.ResponseHeader>,
-  { kvs, more, count }: kv.RangeReading,
+  result: kv.RangeReading,
 ): Init<wire.RangeResponse> {
+  const { more, count } = result
+  const kvs = longPairsOf(result) ?? result.kvs
   if (isShort(kvs)) return { header, kvs: kvs.map(keyValue), more, count }
   const rest = { header, more, count }
   return longResponse('etcdserverpb.RangeResponse', rest, { name: 'kvs', pairs: kvs })
@@ -23,8 +26,10 @@ export function putResponse(
 
 export function deleteRangeResponse(
   header: Init<wire.ResponseHeader>,
-  { deleted, prevKvs }: kv.DeleteRangeResult,
+  result: kv.DeleteRangeResult,
 ): Init<wire.DeleteRangeResponse> {
+  const { deleted } = result
+  const prevKvs = longPairsOf(result) ?? result.prevKvs
   if (isShort(prevKvs)) return { header, deleted, prev_kvs: prevKvs.map(keyValue) }
   const list = { name: 'prev_kvs', pairs: prevKvs } as const
   return longResponse('etcdserverpb.DeleteRangeResponse', { header, deleted }, list)

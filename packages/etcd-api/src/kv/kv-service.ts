@@ -9,6 +9,7 @@ import { type Method, serverStream, unary } from '../call/method.ts'
 import { outcome, succeeded } from '../call/outcome.ts'
 import { yieldToEventLoop } from '../call/sleep.ts'
 import { putCost, type Quota, quota, txnCost } from '../maintenance/quota.ts'
+import { withPairs } from './deferred-pairs.ts'
 import {
   deleteRangeRequest,
   isReadOnly,
@@ -31,7 +32,7 @@ export function kvService(context: ServiceContext): Record<string, Method> {
     Put: unary(put(context, backendQuota)),
     DeleteRange: unary(deleteRange(context)),
     Txn: unary(txn(context, store, backendQuota)),
-    Compact: unary(compact(context)),
+    Compact: unary(compact(context, store)),
   }
 }
 
@@ -78,7 +79,7 @@ function rangeStream(context: ServiceContext, store: CooperativeKvStateMachine) 
     if (!request.serializable) await context.readBarrier(call)
     const result = succeeded(await store.range(converted, call))
     const chunks = rangeChunks(context.header(result.revision), result, limits.maxRequestBytes)
-    for (const chunk of chunks) {
+    for await (const chunk of chunks) {
       yield chunk
       await yieldToEventLoop(environment)
     }
@@ -90,10 +91,13 @@ function put(context: ServiceContext, backendQuota: Quota): Handler<'etcdserverp
     checkWritable(context.options.stateMachine, call)
     backendQuota.check(putCost(request))
     const command = encodeCommand({ type: 'put', request: putRequest(request) })
-    return context.propose(command, call).then((applied) => {
-      const result = outcome(applied, 'put')
-      return putResponse(context.header(result.revision), result)
-    })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'put'), call), (result) =>
+          putResponse(context.header(result.revision), result),
+        ),
+      )
   }
 }
 
@@ -103,10 +107,13 @@ function deleteRange(context: ServiceContext): Handler<'etcdserverpb.KV/DeleteRa
     checkWritable(context.options.stateMachine, call)
     const converted = deleteRangeRequest(request)
     const command = encodeCommand({ type: 'delete-range', request: converted })
-    return context.propose(command, call).then((applied) => {
-      const result = outcome(applied, 'delete-range')
-      return deleteRangeResponse(context.header(result.revision), result)
-    })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'delete-range'), call), (result) =>
+          deleteRangeResponse(context.header(result.revision), result),
+        ),
+      )
   }
 }
 
@@ -130,21 +137,29 @@ function txn(
     }
     checkWritable(context.options.stateMachine, call)
     const command = encodeCommand({ type: 'txn', request: converted })
-    return context.propose(command, call).then((applied) => {
-      const result = outcome(applied, 'txn')
-      return txnResponse(context.header(result.revision), result)
-    })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'txn'), call), (result) =>
+          txnResponse(context.header(result.revision), result),
+        ),
+      )
   }
 }
 
-/** `physical` has no effect: the store is in memory, so there is no disk to wait for. */
-function compact(context: ServiceContext): Handler<'etcdserverpb.KV/Compact'> {
+/** With `physical`, the response waits until this member has swept the compacted data. */
+function compact(
+  context: ServiceContext,
+  store: CooperativeKvStateMachine,
+): Handler<'etcdserverpb.KV/Compact'> {
   return (request, call) => {
     checkWritable(context.options.stateMachine, call)
     const revision = toSafeInteger(request.revision)
     const command = encodeCommand({ type: 'compact', request: { revision } })
-    return context.propose(command, call).then((applied) => {
-      return { header: context.header(outcome(applied, 'compact').revision) }
+    return context.propose(command, call).then(async (applied) => {
+      const result = outcome(applied, 'compact')
+      if (request.physical) await store.finishCompaction?.()
+      return { header: context.header(result.revision) }
     })
   }
 }

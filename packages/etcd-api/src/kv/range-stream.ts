@@ -4,6 +4,7 @@ import type { KeyValue, RangeStreamResponse, ResponseHeader } from '@coracle/etc
 import type { RangeReading, RangeRequest } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
 import { keyValue } from '../protocol/key-value.ts'
+import { fetchedPairs } from '../protocol/long-response.ts'
 
 /**
  * As in etcd, a stream supports ascending order by key only; without a sort order, the sort target is
@@ -27,25 +28,28 @@ const MAX_CHUNK_KEYS = 1_000
  * chunks stay within `chunkBytes`, and halves after one that did not. The last chunk has the header,
  * the count and `more`. Pairs are read when their chunk is requested.
  */
-export function* rangeChunks(
+export async function* rangeChunks(
   header: ResponseHeader,
   { kvs, more, count }: RangeReading,
   chunkBytes: number,
-): Generator<Init<RangeStreamResponse>> {
+): AsyncGenerator<Init<RangeStreamResponse>> {
   let left = kvs.length
   let keys = FIRST_CHUNK_KEYS
   let bytes = 0
   let chunk: KeyValue[] = []
-  for (const pair of kvs) {
-    chunk.push(keyValue(pair))
-    bytes += pair.key.length + pair.value.length
-    left -= 1
-    if (chunk.length < keys || left === 0) continue
-    yield { range_response: { kvs: chunk } }
-    if (2 * bytes <= chunkBytes) keys = Math.min(2 * keys, MAX_CHUNK_KEYS)
-    else if (bytes > chunkBytes) keys = Math.max(1, keys >> 1)
-    chunk = []
-    bytes = 0
-  }
+  for (const some of fetchedPairs(kvs))
+    if (some instanceof Promise) await some
+    else
+      for (const pair of some) {
+        chunk.push(keyValue(pair))
+        bytes += pair.key.length + pair.value.length
+        left -= 1
+        if (chunk.length < keys || left === 0) continue
+        yield { range_response: { kvs: chunk } }
+        if (2 * bytes <= chunkBytes) keys = Math.min(2 * keys, MAX_CHUNK_KEYS)
+        else if (bytes > chunkBytes) keys = Math.max(1, keys >> 1)
+        chunk = []
+        bytes = 0
+      }
   yield { range_response: { header, kvs: chunk, more, count } }
 }

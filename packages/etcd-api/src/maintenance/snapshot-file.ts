@@ -30,8 +30,13 @@ export async function* etcdSnapshotPieces(
   source: SnapshotSource,
   turn: () => Promise<void>,
 ): AsyncGenerator<SnapshotPiece> {
-  const database = await etcdDatabase(source.contents(), turn)
-  yield* piecesWithDigest(database.pages(), database.sizeBytes)
+  const contents = source.contents()
+  try {
+    const database = await etcdDatabase(contents, turn)
+    yield* piecesWithDigest(database.pages(), database.sizeBytes)
+  } finally {
+    contents.close?.()
+  }
 }
 
 /** Chunks of `sizeBytes` in total as pieces of 32 KiB, then their checksum. */

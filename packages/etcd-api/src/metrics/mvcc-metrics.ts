@@ -1,7 +1,7 @@
 /** Metrics of the key-value store, with etcd's names. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
-import { counter, gauge } from './collect.ts'
+import { counter, counters, gauge } from './collect.ts'
 import type { EventCounts } from './watch-metrics.ts'
 
 type Numbers = readonly (readonly [name: string, help: string, read: () => number])[]
@@ -25,6 +25,14 @@ export function mvccMetrics(registry: Registry, store: KvStateMachine, events: E
     help: 'Key revisions that compactions removed.',
   }
   counter(registry, compacted, () => counts.compactedChanges)
+  const faults = {
+    name: 'coracle_disk_faults_total',
+    help: 'Failed reads, writes and removals, corrupted data, and defects of background work.',
+    labels: ['kind'],
+  }
+  counters(registry, faults, () =>
+    Object.entries(store.disk?.faults ?? {}).map(([kind, count]) => [count, kind] as const),
+  )
 }
 
 function contents(registry: Registry, store: KvStateMachine): void {

@@ -2,7 +2,7 @@
  * A hand-written protobuf encoder for `mvccpb.KeyValue` as an element of a repeated field. Responses
  * may contain millions of pairs, and the codec would create an object for each.
  */
-import type { KeyValue, Pairs } from '@coracle/kv-state-machine'
+import type { KeyValue, Pairs, WatchEvent } from '@coracle/kv-state-machine'
 
 /** The encoded size of an element: tag, length and pair. */
 export function elementBytes(pair: KeyValue, tag: number): number {
@@ -33,11 +33,38 @@ export function pairBytes({
 export function encodePair(pair: KeyValue): Uint8Array {
   // From Node's pool. Every byte is written.
   const bytes = Buffer.allocUnsafe(pairBytes(pair))
-  const writer = new PairWriter(bytes)
-  writer.start(pair)
-  writer.blob(0x2a, pair.value)
-  writer.end(pair)
+  new PairWriter(bytes).pair(pair)
   return bytes
+}
+
+/** The tags of `WatchResponse.events`, and of the fields of an event. */
+const EVENTS = 0x5a
+const TYPE = 0x08
+const KV = 0x12
+const PREV_KV = 0x1a
+
+/** A `WatchResponse` that has only these events. */
+export function encodeEvents(events: readonly WatchEvent[]): Uint8Array {
+  const sizes = events.map(eventBytes)
+  const bytes = Buffer.allocUnsafe(
+    sizes.reduce((sum, size) => sum + 1 + varintBytes(size) + size, 0),
+  )
+  const writer = new PairWriter(bytes)
+  for (const [at, { type, kv, prevKv }] of events.entries()) {
+    writer.number(EVENTS, sizes[at] as number)
+    writer.number(TYPE, Number(type === 'delete'))
+    writer.element(KV, kv)
+    if (prevKv !== null) writer.element(PREV_KV, prevKv)
+  }
+  return bytes
+}
+
+function eventBytes({ type, kv, prevKv }: WatchEvent): number {
+  return (
+    numberBytes(Number(type === 'delete')) +
+    elementBytes(kv, KV) +
+    (prevKv === null ? 0 : elementBytes(prevKv, PREV_KV))
+  )
 }
 
 /** Small pairs are combined into pieces of this size; a large value is a piece of its own. */
@@ -83,6 +110,18 @@ class PairWriter {
 
   get written(): Uint8Array {
     return this.#bytes.subarray(0, this.at)
+  }
+
+  element(tag: number, pair: KeyValue): void {
+    this.varint(tag)
+    this.varint(pairBytes(pair))
+    this.pair(pair)
+  }
+
+  pair(pair: KeyValue): void {
+    this.start(pair)
+    this.blob(0x2a, pair.value)
+    this.end(pair)
   }
 
   /** The fields before the value. */

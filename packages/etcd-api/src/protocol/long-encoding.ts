@@ -2,10 +2,10 @@
 import { codecNamed, codecOf, fieldNumber, type Init } from '@coracle/etcd-protocol'
 import type { ResponseOp } from '@coracle/etcd-protocol/wire'
 import type { LongMessage } from '@coracle/grpc-server'
-import type { Pairs, Task } from '@coracle/kv-state-machine'
+import { isPlanned, type Pairs, type PlannedPairs, type Task } from '@coracle/kv-state-machine'
 import { jsonEncoder } from '../gateway/json-encode.ts'
 import { keyValue } from './key-value.ts'
-import { longPartOf, type LongResponse, PAIRS_PER_TURN } from './long-response.ts'
+import { fetchedPairs, longPartOf, type LongResponse, PAIRS_PER_TURN } from './long-response.ts'
 import { elementBytes, elementPieces, varints } from './key-value-encoding.ts'
 
 const PAIR = 'mvccpb.KeyValue'
@@ -13,11 +13,45 @@ const RESPONSE_OP = 'etcdserverpb.ResponseOp'
 /** Protobuf's wire type for length-delimited fields. */
 const DELIMITED = 2
 
+/** Pieces of a message. A promise between them is a read of the disk: await it before the next. */
+export type Pieces<Piece> = Generator<Piece | Promise<void>>
+
+interface LongPart {
+  readonly byteLength: number
+  pieces(): Pieces<Uint8Array>
+}
+
 /**
  * Protobuf puts the length before a message, so the sizes of all pairs are computed before the first
  * one is encoded.
  */
 export function* protobufOf(response: LongResponse): Task<LongMessage> {
+  const message = yield* messageOf(response)
+  const pieces = message.pieces()
+  let peeked: IteratorResult<Uint8Array> | null = null
+  const ready = (): Promise<void> | undefined => {
+    if (peeked !== null) return undefined
+    const step = pieces.next()
+    if (step.value instanceof Promise) return step.value
+    peeked = step as IteratorResult<Uint8Array>
+    return undefined
+  }
+  const next = (): IteratorResult<Uint8Array> => {
+    const step = peeked
+    if (step === null) {
+      // For a caller that does not wait, the read is repeated at once, and throws any error then.
+      ready()?.catch(() => {})
+      return next()
+    }
+    peeked = null
+    return step
+  }
+  // Any other call may have changed the store.
+  const isRepeatable = response.parts.type === 'etcdserverpb.RangeResponse'
+  return { byteLength: message.byteLength, isRepeatable, ready, pieces: () => ({ next }) }
+}
+
+function* messageOf(response: LongResponse): Task<LongPart> {
   const { type, rest, list } = response.parts
   const parts: Part[] = [codecNamed(type).encode(rest)]
   const tag = (list.number << 3) | DELIMITED
@@ -31,12 +65,14 @@ function* protobufOfOp(response: Init<ResponseOp>): Task<Part> {
   if (long === null) return codecOf(RESPONSE_OP).encode(response)
   const [name, part] = long
   const tag = (fieldNumber(RESPONSE_OP, name) << 3) | DELIMITED
-  return joined(delimited(tag, yield* protobufOf(part)))
+  return joined(delimited(tag, yield* messageOf(part)))
 }
 
-type Part = Uint8Array | LongMessage
+type Part = Uint8Array | LongPart
 
-function* elementsOf(pairs: Pairs, tag: number): Task<LongMessage> {
+function* elementsOf(pairs: Pairs, tag: number): Task<LongPart> {
+  if (isPlanned(pairs))
+    return { byteLength: yield* pairs.measure(), pieces: () => storedElements(pairs, tag >> 3) }
   let byteLength = 0
   let measured = 0
   for (const pair of pairs) {
@@ -47,17 +83,26 @@ function* elementsOf(pairs: Pairs, tag: number): Task<LongMessage> {
   return { byteLength, pieces: () => elementPieces(pairs, tag) }
 }
 
+/** The store has its pairs encoded already. */
+function* storedElements(pairs: PlannedPairs, field: number): Pieces<Uint8Array> {
+  for (const batch of pairs.batches()) {
+    const fetching = batch.fetch()
+    if (fetching instanceof Promise) yield fetching
+    yield* batch.encode(field)
+  }
+}
+
 function delimited(tag: number, part: Part): Part[] {
   return [varints(tag, part.byteLength), part]
 }
 
-function joined(parts: readonly Part[]): LongMessage {
+function joined(parts: readonly Part[]): LongPart {
   return {
     byteLength: parts.reduce((bytes, part) => bytes + part.byteLength, 0),
     *pieces() {
       for (const part of parts) {
         if (part instanceof Uint8Array) yield part
-        else yield* { [Symbol.iterator]: () => part.pieces() }
+        else yield* part.pieces()
       }
     },
   }
@@ -67,7 +112,7 @@ function joined(parts: readonly Part[]): LongMessage {
 const PAIRS_PER_PIECE = 200
 
 /** Encodes JSON with the long list as the last field. */
-export function* jsonOf(response: LongResponse): Generator<string> {
+export function* jsonOf(response: LongResponse): Pieces<string> {
   const { type, rest, list } = response.parts
   const fields = jsonEncoder(type)(rest).slice(0, -1)
   yield `${fields}${fields === '{' ? '' : ','}"${list.name}":[`
@@ -80,7 +125,7 @@ export function* jsonOf(response: LongResponse): Generator<string> {
   yield ']}'
 }
 
-function* jsonOfOp(response: Init<ResponseOp>): Generator<string> {
+function* jsonOfOp(response: Init<ResponseOp>): Pieces<string> {
   const long = longPartOf(response)
   if (long === null) return yield jsonEncoder(RESPONSE_OP)(response)
   const [name, part] = long
@@ -89,19 +134,22 @@ function* jsonOfOp(response: Init<ResponseOp>): Generator<string> {
   yield '}'
 }
 
-function* jsonOfPairs(pairs: Pairs): Generator<string> {
+function* jsonOfPairs(pairs: Pairs): Pieces<string> {
   const encode = jsonEncoder(PAIR)
   let separator = ''
   let piece = ''
   let count = 0
-  for (const pair of pairs) {
-    piece += separator + encode(keyValue(pair))
-    separator = ','
-    count += 1
-    if (count % PAIRS_PER_PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue
-    yield piece
-    piece = ''
-  }
+  for (const some of fetchedPairs(pairs))
+    if (some instanceof Promise) yield some
+    else
+      for (const pair of some) {
+        piece += separator + encode(keyValue(pair))
+        separator = ','
+        count += 1
+        if (count % PAIRS_PER_PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue
+        yield piece
+        piece = ''
+      }
   if (piece !== '') yield piece
 }
 

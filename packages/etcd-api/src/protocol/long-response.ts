@@ -5,7 +5,7 @@
  */
 import { fieldNumber, type Init } from '@coracle/etcd-protocol'
 import type { Messages, ResponseOp } from '@coracle/etcd-protocol/wire'
-import { finish, type KeyValue, type Pairs, type Task } from '@coracle/kv-state-machine'
+import { isPlanned, type KeyValue, type Pairs } from '@coracle/kv-state-machine'
 import { keyValue } from './key-value.ts'
 
 /** Responses up to these numbers of pairs and bytes are encoded at once. */
@@ -51,10 +51,8 @@ export class LongResponse {
     this.#type = type
     this.#rest = rest
     this.#list = list
-    const get = (): readonly object[] => {
-      if (this.#items === undefined) finish(this.materialize())
-      return this.#items ?? []
-    }
+    const get = (): readonly object[] =>
+      (this.#items ??= 'pairs' in list ? Array.from(list.pairs, keyValue) : list.responses)
     Object.assign(this, rest)
     Object.defineProperty(this, list.name, { enumerable: true, get })
   }
@@ -63,18 +61,15 @@ export class LongResponse {
   get parts(): { readonly type: string; readonly rest: object; readonly list: LongList } {
     return { type: this.#type, rest: this.#rest, list: this.#list }
   }
+}
 
-  /** Converts all items to objects, for code that reads them. */
-  *materialize(): Task<void> {
-    const list = this.#list
-    if ('pairs' in list) {
-      const items: object[] = []
-      for (const pair of list.pairs) if (items.push(keyValue(pair)) % PAIRS_PER_TURN === 0) yield
-      this.#items = items
-      return
-    }
-    for (const response of list.responses) yield* longPartOf(response)?.[1].materialize() ?? []
-    this.#items = list.responses
+/** The pairs in groups. A promise between them is a read of the disk: await it before the next. */
+export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Promise<void>> {
+  if (!isPlanned(pairs)) return yield pairs
+  for (const batch of pairs.batches()) {
+    const fetching = batch.fetch()
+    if (fetching instanceof Promise) yield fetching
+    yield batch.pairs()
   }
 }
 

@@ -5,6 +5,7 @@ import type { Task, WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../call/context.ts'
 import { type Encoded, lengthOf } from '../protocol/encoded.ts'
 import { keyValue } from '../protocol/key-value.ts'
+import { encodeEvents } from '../protocol/key-value-encoding.ts'
 import { partsOf } from './long-batch.ts'
 import { fragments } from './watch-fragments.ts'
 
@@ -86,7 +87,7 @@ export class WatchMessages {
     const known = this.#parts.get(first)
     const isSame = known?.events.length === events.length
     if (isSame && known.events.every((event, at) => event === events[at])) return known.bytes
-    const bytes = responses.encode({ events: events.map(eventOf) })
+    const bytes = encodeEvents(events)
     this.#parts.set(first, { events, bytes })
     return bytes
   }
@@ -95,14 +96,19 @@ export class WatchMessages {
     if (batch.revision !== this.#batch?.revision) this.#encoded.clear()
     this.#batch = batch
     this.#header = responses.encode({ header: this.#context.header(batch.revision) })
-    this.#events = batch.events.map((event) => this.#encodedEvent(event))
+    const { events, revision } = batch
+    // Other watchers rarely get the same part of the history.
+    const isHistory = events[0]?.kv.modRevision !== revision
+    this.#events = isHistory
+      ? [encodeEvents(events)]
+      : events.map((event) => this.#encodedEvent(event))
   }
 
   /** The event as a response of its own, ready to be concatenated. */
   #encodedEvent(event: WatchEvent): Uint8Array {
     const known = this.#encoded.get(event)
     if (known !== undefined) return known
-    const encoded = responses.encode({ events: [eventOf(event)] })
+    const encoded = encodeEvents([event])
     this.#encoded.set(event, encoded)
     return encoded
   }

@@ -277,6 +277,12 @@ class Subscription implements WatchSink {
     this.#session.respond(0, { watch_id: fromBigInt(this.#id), ...end })
   }
 
+  /** The client reopens the stream, and may reach a member with a sound disk. */
+  failed(error: unknown): void {
+    this.#session[Symbol.dispose]()
+    this.#session.outlet.end(errors.retryable(error))
+  }
+
   notifyProgress(): void {
     const wasIdle = this.#isIdle
     this.#isIdle = true

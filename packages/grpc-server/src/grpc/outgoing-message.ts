@@ -22,6 +22,11 @@ export interface LongMessage {
   readonly isRepeatable?: boolean
   /** Called once. If a chunk cannot be produced, the iterator throws, and the stream is reset. */
   pieces(): Iterator<Uint8Array>
+  /**
+   * Called before each chunk is requested. If it returns a promise, for example while a disk is read,
+   * only this stream waits, and asks again afterwards. An error resets the stream.
+   */
+  ready?(): Promise<void> | undefined
 }
 
 export function isLong(message: OutgoingMessage): message is LongMessage {

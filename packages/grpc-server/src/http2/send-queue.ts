@@ -1,6 +1,11 @@
 /** The send queue of a stream: messages that wait for flow control. */
 import { PREFIX_BYTES } from '../grpc/message-reader.ts'
-import { isLong, lengthOf, type OutgoingMessage } from '../grpc/outgoing-message.ts'
+import {
+  isLong,
+  lengthOf,
+  type LongMessage,
+  type OutgoingMessage,
+} from '../grpc/outgoing-message.ts'
 
 /** The destination of queued bytes: the payload of a DATA frame. */
 export interface PayloadSink {
@@ -15,8 +20,11 @@ export interface PendingData {
   readonly bytes: number
   /** If encoding fails, the client may send its request again. */
   readonly isRepeatable: boolean
-  /** Encodes the next `bytes` if they are not yet encoded. Throws if that fails. */
-  prepare(bytes: number): void
+  /**
+   * Encodes the next `bytes` if they are not yet encoded. Throws if that fails. If it returns a
+   * promise, it is called again after that.
+   */
+  prepare(bytes: number): Promise<void> | void
   /**
    * Writes the next `bytes`, which are prepared, to `sink`. Returns the callbacks of the messages
    * that are now completely sent.
@@ -37,11 +45,12 @@ export class SendQueue implements PendingData {
     if (isLong(message) && message.isRepeatable === false) this.isRepeatable = false
   }
 
-  prepare(bytes: number): void {
+  prepare(bytes: number): Promise<void> | void {
     let wanted = bytes
     for (const message of this.#messages) {
       if (wanted <= 0) return
-      message.prepare(wanted)
+      const waiting = message.prepare(wanted)
+      if (waiting !== undefined) return waiting
       wanted -= message.left
     }
   }
@@ -78,12 +87,14 @@ class QueuedMessage {
   #from = 0
   /** Produces the next chunks of a message that is encoded while it is sent. */
   readonly #source: Iterator<Uint8Array> | null
+  readonly #long: LongMessage | null
   #encodedBytes: number
 
   constructor(message: OutgoingMessage, onSent: (() => void) | undefined) {
     this.onSent = onSent
     this.#length = lengthOf(message)
-    this.#source = isLong(message) ? message.pieces() : null
+    this.#long = isLong(message) ? message : null
+    this.#source = this.#long?.pieces() ?? null
     this.#encodedBytes = isLong(message) ? 0 : this.#length
     this.#parts = isLong(message) ? [] : message instanceof Uint8Array ? [message] : [...message]
   }
@@ -92,10 +103,12 @@ class QueuedMessage {
     return PREFIX_BYTES + this.#length - this.#sent
   }
 
-  prepare(bytes: number): void {
+  prepare(bytes: number): Promise<void> | void {
     if (this.#source === null) return
     const wanted = Math.min(this.#sent + bytes - PREFIX_BYTES, this.#length)
     while (this.#encodedBytes < wanted) {
+      const waiting = this.#long?.ready?.()
+      if (waiting !== undefined) return waiting
       const { value, done } = this.#source.next()
       if (done === true) throw new RangeError('the message has fewer bytes than its byteLength')
       this.#encodedBytes += value.length

@@ -40,6 +40,8 @@ export class Sender {
   #window = DEFAULT_WINDOW_BYTES
   /** Streams that wait only for the connection, the longest waiting first. */
   readonly #waiting = new Set<Http2Stream>()
+  /** Streams whose next bytes are not ready. */
+  readonly #suspended = new Set<Http2Stream>()
   #isSending = false
   /** Time spent on encoding in the current slice. */
   #encodingMs = 0
@@ -174,7 +176,7 @@ export class Sender {
 
   /** Sends as much of the stream's queue as flow control allows. */
   send(stream: Http2Stream): void {
-    if (!canSend(stream)) return
+    if (!this.#canSend(stream)) return
     this.#waiting.add(stream)
     this.#sendWaiting()
   }
@@ -197,7 +199,7 @@ export class Sender {
         this.#waiting.delete(stream)
         this.#sendFrame(stream)
         // Appended to the set, so this loop reaches it again.
-        if (canSend(stream)) this.#waiting.add(stream)
+        if (this.#canSend(stream)) this.#waiting.add(stream)
       }
     } finally {
       this.#isSending = false
@@ -228,15 +230,15 @@ export class Sender {
 
   #sendFrame(stream: Http2Stream): void {
     const { queue } = stream
-    if (queue === null || !canSend(stream)) return
+    if (queue === null || !this.#canSend(stream)) return
     const size = Math.min(queue.bytes, this.maxFrameBytes, stream.sendWindow, this.#window)
     try {
       const beganMs = performance.now()
-      queue.prepare(size)
+      const preparing = queue.prepare(size)
       this.#encodingMs += performance.now() - beganMs
+      if (preparing !== undefined) return this.#suspend(stream, preparing)
     } catch {
-      // Clients repeat a refused call by themselves (RFC 9113, section 8.7).
-      return stream.abort(queue.isRepeatable ? ErrorCode.REFUSED_STREAM : ErrorCode.INTERNAL_ERROR)
+      return failEncoding(stream)
     }
     this.#sendHeaders(stream)
     this.buffer.header(FrameType.DATA, 0, stream.id, size)
@@ -245,10 +247,30 @@ export class Sender {
     this.#window -= size
     stream.afterSending(sent)
   }
+
+  #suspend(stream: Http2Stream, until: Promise<void>): void {
+    this.#suspended.add(stream)
+    until
+      .finally(() => this.#suspended.delete(stream))
+      .then(() => this.send(stream))
+      .catch(() => failEncoding(stream))
+  }
+
+  #canSend(stream: Http2Stream): boolean {
+    return (
+      !stream.isClosed &&
+      stream.sendWindow > 0 &&
+      stream.queuedBytes > 0 &&
+      !this.#suspended.has(stream)
+    )
+  }
 }
 
-function canSend(stream: Http2Stream): boolean {
-  return !stream.isClosed && stream.sendWindow > 0 && stream.queuedBytes > 0
+/** Clients repeat a refused call by themselves (RFC 9113, section 8.7). */
+function failEncoding(stream: Http2Stream): void {
+  stream.abort(
+    stream.queue?.isRepeatable === true ? ErrorCode.REFUSED_STREAM : ErrorCode.INTERNAL_ERROR,
+  )
 }
 
 function trailers(code: number, message: string): Fields {

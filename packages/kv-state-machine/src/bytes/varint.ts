@@ -14,7 +14,7 @@ export function writeVarint(target: Uint8Array, start: number, value: number): n
 /** The length of a varint. */
 export function varintBytes(value: number): number {
   let bytes = 1
-  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 128)) bytes += 1
+  for (let limit = 0x80; value >= limit; limit *= 0x80) bytes += 1
   return bytes
 }
 

@@ -4,10 +4,11 @@
  * Revisions, versions and counts are safe integers. Lease ids use all 64 bits and are bigint. As on
  * etcd's wire, a missing number is 0 and missing bytes are empty, so no field is optional.
  */
-import type { AuthErrorCode, AuthRequest, AuthResult } from './auth-types.ts'
+import type { Lease } from '../engine/index/leases.ts'
 import type { KeyInterval } from '../engine/key-interval.ts'
 import type { KeyValue } from '../engine/key-value.ts'
-import type { Lease } from '../engine/index/leases.ts'
+import type { PlannedPairs } from '../engine/pairs.ts'
+import type { AuthErrorCode, AuthRequest, AuthResult } from './auth-types.ts'
 
 export type { KeyInterval, KeyValue, Lease }
 
@@ -30,7 +31,16 @@ export interface RangeRequest extends KeyInterval {
   readonly maxCreateRevision: number
 }
 
-export interface RangeResult {
+/** A result of a command that returns pairs. */
+export interface Deferrable {
+  /**
+   * With the option `deferValues`, the pairs of this result if they have not been fetched. Its usual
+   * property for them blocks while it reads them, unless `fetchAll` has done so.
+   */
+  readonly deferred?: PlannedPairs
+}
+
+export interface RangeResult extends Deferrable {
   readonly type: 'range'
   readonly kvs: readonly KeyValue[]
   /** True if `limit` truncated the result. */
@@ -50,7 +60,7 @@ export interface PutRequest {
   readonly ignoreLease: boolean
 }
 
-export interface PutResult {
+export interface PutResult extends Deferrable {
   readonly type: 'put'
   readonly prevKv: KeyValue | null
   readonly revision: number
@@ -60,7 +70,7 @@ export interface DeleteRangeRequest extends KeyInterval {
   readonly prevKv: boolean
 }
 
-export interface DeleteRangeResult {
+export interface DeleteRangeResult extends Deferrable {
   readonly type: 'delete-range'
   readonly deleted: number
   readonly prevKvs: readonly KeyValue[]

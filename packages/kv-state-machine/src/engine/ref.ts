@@ -1,4 +1,4 @@
-/** The sequence number of a change: from 1 on, never reused. */
+/** The sequence number of a change: from 1 on, below 2^52, never reused. */
 export type Sequence = number
 
 /**
@@ -10,9 +10,10 @@ export type Ref = number
 export const NO_REF: Ref = 0
 
 export function isLive(ref: Ref): boolean {
-  return ref !== NO_REF && ref % 2 === 0
+  // The lowest bit is exact for all safe integers.
+  return ref !== NO_REF && (ref & 1) === 0
 }
 
 export function sequenceOf(ref: Ref): Sequence {
-  return isLive(ref) ? ref / 2 : (ref - 1) / 2
+  return Math.floor(ref / 2)
 }

@@ -1,11 +1,12 @@
 /** Sizes, versions and deletions of keys, from the index and the columns of the log: no value is read. */
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { type Cancellable, type Task, type TaskScheduler, untilCancelled } from '../tasks/task.ts'
-import { locate, type Located, endOfRevision, newestBefore } from '../engine/log/change-log.ts'
-import { type Key, keyOf } from '../engine/key.ts'
-import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
-import type { KeysView } from '../engine/mvcc/store.ts'
 import { newestOf, scan } from '../engine/index/tree.ts'
+import { type Key, keyOf } from '../engine/key.ts'
+import { endOfRevision, locate, type Located, newestBefore } from '../engine/log/change-log.ts'
+import type { KeysView } from '../engine/mvcc/store.ts'
+import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
+import { type Cancellable, type Task, untilCancelled } from '../tasks/task.ts'
 
 /** Bytes are those of the records: key, value and a few bytes of revisions. */
 export interface KvUsage {
@@ -50,7 +51,7 @@ export interface KvInspection {
   versions(key: Uint8Array, revision: number): Iterable<KvVersion>
 }
 
-export function inspect(view: KeysView, scheduler: TaskScheduler): KvInspection {
+export function inspect(view: KeysView, scheduler: IoScheduler): KvInspection {
   return {
     usage: async (prefix, limit, cancellable) =>
       scheduler.run(untilCancelled(usage(view, keyOf(prefix), limit), cancellable)),

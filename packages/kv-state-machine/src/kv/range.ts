@@ -1,21 +1,10 @@
 import { compareBytes } from '../bytes/compare.ts'
-import type {
-  DeleteRangeRequest,
-  DeleteRangeResult,
-  KeyValue,
-  KvErrorCode,
-  RangeRequest,
-  RangeResult,
-  SortTarget,
-} from '../commands/types.ts'
-import { type Bounds, boundsOf } from '../engine/key.ts'
-import type { Located, LogView } from '../engine/log/change-log.ts'
-import { count, find, keysIn, pairAt, type Readable, select } from '../engine/mvcc/reading.ts'
-import type { Store } from '../engine/mvcc/store.ts'
-import type { Ref } from '../engine/ref.ts'
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { sortedIndexes } from '../tasks/sorting.ts'
-import { mapped, type MaybePromise, type Task, waitFor } from '../tasks/task.ts'
+import type { KvErrorCode, RangeRequest, RangeResult, SortTarget } from '../commands/types.ts'
+import { boundsOf } from '../engine/key.ts'
+import { count, type Readable, select } from '../engine/mvcc/reading.ts'
+import { Selection } from '../engine/mvcc/selection.ts'
+import { leastIndexes } from '../tasks/sorting.ts'
+import { type IoTask, mapped } from '../tasks/task.ts'
 
 /** The error for a read at `revision`, or null. 0 or less means the latest revision. */
 export function checkRevision(of: Readable, revision: number): KvErrorCode | null {
@@ -25,167 +14,134 @@ export function checkRevision(of: Readable, revision: number): KvErrorCode | nul
   return revision < of.compactRevision ? 'COMPACTED' : null
 }
 
-/** Executes a range whose revision was checked. */
-export function* readRange(of: Readable, request: RangeRequest): Task<RangeResult> {
-  // The store may change while the task waits for the disk.
-  const revision = of.readRevision
-  const { refs, more, count: total } = yield* findRange(of, request)
-  const kvs = yield* pairsAt(of, refs, request.keysOnly)
-  return { type: 'range', kvs, more, count: total, revision }
+/** The result of a range before its pairs are fetched. */
+export interface RangePlan extends Omit<RangeResult, 'kvs'> {
+  readonly selection: Selection
+  readonly keysOnly: boolean
 }
 
-/** The result of a range before its pairs are read. */
-export interface Found {
-  readonly refs: readonly Ref[]
-  readonly more: boolean
-  readonly count: number
-}
-
-/** In etcd's order: select, filter, sort, apply the limit. */
-export function* findRange(of: Readable, request: RangeRequest): Task<Found> {
+/**
+ * Plans a range whose revision was checked, in etcd's order: select, filter, sort, apply the limit.
+ * It waits for a disk only if {@link readsToPlan}.
+ */
+export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePlan> {
+  const { keysOnly, sortOrder, sortTarget } = request
   const bounds = boundsOf(request)
   const revision = request.revision > 0 ? request.revision : null
-  if (request.countOnly) return { refs: [], more: false, count: yield* count(of, bounds, revision) }
+  const plan = (selection: Selection, more: boolean, total: number): RangePlan => ({
+    type: 'range',
+    selection,
+    keysOnly,
+    more,
+    count: total,
+    revision: of.readRevision,
+  })
+  if (request.countOnly)
+    return plan(new Selection(of.pins, false), false, yield* count(of, bounds, revision))
   const limit = request.limit > 0 ? request.limit : Infinity
+  const isInOrder = sortTarget === 'key' && sortOrder !== 'descend'
   // Without a sort order and filters, etcd reads only limit + 1 pairs. So a sort target without an
   // order sorts only the first pairs by key, not the whole interval.
-  const readsAll = request.sortOrder !== 'none' || isFiltered(request)
-  const all = yield* select(of, bounds, { revision, limit: readsAll ? Infinity : limit + 1 })
-  const isWhole = readsAll || all.length <= limit
-  const total = isWhole ? all.length : yield* count(of, bounds, revision)
-  const refs = yield* sorted(of, yield* filtered(of, all, request), request)
-  const more = refs.length > limit
-  return { refs: more ? refs.slice(0, limit) : refs, more, count: total }
+  const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
+  const hasEntries = needsHeads(request)
+  let selection = yield* select(of, bounds, {
+    revision,
+    limit: needsAll ? Infinity : limit + 1,
+    hasEntries,
+  })
+  const isWhole = needsAll || selection.length <= limit
+  const total = isWhole ? selection.length : yield* count(of, bounds, revision)
+  if (isFiltered(request)) selection = yield* passing(selection, request)
+  const more = selection.length > limit
+  if (more || !isInOrder) selection = yield* selection.pick(yield* order(selection, request, limit))
+  if (keysOnly) yield* selection.fetchHeads()
+  return plan(selection, more, total)
 }
 
-/** Deletes the live keys of an interval. If there are none, it succeeds without a new revision. */
-export function* deleteRange(store: Store, request: DeleteRangeRequest): Task<DeleteRangeResult> {
-  store.counts.deletes += 1
-  if (request.prevKv) store.counts.ranges += 1
-  const bounds = boundsOf(request)
-  const prevKvs = request.prevKv ? yield* newestPairs(store, bounds) : []
-  const keys = yield* keysIn(store.root, bounds)
-  yield* mapped(keys, (key) => store.delete(key))
-  return { type: 'delete-range', deleted: keys.length, prevKvs, revision: store.readRevision }
+/** Whether the index and the columns may not suffice to plan a range. */
+export function readsToPlan(request: RangeRequest): boolean {
+  return request.sortTarget === 'value' || (request.revision > 0 && needsHeads(request))
 }
 
-function* newestPairs(store: Store, bounds: Bounds): Task<KeyValue[]> {
-  const refs = yield* select(store, bounds, { revision: null, limit: Infinity })
-  return yield* pairsAt(store, refs, false)
+export interface RangeOf<Kvs> extends Omit<RangeResult, 'kvs'> {
+  readonly kvs: Kvs
 }
 
-/** Reads pairs, in batches. Waits for a slow disk if the caller can. */
-export function* pairsAt(
-  { log }: Readable,
-  refs: readonly Ref[],
-  keysOnly: boolean,
-): Task<KeyValue[]> {
-  const pairs: KeyValue[] = []
-  for (let at = 0; at < refs.length; at++) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
-    const { segment, slot } = find(log, refs[at] as Ref)
-    if (!segment.records.isInMemory)
-      return [...pairs, ...(yield* storedPairs(log, refs.slice(at), keysOnly))]
-    pairs.push(segment.pair(slot, keysOnly))
-  }
-  return pairs
+export function resultOf<Kvs>(plan: RangePlan, kvs: Kvs): RangeOf<Kvs> {
+  return { type: 'range', kvs, more: plan.more, count: plan.count, revision: plan.revision }
 }
 
-/** Reads pairs of which some are only in files. */
-function* storedPairs(log: LogView, refs: readonly Ref[], keysOnly: boolean): Task<KeyValue[]> {
-  // Found before the first wait, because the log may change meanwhile.
-  const found = yield* mapped(refs, (ref) => find(log, ref))
-  const pairs: KeyValue[] = []
-  while (pairs.length < found.length) {
-    const batch = found.slice(pairs.length, pairs.length + BATCH_SIZE - 1)
-    const start = pairs.length
-    yield* waitFor(() => readSoon(batch, keysOnly, pairs))
-    for (const { segment, slot } of batch.slice(pairs.length - start))
-      pairs.push(segment.pair(slot, keysOnly))
-    if (pairs.length < found.length) yield
-  }
-  return pairs
+function needsHeads(request: RangeRequest): boolean {
+  const { keysOnly, sortTarget } = request
+  return (
+    keysOnly || sortTarget === 'create' || sortTarget === 'version' || filtersByCreation(request)
+  )
 }
 
-/** Adds the pairs to `into`. Returns a promise if the disk is slow. */
-function readSoon(
-  found: readonly Located[],
-  keysOnly: boolean,
-  into: KeyValue[],
-): MaybePromise<void> {
-  const read = ({ segment, slot }: Located): MaybePromise<KeyValue> =>
-    segment.pairSoon(slot, keysOnly)
-  const readRest = async (first: Promise<KeyValue>, next: number): Promise<void> => {
-    into.push(await first)
-    for (const each of found.slice(next)) into.push(await read(each))
-  }
-  for (const [at, each] of found.entries()) {
-    const pair = read(each)
-    if (pair instanceof Promise) return readRest(pair, at + 1)
-    into.push(pair)
-  }
+function filtersByCreation(request: RangeRequest): boolean {
+  return request.minCreateRevision !== 0 || request.maxCreateRevision !== 0
 }
 
 function isFiltered(request: RangeRequest): boolean {
-  return (
-    request.minModRevision !== 0 ||
-    request.maxModRevision !== 0 ||
-    request.minCreateRevision !== 0 ||
-    request.maxCreateRevision !== 0
-  )
+  return request.minModRevision !== 0 || request.maxModRevision !== 0 || filtersByCreation(request)
 }
 
-function* filtered({ log }: Readable, refs: Ref[], request: RangeRequest): Task<Ref[]> {
-  if (!isFiltered(request)) return refs
-  const passed: Ref[] = []
-  yield* mapped(refs, (ref) => {
-    if (passes(find(log, ref), request)) passed.push(ref)
-  })
-  return passed
-}
-
-function passes({ segment, slot }: Located, request: RangeRequest): boolean {
+function* passing(all: Selection, request: RangeRequest): IoTask<Selection> {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
-  const modRevision = segment.main(slot)
-  if (maxModRevision !== 0 && modRevision > maxModRevision) return false
-  if (minModRevision !== 0 && modRevision < minModRevision) return false
-  if (maxCreateRevision === 0 && minCreateRevision === 0) return true
-  const { createRevision } = segment.pair(slot, true)
-  if (maxCreateRevision !== 0 && createRevision > maxCreateRevision) return false
-  return minCreateRevision === 0 || createRevision >= minCreateRevision
-}
-
-/** Pairs with equal targets stay ordered by key; etcd does not define their order. */
-function* sorted({ log }: Readable, refs: Ref[], request: RangeRequest): Task<readonly Ref[]> {
-  const { sortTarget, sortOrder } = request
-  if (sortTarget === 'key') return sortOrder === 'descend' ? refs.reverse() : refs
-  const compare = yield* comparison(log, refs, sortTarget)
-  const order = yield* sortedIndexes(
-    refs.length,
-    sortOrder === 'descend' ? (a, b) => compare(b, a) : compare,
+  const byCreation = filtersByCreation(request)
+  if (byCreation) yield* all.fetchHeads()
+  return yield* all.filter(
+    (at) =>
+      isBetween(minModRevision, all.main(at), maxModRevision) &&
+      (!byCreation || isBetween(minCreateRevision, all.head(at).createRevision, maxCreateRevision)),
   )
-  return yield* mapped(order, (at) => refs[at] as Ref)
 }
 
-type Comparison = (a: number, b: number) => number
+/** A bound of 0 is none. */
+function isBetween(min: number, revision: number, max: number): boolean {
+  return revision >= min && (max === 0 || revision <= max)
+}
 
-/** A comparison of refs by their indexes in `refs`. */
+/**
+ * The indexes of the first `limit` pairs. Pairs with equal targets stay ordered by key; etcd does not
+ * define their order.
+ */
+function* order(
+  selection: Selection,
+  { sortTarget, sortOrder }: RangeRequest,
+  limit: number,
+): IoTask<ArrayLike<number>> {
+  const { length } = selection
+  const descends = sortOrder === 'descend'
+  if (sortTarget === 'key')
+    return yield* mapped({ length: Math.min(length, limit) }, (_, at) =>
+      descends ? length - 1 - at : at,
+    )
+  const compare = yield* comparison(selection, sortTarget)
+  return yield* leastIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
+}
+
+/** A comparison of versions by their indexes in a selection. */
 function* comparison(
-  log: LogView,
-  refs: readonly Ref[],
+  selection: Selection,
   target: Exclude<SortTarget, 'key'>,
-): Task<Comparison> {
+): IoTask<(a: number, b: number) => number> {
   if (target === 'value') {
-    const values = yield* mapped(refs, (ref) => pairAt(log, ref, false).value)
+    const values = yield* mapped(yield* selection.pairs(false), ({ value }) => value)
     return (a, b) => compareBytes(values[a] as Uint8Array, values[b] as Uint8Array)
   }
-  const numberAt = NUMBERS[target]
-  const numbers = yield* mapped(refs, (ref) => numberAt(find(log, ref)))
+  if (target !== 'mod') yield* selection.fetchHeads()
+  const numbers = yield* mapped(selection.segments, (_, at) => numberOf(selection, at, target))
   return (a, b) => (numbers[a] as number) - (numbers[b] as number)
 }
 
-const NUMBERS: Readonly<Record<'version' | 'create' | 'mod', (at: Located) => number>> = {
-  version: ({ segment, slot }) => segment.pair(slot, true).version,
-  create: ({ segment, slot }) => segment.pair(slot, true).createRevision,
-  mod: ({ segment, slot }) => segment.main(slot),
+/** The attribute of a version that a range sorts by, or a transaction compares. */
+export function numberOf(
+  selection: Selection,
+  at: number,
+  target: 'version' | 'create' | 'mod',
+): number {
+  if (target === 'mod') return selection.main(at)
+  const { version, createRevision } = selection.head(at)
+  return target === 'version' ? version : createRevision
 }

@@ -1,26 +1,21 @@
-import { compareBytes } from '../bytes/compare.ts'
 import { failure } from '../commands/failure.ts'
 import type {
-  Compare,
-  CompareOperator,
-  KeyValue,
   KvErrorCode,
   KvFailure,
   Operation,
   OperationResult,
-  PutRequest,
-  PutResult,
-  RangeRequest,
+  RangeResult,
   TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
-import { boundsOf, keyOf } from '../engine/key.ts'
 import type { Counts } from '../engine/mvcc/counts.ts'
-import { pairAt, type Readable, select } from '../engine/mvcc/reading.ts'
+import type { Readable } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import type { Task } from '../tasks/task.ts'
-import { deleteRange, readRange } from './range.ts'
+import type { IoTask } from '../tasks/task.ts'
+import { holds } from './compare.ts'
+import { planRange, type RangePlan, resultOf } from './range.ts'
+import type { ReturnedPairs } from './returned-pairs.ts'
+import { deleteRange, errorOfPut, put, putKeepingValue } from './writes.ts'
 
 /** The branches taken by a transaction and its nested transactions. */
 interface Path {
@@ -37,23 +32,26 @@ type Step = Exclude<Operation, { readonly type: 'txn' }>
  * errors. After that nothing can fail, and it executes the operations in order; each sees the
  * effects of the previous ones.
  */
-export function* executeTxn(store: Store, request: TxnRequest): Task<TxnResult | KvFailure> {
+export function* executeTxn(
+  store: Store,
+  request: TxnRequest,
+  returned: ReturnedPairs,
+): IoTask<TxnResult | KvFailure> {
   const path = yield* findPath(store, store.counts, request)
   const code = checkPath(store, path)
   if (code !== null) return failure(code)
   // etcd's storage counts the checks as a separate transaction.
   store.counts.endTxn()
-  const results = yield* runSteps(store, path)
+  const results = yield* runSteps(store, path, returned)
   return { type: 'txn', succeeded: path.succeeded, results, revision: store.readRevision }
 }
 
-/** Executes a read-only transaction; `read` executes each range. */
-export function* readTxn<Range>(
+/** Plans the ranges of a read-only transaction. */
+export function* planTxn(
   of: Readable,
-  counts: Counts,
+  counts: Pick<Counts, 'ranges'>,
   request: TxnRequest,
-  read: (request: RangeRequest) => Task<Range>,
-): Task<TxnOf<Range> | KvFailure> {
+): IoTask<TxnOf<RangePlan> | KvFailure> {
   const { succeeded, steps } = yield* findPath(of, counts, request)
   const ranges = steps.flatMap((step) => (step.type === 'range' ? [step.request] : []))
   for (const { revision } of ranges) {
@@ -61,8 +59,8 @@ export function* readTxn<Range>(
     if (code !== null) return failure(code)
   }
   counts.ranges += ranges.length
-  const results: Range[] = []
-  for (const range of ranges) results.push(yield* read(range))
+  const results: RangePlan[] = []
+  for (const range of ranges) results.push(yield* planRange(of, range))
   return { type: 'txn', succeeded, results, revision: of.readRevision }
 }
 
@@ -78,43 +76,17 @@ export function isReadOnly(request: TxnRequest): boolean {
   return request.success.every(isRange) && request.failure.every(isRange)
 }
 
-/**
- * The error of a put, or null: it would keep the value or lease of a missing key, or its lease does
- * not exist.
- */
-export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
-  if (request.ignoreValue || request.ignoreLease) {
-    if (store.newest(keyOf(request.key)) === null) return 'KEY_NOT_FOUND'
-  }
-  return checkLease(store, request.lease)
-}
-
-/** LEASE_NOT_FOUND if the lease does not exist, or null. 0n means no lease. */
-export function checkLease(store: Store, lease: bigint): KvErrorCode | null {
-  return lease === 0n || store.leases.has(lease) ? null : 'LEASE_NOT_FOUND'
-}
-
-/** Executes a put that passed {@link errorOfPut}. */
-export function put(store: Store, request: PutRequest): PutResult {
-  const { ignoreValue, ignoreLease } = request
-  const key = keyOf(request.key)
-  const needsPrevious = request.prevKv || ignoreValue || ignoreLease
-  if (needsPrevious) store.counts.ranges += 1
-  const newest = needsPrevious ? store.newest(key) : null
-  const previous = newest === null ? null : pairAt(store.log, newest.ref, false)
-  // The key existed before the transaction. If the transaction itself has deleted it, there is
-  // nothing to keep.
-  const kept = previous ?? MISSING
-  const value = ignoreValue ? kept.value : request.value
-  store.put({ key, value, lease: ignoreLease ? kept.lease : request.lease })
-  store.counts.puts += 1
-  store.counts.putBytes += key.length + value.length
-  return { type: 'put', prevKv: request.prevKv ? previous : null, revision: store.readRevision }
-}
-
-function* findPath(of: Readable, counts: Counts, request: TxnRequest): Task<Path> {
+function* findPath(
+  of: Readable,
+  counts: Pick<Counts, 'ranges'>,
+  request: TxnRequest,
+): IoTask<Path> {
   let succeeded = true
-  for (const compare of request.compare) succeeded &&= yield* holds(of, counts, compare)
+  for (const compare of request.compare) {
+    counts.ranges += 1
+    succeeded = yield* holds(of, compare)
+    if (!succeeded) break
+  }
   const steps: (Step | Path)[] = []
   for (const operation of succeeded ? request.success : request.failure)
     steps.push(
@@ -155,78 +127,36 @@ function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
   return revision < of.compactRevision ? 'COMPACTED' : null
 }
 
-function* runSteps(store: Store, path: Path): Task<OperationResult[]> {
+function* runSteps(store: Store, path: Path, returned: ReturnedPairs): IoTask<OperationResult[]> {
   const results: OperationResult[] = []
-  for (const step of path.steps) results.push(yield* runStep(store, step))
+  for (const step of path.steps) results.push(yield* runStep(store, step, returned))
   return results
 }
 
-function* runStep(store: Store, step: Step | Path): Task<OperationResult> {
+function* runStep(
+  store: Store,
+  step: Step | Path,
+  returned: ReturnedPairs,
+): IoTask<OperationResult> {
   switch (step.type) {
-    case 'range':
+    case 'range': {
       store.counts.ranges += 1
-      return yield* readRange(store, step.request)
-    case 'put':
-      return put(store, step.request)
+      const plan = yield* planRange(store, step.request)
+      if (plan.keysOnly) return resultOf(plan, yield* plan.selection.pairs(true))
+      return returned.attach<RangeResult>(resultOf(plan, []), plan.selection)
+    }
+    case 'put': {
+      const { request } = step
+      return request.ignoreValue
+        ? yield* putKeepingValue(store, request, returned)
+        : put(store, request, returned)
+    }
     case 'delete-range':
-      return yield* deleteRange(store, step.request)
+      return yield* deleteRange(store, step.request, returned)
     case 'path': {
-      const results = yield* runSteps(store, step)
+      const results = yield* runSteps(store, step, returned)
       // As in etcd, a nested transaction has revision 0; its operations have theirs.
       return { type: 'txn', succeeded: step.succeeded, results, revision: 0 }
     }
   }
-}
-
-/** An empty interval is compared like a missing key, whose numbers are all 0. */
-function* holds(of: Readable, counts: Counts, compare: Compare): Task<boolean> {
-  counts.ranges += 1
-  const refs = yield* select(of, boundsOf(compare), { revision: null, limit: Infinity })
-  if (refs.length === 0) return compare.target.type !== 'value' && matches(MISSING, compare)
-  const needsValue = compare.target.type === 'value'
-  for (const [at, ref] of refs.entries()) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
-    if (!matches(pairAt(of.log, ref, !needsValue), compare)) return false
-  }
-  return true
-}
-
-function matches(kv: KeyValue, compare: Compare): boolean {
-  const { target, operator } = compare
-  switch (target.type) {
-    case 'version':
-      return agrees(operator, kv.version - target.value)
-    case 'create':
-      return agrees(operator, kv.createRevision - target.value)
-    case 'mod':
-      return agrees(operator, kv.modRevision - target.value)
-    case 'value':
-      return agrees(operator, compareBytes(kv.value, target.value))
-    case 'lease':
-      return agrees(operator, kv.lease === target.value ? 0 : kv.lease > target.value ? 1 : -1)
-  }
-}
-
-function agrees(operator: CompareOperator, difference: number): boolean {
-  switch (operator) {
-    case 'equal':
-      return difference === 0
-    case 'not-equal':
-      return difference !== 0
-    case 'greater':
-      return difference > 0
-    case 'less':
-      return difference < 0
-  }
-}
-
-const NOTHING = new Uint8Array(0)
-
-const MISSING: KeyValue = {
-  key: NOTHING,
-  value: NOTHING,
-  createRevision: 0,
-  modRevision: 0,
-  version: 0,
-  lease: 0n,
 }

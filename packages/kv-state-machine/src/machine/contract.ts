@@ -1,12 +1,6 @@
 import type { Command, StateMachine } from '@coracle/raft-core'
 import type { Access } from '../auth/auth-access.ts'
 import type { Auth, AuthObserver, Identity } from '../commands/auth-types.ts'
-import type { KvContents } from '../snapshot/contents.ts'
-import type { LeaseObserver } from '../lease/lease-commands.ts'
-import type { KvCounts } from '../engine/mvcc/counts.ts'
-import type { KvHash } from '../snapshot/hash.ts'
-import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
-import type { EventLoop } from '../tasks/task.ts'
 import type {
   Alarm,
   KvFailure,
@@ -18,7 +12,14 @@ import type {
   TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
+import type { DiskHealth } from '../engine/files/disk-health.ts'
+import type { KvCounts } from '../engine/mvcc/counts.ts'
+import type { LeaseObserver } from '../lease/lease-commands.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import type { KvHash } from '../snapshot/hash.ts'
+import type { EventLoop } from '../tasks/scheduler.ts'
 import type { WatchCounts, WatchStream, WatchStreamOptions } from '../watch/watch.ts'
+import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import type { WorkObserver } from './work-observers.ts'
 
 /**
@@ -38,6 +39,8 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   readonly sizeInUse: number
   /** Operation counters of this member since it started. */
   readonly counts: KvCounts
+  /** The faults of its disk. A store in memory has none. */
+  readonly disk?: DiskHealth | undefined
 
   apply(commands: readonly Command[]): readonly KvResult[]
 
@@ -128,4 +131,15 @@ export interface KvStateMachineOptions {
   readonly maxHeldBytes?: number
   /** The unit in which the history is allocated and rewritten, in bytes. Default 256 KiB. */
   readonly segmentBytes?: number
+  /**
+   * The event loop of all reads and background work, which then share one queue. Default: that of each
+   * call of `cooperative`.
+   */
+  readonly eventLoop?: EventLoop
+  /**
+   * Commands do not fetch the pairs that they only return, such as `prevKv`: a result has them in
+   * `deferred`, and only the member that answers reads them. It must pin or fetch them as soon as it
+   * has the result. Default false: `apply` waits for them.
+   */
+  readonly deferValues?: boolean
 }

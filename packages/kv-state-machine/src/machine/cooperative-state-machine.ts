@@ -1,14 +1,4 @@
 import type { Command, StateMachine } from '@coracle/raft-core'
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import type { KvContents } from '../snapshot/contents.ts'
-import {
-  pause,
-  type Cancellable,
-  type MaybePromise,
-  type Task,
-  type TaskScheduler,
-  untilCancelled,
-} from '../tasks/task.ts'
 import type {
   KvFailure,
   KvResult,
@@ -17,12 +7,23 @@ import type {
   TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
-import type { KvHash } from '../snapshot/hash.ts'
+import type { Pairs } from '../engine/pairs.ts'
 import type { KvInspection } from '../kv/inspection.ts'
-import type { Pairs } from '../engine/mvcc/read-views.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import type { KvHash } from '../snapshot/hash.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
+import {
+  type Cancellable,
+  type IoTask,
+  type MaybePromise,
+  pause,
+  untilCancelled,
+} from '../tasks/task.ts'
 
 /** The result of a range whose pairs are read lazily, as of its revision. */
 export interface RangeReading extends Omit<RangeResult, 'kvs'> {
+  /** An array if they are few and small, otherwise {@link PlannedPairs}. */
   readonly kvs: Pairs
 }
 
@@ -51,17 +52,19 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   contents(): KvContents
   /** Sizes, versions and deletions of the keys as they are now. */
   readonly inspect?: () => KvInspection
+  /** Resolves when this member has swept and hashed all that is compacted (etcd: `physical`). */
+  finishCompaction?(): Promise<void>
 }
 
 /** The operations of the state machine as tasks. */
 export interface StateMachineTasks {
   /** The total number of changes so far. */
   changes(): number
-  apply(command: Command): KvResult | Task<KvResult>
-  range(request: RangeRequest): Task<RangeReading | KvFailure>
-  readTxn(request: TxnRequest): Task<TxnReading | KvFailure>
-  hash(): Task<number>
-  hashKv(revision: number): Task<KvHash | KvFailure>
+  apply(command: Command): KvResult | IoTask<KvResult>
+  range(request: RangeRequest, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
+  readTxn(request: TxnRequest, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
+  hash(): IoTask<number>
+  hashKv(revision: number): IoTask<KvHash | KvFailure>
   /** Null if the revision was not compacted since this member started. */
   compactionHash(revision: number): Promise<KvHash | null>
   snapshot(): AsyncIterable<Uint8Array>
@@ -72,9 +75,9 @@ export interface StateMachineTasks {
 
 export function cooperative(
   work: StateMachineTasks,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): CooperativeKvStateMachine {
-  const run = <Result>(task: Task<Result>, cancellable?: Cancellable): MaybePromise<Result> =>
+  const run = <Result>(task: IoTask<Result>, cancellable?: Cancellable): MaybePromise<Result> =>
     scheduler.run(cancellable === undefined ? task : untilCancelled(task, cancellable))
   return {
     durableIndex: 0,
@@ -83,8 +86,8 @@ export function cooperative(
     restore: (chunks) => work.restore(chunks),
     contents: () => work.contents(),
     inspect: () => work.inspect(),
-    range: (request, cancellable) => run(work.range(request), cancellable),
-    readTxn: (request, cancellable) => run(work.readTxn(request), cancellable),
+    range: (request, cancellable) => run(work.range(request, cancellable), cancellable),
+    readTxn: (request, cancellable) => run(work.readTxn(request, cancellable), cancellable),
     hash: (cancellable) => run(work.hash(), cancellable),
     hashKv: (revision, cancellable) => run(work.hashKv(revision), cancellable),
     async hashKvBefore(revision, cancellable) {

@@ -11,8 +11,8 @@ import { receiveSnapshot } from '../engine/transfer/receive.ts'
 import { sendCheckpoint } from '../engine/transfer/send.ts'
 import type { KvState } from '../snapshot/snapshot-codec.ts'
 import type { Run } from '../tasks/run.ts'
-import type { TaskScheduler } from '../tasks/task.ts'
-import { holding } from './holding.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
+import { pinnedUntilRead } from './pinned.ts'
 import type { KvMachine } from './state-machine.ts'
 
 /** A durable state machine but for its commands. */
@@ -53,7 +53,11 @@ export class DurableSnapshots {
 
   async #persist(meta: SnapshotMeta, run: Run): Promise<number> {
     this.#received = null
-    const bytes = await this.#checkpoints.write(meta, this.#machine.state, run)
+    this.#checkpoints.disk.checkWritable()
+    const unpinResults = this.#machine.takeResultPins()
+    const bytes = await this.#checkpoints
+      .write(meta, this.#machine.state, run)
+      .finally(unpinResults)
     await this.#removeUnused(run)
     return bytes
   }
@@ -62,15 +66,15 @@ export class DurableSnapshots {
     const { newest } = this.#checkpoints
     if (newest === null) return null
     const base = encoded === undefined ? null : decodeBase(encoded)
-    const release = this.#checkpoints.hold(newest.state.view.log, [newest.index])
+    const unpin = this.#checkpoints.pin(newest)
     try {
       const snapshot = await (base === null
         ? encodeWhole(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
       const pace = new Pace(this.#machine.counts, this.#throttle)
-      return { ...snapshot, chunks: holding(pace.of(snapshot.chunks), release) }
+      return { ...snapshot, chunks: pinnedUntilRead(pace.of(snapshot.chunks), unpin) }
     } catch (error) {
-      release()
+      unpin()
       throw error
     }
   }
@@ -104,7 +108,7 @@ export class DurableSnapshots {
 /** In the format of a store in memory, which all released versions read. */
 async function encodeWhole(
   { meta, state }: StoredCheckpoint,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): Promise<StoredSnapshot> {
   let bytes = 0
   for await (const chunk of state.encode(state.view, scheduler)) bytes += chunk.byteLength

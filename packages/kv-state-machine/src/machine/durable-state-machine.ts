@@ -1,12 +1,22 @@
-import type { Command, DurableStateMachine, StateFiles, StorageError } from '@coracle/raft-core'
+import {
+  type Closable,
+  type Command,
+  type DurableStateMachine,
+  type StateFiles,
+  StorageError,
+} from '@coracle/raft-core'
+import { checkMethods } from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import { BackgroundWork } from '../engine/cleaning/background-work.ts'
+import type { DiskFault } from '../engine/files/disk-health.ts'
+import { Disk } from '../engine/files/disk.ts'
 import { FILE_BYTES } from '../engine/sizes.ts'
 import { KV_STATE_CODEC } from '../snapshot/frozen-state.ts'
 import type { KvState } from '../snapshot/snapshot-codec.ts'
 import type { Run } from '../tasks/run.ts'
-import { type EventLoop, type MaybePromise, synchronous, taskScheduler } from '../tasks/task.ts'
+import type { EventLoop } from '../tasks/scheduler.ts'
+import type { MaybePromise } from '../tasks/task.ts'
 import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
 import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
@@ -38,9 +48,11 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
   /** The usual size of a file of the history, in bytes. Default 8 MiB. */
   readonly fileBytes?: number
   /**
-   * Called when a file is found to be corrupted, also by work in the background. The read that finds
-   * it throws the same error.
+   * Called for every fault of the disk, also for those of work in the background. A read that meets one
+   * throws its error. After a failed write, `apply` and `persist` throw it, which stops the node.
    */
+  readonly onFault?: (fault: DiskFault) => void
+  /** As `onFault`, for fatal corruption only. */
   readonly onCorruption?: (error: StorageError) => void
   /**
    * Called between the steps of a snapshot transfer and of cleaning, if clients use the store. If it
@@ -58,16 +70,22 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
 export function durableKvStateMachine(
   files: StateFiles,
   options: DurableKvStateMachineOptions = {},
-): DurableKvStateMachine {
-  const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES, onCorruption = () => {} } = options
+): DurableKvStateMachine & Closable {
+  checkMethods('files', files, ['names', 'write', 'read', 'readNow', 'remove'])
+  const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES, onFault, onCorruption } = options
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)
-  const checkpoints = new Checkpoints(
-    { files, onCorruption },
-    { cacheBytes, fileBytes },
-    KV_STATE_CODEC,
-  )
-  return new DurableKvMachine(checkpoints, options)
+  const disk = new Disk(files, {
+    onFault(fault) {
+      onFault?.(fault)
+      const { kind, isFatal, error } = fault
+      if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption?.(error)
+    },
+    isCompacted: (sequence): boolean => machine.store.isCompacted(sequence),
+  })
+  const checkpoints = new Checkpoints(disk, { cacheBytes, fileBytes }, KV_STATE_CODEC)
+  const machine = new DurableKvMachine(checkpoints, options)
+  return machine
 }
 
 class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
@@ -75,9 +93,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly #snapshots: DurableSnapshots
   readonly #background: BackgroundWork
   readonly #disposed = new AbortController()
-  readonly #run: Run = { scheduler: synchronous, signal: this.#disposed.signal }
-  /** A defragmentation waits for large commands, so it has to yield to their event loop. */
-  #cooperativeRun: Run | null = null
+  readonly #run: Run = { scheduler: this.scheduler, signal: this.#disposed.signal }
   readonly loadSnapshot: Snapshots['loadSnapshot']
   readonly persist: Snapshots['persist']
   readonly snapshotBase: Snapshots['snapshotBase']
@@ -86,7 +102,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly adopt: Snapshots['adopt']
 
   constructor(checkpoints: Checkpoints<KvState>, options: DurableKvStateMachineOptions) {
-    super(options, (log) => checkpoints.hold(log))
+    super(options, checkpoints)
     const { throttle = () => undefined } = options
     this.#checkpoints = checkpoints
     this.#background = new BackgroundWork(this, checkpoints, throttle)
@@ -110,14 +126,14 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
     return results
   }
 
-  defragment(): Promise<void> {
-    return this.#background.defragment(this.#cooperativeRun ?? this.#run)
+  async defragment(): Promise<void> {
+    await this.finishCompaction()
+    await this.#background.defragment({ ...this.#run, scheduler: this.scheduler })
   }
 
   override cooperative(loop: EventLoop): CooperativeKvStateMachine & KvOnDisk {
     const base = super.cooperative(loop)
-    const run = { ...this.#run, scheduler: taskScheduler(loop) }
-    this.#cooperativeRun = run
+    const run = { ...this.#run, scheduler: this.scheduler }
     const afterApply = (results: readonly KvResult[]): MaybePromise<readonly KvResult[]> => {
       this.#background.start(run)
       return this.#background.backpressure?.then(() => results) ?? results
@@ -129,12 +145,18 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
         const results = base.apply(commands)
         return results instanceof Promise ? results.then(afterApply) : afterApply(results)
       },
-      defragment: () => this.#background.defragment(run),
+      defragment: () => this.defragment(),
     }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     this.#disposed.abort()
+    this.endReads()
     await this.#background.ended()
+    await this.#checkpoints.close()
   }
 }

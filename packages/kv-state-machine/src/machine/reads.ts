@@ -1,14 +1,22 @@
 import type { AuthStore } from '../auth/auth-store.ts'
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { KvChange, KvContents } from '../snapshot/contents.ts'
-import type { KvState } from '../snapshot/snapshot-codec.ts'
-import { heldFor, holding } from './holding.ts'
 import { failure } from '../commands/failure.ts'
-import { contentsOf, encodeState, freezeState, type FrozenState } from '../snapshot/frozen-state.ts'
+import type { KvFailure, RangeRequest, TxnRequest } from '../commands/types.ts'
+import type { KeyValue } from '../engine/key-value.ts'
+import type { Unpin } from '../engine/log/pins.ts'
+import { countedSnapshot, type Counts } from '../engine/mvcc/counts.ts'
+import { isShort, type ReadSource } from '../engine/mvcc/read-view.ts'
+import { ReadViews } from '../engine/mvcc/read-views.ts'
+import type { Readable } from '../engine/mvcc/reading.ts'
+import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
+import type { Pairs } from '../engine/pairs.ts'
 import { MAX_HASHED_BYTES } from '../engine/sizes.ts'
-import type { LogView } from '../engine/log/change-log.ts'
-import { countedSnapshot, Counts } from '../engine/mvcc/counts.ts'
+import { inspect } from '../kv/inspection.ts'
+import { checkRevision, planRange, type RangeOf, type RangePlan, resultOf } from '../kv/range.ts'
+import { isReadOnly, planTxn, type TxnOf } from '../kv/txn.ts'
+import { CompactionHashes } from '../snapshot/compaction-hashes.ts'
+import type { KvChange, KvContents } from '../snapshot/contents.ts'
+import { contentsOf, encodeState, freezeState, type FrozenState } from '../snapshot/frozen-state.ts'
 import {
   completeHash,
   hashChanges,
@@ -16,32 +24,17 @@ import {
   hashStore,
   type KvHash,
 } from '../snapshot/hash.ts'
-import { inspect } from '../kv/inspection.ts'
-import { ReadViews } from '../engine/mvcc/read-views.ts'
-import type { RangeReading, StateMachineTasks, TxnReading } from './cooperative-state-machine.ts'
-import { CompactionHashes } from '../snapshot/compaction-hashes.ts'
-import { checkRevision, findRange, pairsAt, readRange } from '../kv/range.ts'
-import type { Readable } from '../engine/mvcc/reading.ts'
-import type { HistoryView, KeysView, Store, StoreView } from '../engine/mvcc/store.ts'
-import { isReadOnly, readTxn, type TxnOf } from '../kv/txn.ts'
-import { finish, runBatch, type Task, type TaskScheduler, waitFor } from '../tasks/task.ts'
-import type {
-  KvFailure,
-  RangeRequest,
-  RangeResult,
-  TxnRequest,
-  TxnResult,
-} from '../commands/types.ts'
+import type { KvState } from '../snapshot/snapshot-codec.ts'
+import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
+import { type Cancellable, type IoTask, tryAtOnce } from '../tasks/task.ts'
+import type { StateMachineTasks } from './cooperative-state-machine.ts'
+import { pinnedUntilRead, unpinIfDropped } from './pinned.ts'
 import type { KvWork, WorkObservers } from './work-observers.ts'
 
 const RANGE: KvWork = { type: 'range' }
 
-/** Prevents the removal of files that a frozen view refers to, until the returned function is called. */
-export type HoldFiles = (log: LogView) => () => void
-
 /** The state that commands change. */
-interface Machine {
-  readonly store: Store
+interface Machine extends ReadSource {
   readonly state: KvState
   readonly counts: Counts
   readonly auth: AuthStore
@@ -53,10 +46,8 @@ interface Machine {
 export class Reads {
   readonly #machine: Machine
   readonly #workObservers: WorkObservers
-  readonly #holdFiles: HoldFiles
-  readonly #readViews: ReadViews
-  /** Null without cooperative scheduling, which computes these hashes. */
-  #compactionHashes: CompactionHashes | null = null
+  readonly views: ReadViews
+  readonly compactionHashes: CompactionHashes
   /** The state before the current command, while a large one is executed in batches. */
   #isolatedView: (StoreView & KeysView) | null = null
 
@@ -64,14 +55,14 @@ export class Reads {
     machine: Machine,
     parts: {
       readonly observers: WorkObservers
-      readonly holdFiles: HoldFiles
+      readonly onBackgroundError: (error: unknown) => void
       readonly maxHeldBytes: number
     },
   ) {
     this.#machine = machine
     this.#workObservers = parts.observers
-    this.#holdFiles = parts.holdFiles
-    this.#readViews = new ReadViews(parts.maxHeldBytes, () => machine.store.log)
+    this.compactionHashes = new CompactionHashes(parts.onBackgroundError)
+    this.views = new ReadViews(parts.maxHeldBytes, machine)
   }
 
   /** What readers see. */
@@ -79,36 +70,31 @@ export class Reads {
     return this.#isolatedView ?? this.#machine.store
   }
 
-  get isIsolated(): boolean {
-    return this.#isolatedView !== null
-  }
-
   /** Readers see the current state until the returned function is called. */
   isolate(): () => void {
     this.#isolatedView = { ...this.#machine.store.freeze(), ...this.#machine.store.freezeKeys() }
-    const release = this.#holdFiles(this.#isolatedView.log)
+    const unpin = pin(this.#isolatedView)
     return () => {
       this.#isolatedView = null
-      release()
+      unpin()
     }
   }
 
   /** Ends the results that retain too much compacted data. */
   expireOldest(): void {
-    this.#readViews.expireOldest(this.#machine.store.releasedBytes)
+    this.views.expireOldest(this.#machine.store.releasedBytes)
   }
 
   /** Call when the state is replaced. */
   expireAll(): void {
-    this.#readViews.expireOldest(Infinity)
-    this.#compactionHashes?.clear()
+    this.views.expireOldest(Infinity)
+    this.compactionHashes.clear()
   }
 
-  tasks(scheduler: TaskScheduler): Omit<StateMachineTasks, 'apply' | 'changes' | 'restore'> {
-    this.#compactionHashes ??= new CompactionHashes(scheduler)
+  tasks(scheduler: IoScheduler): Omit<StateMachineTasks, 'apply' | 'changes' | 'restore'> {
     return {
-      range: (request) => this.#rangeTask(request),
-      readTxn: (request) => this.#readTxnTask(request),
+      range: (request, call) => this.range(request, (plan) => this.#answer(plan, call)),
+      readTxn: (request, call) => this.readTxn(request, (plan) => this.#answer(plan, call)),
       hash: () => this.hash(),
       hashKv: (revision) => this.hashKv(revision),
       compactionHash: (revision) => this.#compactionHash(revision, scheduler),
@@ -118,67 +104,67 @@ export class Reads {
     }
   }
 
-  range(request: RangeRequest): RangeResult | KvFailure {
-    const done = this.#workObservers.begin(RANGE)
-    const result = finish(this.#range(request))
-    done(result.type !== 'failure')
-    return result
-  }
-
-  *#range(request: RangeRequest): Task<RangeResult | KvFailure> {
-    this.#machine.counts.ranges += 1
-    this.#machine.counts.endTxn()
-    const readable = this.visible
-    const code = checkRevision(readable, request.revision)
-    return code === null ? yield* readRange(readable, request) : failure(code)
-  }
-
-  readTxn(request: TxnRequest): TxnResult | KvFailure {
-    return finish(this.#readTxn(request))
-  }
-
-  *#readTxn(request: TxnRequest): Task<TxnOf<RangeResult> | KvFailure> {
-    if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
-    const { counts } = this.#machine
-    const readable = this.visible
-    const result = yield* readTxn(readable, counts, request, (range) => readRange(readable, range))
-    counts.endTxn()
-    return result
-  }
-
   /**
-   * Most ranges fit in one batch. Larger ones read from a frozen view, because the store changes
-   * between the batches, and produce their pairs lazily, because there may be millions.
+   * Most ranges are planned in one batch, on the store itself. The others start again on a frozen
+   * view, because the store changes between the batches.
    */
-  *#rangeTask(request: RangeRequest): Task<RangeReading | KvFailure> {
+  *range<Kvs>(request: RangeRequest, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
     const done = this.#workObservers.begin(RANGE)
-    const range = this.#range(request)
-    const first = runBatch(range)
-    let result: RangeReading | KvFailure
-    if (first === null) result = yield* this.#held(this.#reading()(request))
-    else if ('result' in first) result = first.result
-    else result = yield* this.#held(after(first, range))
-    done(result.type !== 'failure')
-    return result
-  }
-
-  *#readTxnTask(request: TxnRequest): Task<TxnReading | KvFailure> {
-    const first = runBatch(this.#readTxn(request))
-    if (first !== null && 'result' in first) return first.result
-    const view = this.#freezeKeys()
-    return yield* this.#held(readTxn(view, new Counts(), request, this.#reading(view)))
-  }
-
-  #reading(view: KeysView = this.#freezeKeys()): (request: RangeRequest) => Task<RangeReading> {
-    const readView = this.#readViews.open(view.log, this.#machine.store.releasedBytes)
-    return function* read(request) {
-      const { refs, more, count } = yield* findRange(view, request)
-      const kvs =
-        refs.length < BATCH_SIZE
-          ? yield* pairsAt(view, refs, request.keysOnly)
-          : readView.pairs(refs, request.keysOnly)
-      return { type: 'range', kvs, more, count, revision: view.revision }
+    let result: RangeOf<Kvs> | null = null
+    let unpin: Unpin | null = null
+    try {
+      this.#machine.counts.ranges += 1
+      this.#machine.counts.endTxn()
+      const code = checkRevision(this.visible, request.revision)
+      if (code !== null) return failure(code)
+      let plan = tryAtOnce(planRange(this.visible, request))
+      if (plan === null) {
+        const view = this.#freezeKeys()
+        unpin = pin(view)
+        plan = yield* planRange(view, request)
+      }
+      return (result = resultOf(plan, yield* answer(plan)))
+    } finally {
+      unpin?.()
+      done(result !== null)
     }
+  }
+
+  /** As {@link range}. */
+  *readTxn<Kvs>(request: TxnRequest, answer: Answer<Kvs>): IoTask<TxnOf<RangeOf<Kvs>> | KvFailure> {
+    if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
+    let counted = { ranges: 0 }
+    const unpins: Unpin[] = []
+    try {
+      let plan = tryAtOnce(planTxn(this.visible, counted, request))
+      if (plan === null) {
+        const view = this.#freezeKeys()
+        unpins.push(pin(view))
+        plan = yield* planTxn(view, (counted = { ranges: 0 }), request)
+      }
+      this.#machine.counts.ranges += counted.ranges
+      this.#machine.counts.endTxn()
+      if (plan.type === 'failure') return plan
+      // The store may change while an earlier range waits for the disk.
+      for (const { selection, keysOnly } of plan.results.slice(1)) {
+        if (keysOnly) this.#freezeKeys()
+        else unpins.push(selection.pins.pin(selection.segments))
+      }
+      const results: RangeOf<Kvs>[] = []
+      for (const range of plan.results) results.push(resultOf(range, yield* answer(range)))
+      return { ...plan, results }
+    } finally {
+      for (const unpin of unpins) unpin()
+    }
+  }
+
+  /** A few pairs are fetched now. Many are fetched while they are sent. */
+  *#answer({ selection, keysOnly }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
+    if (isShort(selection, keysOnly)) return yield* selection.pairs(keysOnly)
+    if (keysOnly) this.#freezeKeys()
+    const pairs = this.views.open(selection, keysOnly)
+    call?.onceOver?.(pairs.pin())
+    return pairs
   }
 
   #freezeKeys(): KeysView {
@@ -189,48 +175,53 @@ export class Reads {
     return this.#isolatedView ?? this.#machine.store.freezeHistory()
   }
 
-  hash(): Task<number> {
+  hash(): IoTask<number> {
     const view = this.#isolatedView ?? this.#machine.store.freeze()
-    return this.#held(hashStore(view, this.#machine.cluster, this.#machine.auth.freeze()))
+    return this.#pinned(hashStore(view, this.#machine.cluster, this.#machine.auth.freeze()))
   }
 
-  *hashKv(revision: number): Task<KvHash | KvFailure> {
+  *hashKv(revision: number): IoTask<KvHash | KvFailure> {
     const code = checkRevision(this.visible, revision)
     if (code !== null) return failure(code)
-    return yield* this.#held(hashChanges(this.#freezeHistory(), revision))
+    return yield* this.#pinned(hashChanges(this.#freezeHistory(), revision))
   }
 
-  async #compactionHash(revision: number, scheduler: TaskScheduler): Promise<KvHash | null> {
-    const hash = (await this.#compactionHashes?.get(revision)) ?? null
+  async #compactionHash(revision: number, scheduler: IoScheduler): Promise<KvHash | null> {
+    const hash = (await this.compactionHashes.get(revision)) ?? null
     if (hash?.type === 'recent-hash')
-      return await scheduler.run(this.#held(completeHash(hash, this.#freezeHistory())))
+      return await scheduler.run(this.#pinned(completeHash(hash, this.#freezeHistory())))
     return hash === null ? null : { ...hash, revision: this.visible.revision }
   }
 
-  hashBeforeCompaction(revision: number): void {
-    const { store } = this.#machine
+  /**
+   * Begins a compaction, then hashes its revision in the background, as it was before. In this order, a
+   * corrupted record that the compaction removes is known to be dead when the hash meets it.
+   */
+  beginCompaction(revision: number): void {
+    const { store, scheduler } = this.#machine
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
     // The hashes of recent changes cannot be completed after this compaction.
-    if (isLarge) this.#compactionHashes?.clear()
-    const hash = isLarge ? hashRecentChanges : hashChanges
+    if (isLarge) this.compactionHashes.clear()
+    const view = store.freezeHistory()
+    store.beginCompaction(revision)
     // A request for the hash of revision 0 means the latest revision, so none is stored.
-    if (revision > 0)
-      this.#compactionHashes?.add(revision, this.#held(hash(store.freezeHistory(), revision)))
+    if (revision <= 0 || scheduler === synchronous) return
+    const hash = (isLarge ? hashRecentChanges : hashChanges)(view, revision)
+    this.compactionHashes.add(revision, view.pins.during(view.log.segments, hash), scheduler)
   }
 
-  snapshot(scheduler: TaskScheduler): AsyncIterable<Uint8Array> {
+  snapshot(scheduler: IoScheduler): AsyncIterable<Uint8Array> {
     const state = this.#freeze()
-    const chunks = holding(encodeState(state, scheduler), this.#holdFiles(state.view.log))
-    return countedSnapshot(this.#machine.counts, chunks)
+    const chunks = countedSnapshot(this.#machine.counts, encodeState(state, scheduler))
+    return pinnedUntilRead(chunks, pin(state.view))
   }
 
-  contents(scheduler: TaskScheduler): KvContents {
+  contents(scheduler: IoScheduler): KvContents {
     const state = this.#freeze()
-    const hold = (): (() => void) => this.#holdFiles(state.view.log)
     const contents = contentsOf(state, scheduler)
     const changes = (): AsyncIterable<readonly KvChange[]> =>
-      countedSnapshot(this.#machine.counts, holding(contents.changes(), hold()))
-    return heldFor({ ...contents, changes }, hold())
+      pinnedUntilRead(countedSnapshot(this.#machine.counts, contents.changes()), pin(state.view))
+    return { ...contents, changes, close: unpinIfDropped(changes, pin(state.view)) }
   }
 
   #freeze(): FrozenState {
@@ -240,18 +231,17 @@ export class Reads {
   }
 
   /** Runs a task that reads a view that was frozen just now. */
-  *#held<Result>(task: Task<Result>): Task<Result> {
-    const release = this.#holdFiles(this.#isolatedView?.log ?? this.#machine.store.freezeLog())
-    try {
-      return yield* task
-    } finally {
-      release()
-    }
+  #pinned<Result>(task: IoTask<Result>): IoTask<Result> {
+    const { pins, log } = this.#freezeHistory()
+    return pins.during(log.segments, task)
   }
 }
 
-/** Continues a task that waits. */
-function* after<Result>(wait: Promise<void>, task: Task<Result>): Task<Result> {
-  yield* waitFor(() => wait)
-  return yield* task
+/** Gives a planned range its pairs. */
+export type Answer<Kvs> = (plan: RangePlan) => IoTask<Kvs>
+
+export const allPairs: Answer<KeyValue[]> = ({ selection, keysOnly }) => selection.pairs(keysOnly)
+
+function pin({ pins, log }: HistoryView): Unpin {
+  return pins.pin(log.segments)
 }

@@ -3,50 +3,20 @@ import { CodecError } from '@coracle/raft-core/codec'
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { AuthObservers, changeAuth } from '../auth/auth-commands.ts'
 import { AuthStore } from '../auth/auth-store.ts'
-import type { AuthObserver, AuthRequest, Identity } from '../commands/auth-types.ts'
 import { takeTokens, withTokens } from '../auth/token-records.ts'
+import { BytePool } from '../bytes/byte-pool.ts'
 import {
   changeAlarm,
   type ClusterState,
   EMPTY_CLUSTER,
-  publishMember,
   errorByAlarm,
   forgetMembers,
+  publishMember,
   setDowngrade,
 } from '../cluster/cluster-state.ts'
+import type { AuthObserver, AuthRequest, Identity } from '../commands/auth-types.ts'
 import { decodeCommand, identityOf, MIGRATION } from '../commands/command-codec.ts'
-import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
-import type { KvContents } from '../snapshot/contents.ts'
-import { type KvState, readSnapshot } from '../snapshot/snapshot-codec.ts'
 import { failure } from '../commands/failure.ts'
-import {
-  checkpointLeases,
-  grantLease,
-  type LeaseObserver,
-  LeaseObservers,
-  renewLeases,
-  revokeLease,
-} from '../lease/lease-commands.ts'
-import { byId } from '../engine/index/leases.ts'
-import { type HoldFiles, Reads } from './reads.ts'
-import { SEGMENT_BYTES } from '../engine/sizes.ts'
-import { BytePool } from '../bytes/byte-pool.ts'
-import { Counts } from '../engine/mvcc/counts.ts'
-import type { KvHash } from '../snapshot/hash.ts'
-import { cooperative, type CooperativeKvStateMachine } from './cooperative-state-machine.ts'
-import { bytesOf } from '../engine/key.ts'
-import { mayBeLarge } from '../kv/large-commands.ts'
-import { deleteRange } from '../kv/range.ts'
-import { Store, type SweepPace } from '../engine/mvcc/store.ts'
-import { checkLease, errorOfPut, executeTxn, put } from '../kv/txn.ts'
-import {
-  synchronous,
-  type EventLoop,
-  finish,
-  type Task,
-  type TaskScheduler,
-  taskScheduler,
-} from '../tasks/task.ts'
 import type {
   Alarm,
   AlarmRequest,
@@ -57,15 +27,43 @@ import type {
   Lease,
   MemberAttributes,
   NewClusterRequest,
-  PutRequest,
   RangeRequest,
   RangeResult,
   TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
+import type { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
+import type { Disk } from '../engine/files/disk.ts'
+import { byId } from '../engine/index/leases.ts'
+import { bytesOf } from '../engine/key.ts'
+import { Pins, type Unpin } from '../engine/log/pins.ts'
+import { Counts } from '../engine/mvcc/counts.ts'
+import { Store, type SweepPace } from '../engine/mvcc/store.ts'
+import { SEGMENT_BYTES } from '../engine/sizes.ts'
+import { needsIsolation } from '../kv/isolation.ts'
+import { ReturnedPairs } from '../kv/returned-pairs.ts'
+import { executeTxn } from '../kv/txn.ts'
+import { deleteRange, executePut } from '../kv/writes.ts'
+import {
+  checkpointLeases,
+  grantLease,
+  type LeaseObserver,
+  LeaseObservers,
+  renewLeases,
+  revokeLease,
+} from '../lease/lease-commands.ts'
 import { applyMigration, type MigratingMachine } from '../migration/migration-commands.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import type { KvHash } from '../snapshot/hash.ts'
+import { type KvState, readSnapshot } from '../snapshot/snapshot-codec.ts'
+import type { Run } from '../tasks/run.ts'
+import { type EventLoop, type IoScheduler, synchronous, taskScheduler } from '../tasks/scheduler.ts'
+import { finish, type IoTask, pause, type Task, withoutPauses } from '../tasks/task.ts'
 import { WatchHub } from '../watch/watch-hub.ts'
 import type { WatchCounts, WatchStream, WatchStreamOptions } from '../watch/watch.ts'
+import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
+import { cooperative, type CooperativeKvStateMachine } from './cooperative-state-machine.ts'
+import { allPairs, Reads } from './reads.ts'
 import { type WorkObserver, WorkObservers } from './work-observers.ts'
 
 /** Creates an in-memory key-value store with etcd's semantics. */
@@ -81,6 +79,18 @@ export function checkInteger(options: Readonly<Record<string, number>>, least: n
     }
   }
 }
+
+/** Files hold the successor of the compacted revision, which must be a safe integer, too. */
+const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
+const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
+  'put',
+  'delete-range',
+  'txn',
+  'lease-revoke',
+])
+
+/** A batch in the background sweeps as much as this many commands. */
+const SWEEPS_PER_BATCH = 32
 
 const pool = new BytePool()
 
@@ -100,19 +110,41 @@ export class KvMachine implements KvStateMachine {
   #notifyApplied: (succeeded: boolean) => void = () => {}
   readonly #watches: WatchHub
   readonly #reads: Reads
+  readonly #returned: ReturnedPairs
+  readonly #pins: Pins
+  readonly disk: Disk | undefined
+  /** Runs the work that no call waits for. */
+  scheduler: IoScheduler
+  readonly #hasEventLoop: boolean
+  /** While a command is partly applied, nothing else may change the store. Resolves at its end. */
+  commandInProgress: Promise<void> | null = null
 
-  constructor(options: KvStateMachineOptions, holdFiles: HoldFiles = () => () => {}) {
+  constructor(options: KvStateMachineOptions, files?: Pick<Checkpoints, 'disk' | 'pins'>) {
     const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
     const { replayPerTurn = 1_000, replayBatchBytes = 256 * 1024 } = options
     const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
     checkInteger({ sweepAtOnce, maxHeldBytes }, 0)
     checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
+    const { eventLoop, deferValues = false } = options
+    this.#hasEventLoop = eventLoop !== undefined
+    this.scheduler = eventLoop === undefined ? synchronous : taskScheduler(eventLoop)
+    this.disk = files?.disk
+    this.#pins = files?.pins ?? new Pins()
     this.#segmentBytes = segmentBytes
     this.#pace = { atOnce: sweepAtOnce, perCommand: sweepPerCommand }
     this.#store = this.emptyStore()
     const replayPace = { changesPerTurn: replayPerTurn, batchBytes: replayBatchBytes }
     this.#watches = new WatchHub(this.#store, replayPace)
-    this.#reads = new Reads(this, { observers: this.#workObservers, holdFiles, maxHeldBytes })
+    const onBackgroundError = (error: unknown): void => {
+      if (files === undefined) throw error
+      files.disk.backgroundFailed(error)
+    }
+    this.#reads = new Reads(this, {
+      observers: this.#workObservers,
+      onBackgroundError,
+      maxHeldBytes,
+    })
+    this.#returned = new ReturnedPairs(deferValues ? this.#reads.views : null)
   }
 
   /** The current state, between two commands. */
@@ -128,13 +160,8 @@ export class KvMachine implements KvStateMachine {
     return this.#store
   }
 
-  /** A large command is partly applied: nothing else may change the store. */
-  get isWithinCommand(): boolean {
-    return this.#reads.isIsolated
-  }
-
   emptyStore(): Store {
-    return new Store(this.#pace, this.counts, this.#segmentBytes)
+    return new Store(this.#pace, this.counts, this.#segmentBytes, this.#pins)
   }
 
   get revision(): number {
@@ -158,14 +185,27 @@ export class KvMachine implements KvStateMachine {
   }
 
   apply(commands: readonly Command[]): readonly KvResult[] {
+    this.#beforeCommands()
     return commands.map((command) => {
       const outcome = this.#apply(command)
-      return 'type' in outcome ? outcome : finish(outcome)
+      const result = 'type' in outcome ? outcome : finish(outcome)
+      if (this.#watches.hasWork) finish(this.#watches.publishDelayed(this.#store.revision))
+      return result
     })
   }
 
+  #beforeCommands(): void {
+    this.disk?.checkWritable()
+    this.takeResultPins()()
+  }
+
+  /** Deferred pairs stay pinned until the next commands, or the end of the next checkpoint. */
+  takeResultPins(): Unpin {
+    return this.#returned.takePins()
+  }
+
   /** Applies the command, or returns the task that does. */
-  #apply(command: Command): KvResult | Task<KvResult> {
+  #apply(command: Command): KvResult | IoTask<KvResult> {
     if (command.data[0] === MIGRATION) return applyMigration(this.#migrating(command), command.data)
     const decoded = tryDecode(command.data)
     if (decoded === null) return failure('UNKNOWN_COMMAND')
@@ -174,15 +214,16 @@ export class KvMachine implements KvStateMachine {
     // put.
     const error =
       (this.#auth.enabled ? this.#authorize(decoded, command.data) : null) ??
-      errorByAlarm(this.#cluster, decoded)
+      errorByAlarm(this.#cluster, decoded) ??
+      (this.#store.revision >= MAX_REVISION && MAKES_REVISION.has(decoded.type) ? 'NO_SPACE' : null)
     if (error !== null) return this.#complete(failure(error))
     const outcome = this.#execute(decoded, command.index)
-    if ('type' in outcome) return this.#complete(outcome)
+    if ('type' in outcome && !this.#returned.areMissing) return this.#complete(outcome)
     // Compaction needs no isolation, since readable data does not change.
-    if (decoded.type === 'compact') return this.#completeTask(outcome)
-    return mayBeLarge(this.#store, decoded)
+    if ('type' in outcome || decoded.type === 'compact') return this.#completeTask(outcome)
+    return needsIsolation(this.#store, decoded)
       ? this.#completeTask(this.#isolate(outcome))
-      : this.#complete(finish(outcome))
+      : withoutPauses(this.#completeTask(outcome))
   }
 
   #migrating(command: Command): MigratingMachine {
@@ -197,22 +238,33 @@ export class KvMachine implements KvStateMachine {
     }
   }
 
-  *#completeTask(task: Task<KvResult>): Task<KvResult> {
-    return this.#complete(yield* task)
+  *#completeTask(outcome: KvResult | IoTask<KvResult>): IoTask<KvResult> {
+    const result = this.#complete('type' in outcome ? outcome : yield* outcome)
+    if (this.#returned.areMissing) yield* this.#returned.fetch()
+    return result
   }
 
-  /** Isolation: readers see the state before the command until it is complete. */
-  *#isolate(task: Task<KvResult>): Task<KvResult> {
+  /**
+   * Isolation: readers see the state before the command until it is complete, and for good if it
+   * fails, which stops the node.
+   */
+  *#isolate(task: IoTask<KvResult>): IoTask<KvResult> {
     const endIsolation = this.#reads.isolate()
     this.#store.leases.hide()
-    const result = yield* task
-    this.#store.commit()
-    // No other command is applied meanwhile, so a compaction cannot remove events before synced
-    // watchers get them.
-    yield* this.#watches.publishInBatches()
-    endIsolation()
-    this.#store.leases.show()
-    return result
+    let end = (): void => {}
+    this.commandInProgress = new Promise((resolve) => (end = resolve))
+    try {
+      const result = yield* task
+      yield* this.#returned.fetch()
+      this.#store.commit()
+      yield* this.#watches.publishInBatches()
+      endIsolation()
+      this.#store.leases.show()
+      return result
+    } finally {
+      this.commandInProgress = null
+      end()
+    }
   }
 
   /** Makes the changes of a command visible, and notifies watchers and observers. */
@@ -227,11 +279,11 @@ export class KvMachine implements KvStateMachine {
   }
 
   range(request: RangeRequest): RangeResult | KvFailure {
-    return this.#reads.range(request)
+    return finish(this.#reads.range(request, allPairs))
   }
 
   readTxn(request: TxnRequest): TxnResult | KvFailure {
-    return this.#reads.readTxn(request)
+    return finish(this.#reads.readTxn(request, allPairs))
   }
 
   hash(): number {
@@ -243,8 +295,9 @@ export class KvMachine implements KvStateMachine {
   }
 
   cooperative(loop: EventLoop): CooperativeKvStateMachine {
-    const scheduler = taskScheduler(loop)
-    return cooperative(
+    if (!this.#hasEventLoop) this.scheduler = taskScheduler(loop)
+    const { scheduler } = this
+    const face = cooperative(
       {
         ...this.#reads.tasks(scheduler),
         apply: (command) => this.#apply(command),
@@ -253,6 +306,37 @@ export class KvMachine implements KvStateMachine {
       },
       scheduler,
     )
+    return {
+      ...face,
+      apply: (commands) => {
+        this.#beforeCommands()
+        return face.apply(commands)
+      },
+      finishCompaction: () => this.finishCompaction(),
+    }
+  }
+
+  async finishCompaction(): Promise<void> {
+    await this.finishSweep()
+    await this.#reads.compactionHashes.computed()
+  }
+
+  /** Sweeps between commands until all that is compacted is marked as dead. */
+  async finishSweep({ scheduler = this.scheduler, signal }: Partial<Run> = {}): Promise<void> {
+    while (this.#store.isSweeping) {
+      await (this.commandInProgress ?? scheduler.run(pause()))
+      signal?.throwIfAborted()
+      await scheduler.run(this.#sweep(signal))
+    }
+  }
+
+  *#sweep(signal: AbortSignal | undefined): Task<void> {
+    for (
+      ;
+      this.#store.isSweeping && this.commandInProgress === null && signal?.aborted !== true;
+      yield
+    )
+      this.#store.sweepSome(SWEEPS_PER_BATCH)
   }
 
   members(): readonly MemberAttributes[] {
@@ -272,7 +356,7 @@ export class KvMachine implements KvStateMachine {
   }
 
   tidySome(): boolean {
-    return this.isWithinCommand || this.#store.tidySome()
+    return this.commandInProgress !== null || this.#store.tidySome()
   }
 
   leases(): readonly Lease[] {
@@ -303,13 +387,19 @@ export class KvMachine implements KvStateMachine {
     return this.#restore(chunks, synchronous)
   }
 
-  async #restore(chunks: AsyncIterable<Uint8Array>, scheduler: TaskScheduler): Promise<void> {
+  async #restore(chunks: AsyncIterable<Uint8Array>, scheduler: IoScheduler): Promise<void> {
     this.replaceState(await this.readState((store) => readSnapshot(chunks, store, scheduler)))
+  }
+
+  /** Expires all results, and cancels the hashes in the background. */
+  endReads(): void {
+    this.takeResultPins()()
+    this.#reads.expireAll()
   }
 
   /** Switches to another state, such as that of a snapshot. */
   replaceState({ store, cluster, auth }: KvState): void {
-    this.#reads.expireAll()
+    this.endReads()
     this.#store = store
     this.#cluster = takeTokens(cluster, auth)
     this.#auth = auth
@@ -359,14 +449,14 @@ export class KvMachine implements KvStateMachine {
     return accessOf(this.#auth, this.#store.leases, identity).command(command)
   }
 
-  #execute(command: KvCommand, index: number): KvResult | Task<KvResult> {
+  #execute(command: KvCommand, index: number): KvResult | IoTask<KvResult> {
     switch (command.type) {
       case 'put':
-        return this.#put(command.request)
+        return executePut(this.#store, command.request, this.#returned)
       case 'delete-range':
-        return deleteRange(this.#store, command.request)
+        return deleteRange(this.#store, command.request, this.#returned)
       case 'txn':
-        return executeTxn(this.#store, command.request)
+        return executeTxn(this.#store, command.request, this.#returned)
       case 'compact':
         return this.#compact(command.request)
       case 'publish-member':
@@ -401,35 +491,29 @@ export class KvMachine implements KvStateMachine {
     return { type: 'auth', token: outcome.token, revision: this.#store.revision }
   }
 
-  /** Checks the lease before the key, as etcd does; in a transaction, etcd checks the key first. */
-  #put(request: PutRequest): KvResult {
-    const code = checkLease(this.#store, request.lease) ?? errorOfPut(this.#store, request)
-    if (code === null) return put(this.#store, request)
-    if (code === 'KEY_NOT_FOUND') this.counts.ranges += 1
-    return failure(code)
-  }
-
   #changeAlarm(request: AlarmRequest): KvResult {
     const { cluster, changed } = changeAlarm(this.#cluster, request)
     this.#cluster = cluster
     return { type: 'alarm', changed, revision: this.#store.revision }
   }
 
-  #startNewCluster({ bumpRevision }: NewClusterRequest): KvResult {
-    if (!Number.isSafeInteger(this.#store.revision + bumpRevision))
-      return failure('FUTURE_REVISION')
+  *#startNewCluster({ bumpRevision }: NewClusterRequest): IoTask<KvResult> {
+    yield* this.#watches.publishDelayed(this.#store.revision)
+    if (this.#store.revision + bumpRevision > MAX_REVISION) return failure('FUTURE_REVISION')
     this.#cluster = EMPTY_CLUSTER
     this.#auth.tokens.clear()
     if (bumpRevision > 0) this.#store.skipAhead(bumpRevision)
     return { type: 'new-cluster', revision: this.#store.revision }
   }
 
-  *#compact({ revision }: CompactRequest): Task<KvResult> {
+  *#compact({ revision }: CompactRequest): IoTask<KvResult> {
     const store = this.#store
     if (revision <= store.compactRevision) return failure('COMPACTED')
     if (revision > store.revision) return failure('FUTURE_REVISION')
-    this.#reads.hashBeforeCompaction(revision)
-    yield* store.compact(revision)
+    yield* this.#watches.publishDelayed(revision)
+    yield* store.finishSweep()
+    this.#reads.beginCompaction(revision)
+    yield* store.sweepAtOnce()
     // etcd counts a range here: it reads a key to get the revision of its response.
     this.counts.ranges += 1
     return { type: 'compact', revision: store.revision }

@@ -6,7 +6,7 @@ import { inOrder } from '../engine/index/leases.ts'
 import { keyOf } from '../engine/key.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { type LeaseObserver, renewLeases } from '../lease/lease-commands.ts'
-import { forEach, type Task } from '../tasks/task.ts'
+import { forEach, type IoTask, type Task } from '../tasks/task.ts'
 import {
   decodeMigrationCommand,
   type LoggedReplay,
@@ -28,10 +28,10 @@ export interface MigratingMachine {
   cluster(): ClusterState
   setCluster(cluster: ClusterState): void
   /** Applies an encoded command as if it were an entry of its own. */
-  apply(command: Uint8Array): KvResult | Task<KvResult>
+  apply(command: Uint8Array): KvResult | IoTask<KvResult>
 }
 
-export function* applyMigration(machine: MigratingMachine, bytes: Uint8Array): Task<KvResult> {
+export function* applyMigration(machine: MigratingMachine, bytes: Uint8Array): IoTask<KvResult> {
   const command = decodeMigrationCommand(bytes)
   if (command === null) return failure('UNKNOWN_COMMAND')
   const migration = migrationOf({
@@ -52,7 +52,7 @@ function* transition(
   machine: MigratingMachine,
   before: Migration,
   { phase, epoch, revision, source, sourceUrls }: MigrationTransition,
-): Task<KvResult> {
+): IoTask<KvResult> {
   const { store, leaseObserver } = machine
   const isCurrent = epoch === before.epoch && (revision === 0 || revision === store.revision)
   if (!isCurrent) return resultOf(store, false)
@@ -79,7 +79,7 @@ function* replay(
   machine: MigratingMachine,
   migration: Migration,
   { granted, after, revisions, ended }: LoggedReplay,
-): Task<KvResult> {
+): IoTask<KvResult> {
   const { store } = machine
   const isDue =
     revisions.length === 0
@@ -123,7 +123,7 @@ function removeLease(
 }
 
 /** Parts wait in the replicated state, one character per byte, since a snapshot may fall between two. */
-function* addPart(machine: MigratingMachine, part: Part): Task<KvResult> {
+function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
   const id = MIGRATION_RECORDS.parts
   const name = `${part.checksum} ${part.count}`
   const waiting = machine.cluster().members.get(id)

@@ -30,7 +30,7 @@ export async function standInsOf({
   for (const file of withoutColumns) {
     const bytes = await unlessDamaged(() => file.read(0, file.blocksAt))
     for (const record of bytes === null ? [] : putsIn(bytes)) {
-      const { key, createRevision, version } = readPair(record, true)
+      const { key, createRevision, version } = readPair(record)
       const newest = orphans.get(keyOf(key))
       if (newest?.createRevision === createRevision && newest.version === version)
         found.set(keyOf(key), record)
@@ -84,7 +84,7 @@ export async function* mendedHistory(
 }
 
 function putOf(record: Uint8Array): KvChange {
-  return { kv: readPair(record, false), sub: readSub(record), isDeletion: false }
+  return { kv: readPair(record), sub: readSub(record), isDeletion: false }
 }
 
 /** What is unknown of its position is the earliest that is possible, so the next change is later. */

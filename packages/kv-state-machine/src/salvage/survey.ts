@@ -2,6 +2,7 @@
 import { type StateFiles, StorageError } from '@coracle/raft-core'
 import { type Checkpoint, decodeCheckpoint } from '../engine/checkpoint/checkpoint-file.ts'
 import { checkHeader, FILE_HEADER, readBlock } from '../engine/files/blocks.ts'
+import { Disk } from '../engine/files/disk.ts'
 import { StateDirectory } from '../engine/files/state-directory.ts'
 import { StoredFile } from '../engine/files/stored-file.ts'
 import { indexBlocks } from '../engine/index/index-file.ts'
@@ -39,7 +40,7 @@ export type Report = (damage: string) => void
 
 /** Null if there is no readable checkpoint. */
 export async function surveyState(files: StateFiles, report: Report): Promise<Survey | null> {
-  const disk = { files, onCorruption: (): void => {} }
+  const disk = new Disk(files)
   const checkpoint = await readCheckpoint(await new StateDirectory(disk).open(), report)
   if (checkpoint === null) return null
   const names = new Set(await files.names())

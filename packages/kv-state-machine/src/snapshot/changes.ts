@@ -1,25 +1,31 @@
-import { pause, type TaskScheduler } from '../tasks/task.ts'
-import type { KvChange } from './contents.ts'
+import { fetchRecords } from '../engine/log/fetch.ts'
+import { RecordList } from '../engine/log/record-list.ts'
+import { pairOfChange, readSub } from '../engine/log/record.ts'
 import type { HistoryView } from '../engine/mvcc/store.ts'
 import { removedBy } from '../engine/mvcc/superseded.ts'
+import { isLive } from '../engine/ref.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
+import { pause } from '../tasks/task.ts'
+import type { KvChange } from './contents.ts'
 
 const BATCH_BYTES = 128 * 1024
 
 /** The changes of a frozen view in order, without compacted ones. Yields between the batches. */
 export async function* changesOf(
   view: HistoryView,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
   const dead = await scheduler.run(removedBy(view.sweep, view.log))
   let changes: KvChange[] = []
   let bytes = 0
   for (const segment of view.log.segments) {
-    const loaded = await segment.load()
+    const list = new RecordList()
     const end = segment.slotFrom(view.log.end)
-    for (let slot = 0; slot < end; slot++) {
-      if (segment.isDead(slot) || dead.has(segment, slot)) continue
-      const kv = loaded.pair(slot, false)
-      changes.push({ kv, sub: loaded.sub(slot), isDeletion: segment.isTombstone(slot) })
+    for (let slot = 0; slot < end; slot++)
+      if (!segment.isDead(slot) && !dead.has(segment, slot)) list.add(segment, slot)
+    for (const [at, record] of (await scheduler.run(fetchRecords(list))).entries()) {
+      const kv = pairOfChange(record, list.main(at))
+      changes.push({ kv, sub: readSub(record), isDeletion: !isLive(list.ref(at)) })
       bytes += 32 + kv.key.length + kv.value.length
       if (bytes < BATCH_BYTES) continue
       yield changes

@@ -1,4 +1,5 @@
-import { type MaybePromise, type Task, type TaskScheduler, untilCancelled } from '../tasks/task.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
+import { type Cancellable, type IoTask, type MaybePromise, untilCancelled } from '../tasks/task.ts'
 import type { KvHash, RecentHash } from './hash.ts'
 
 /** The same number as in etcd. */
@@ -16,20 +17,19 @@ interface CompactionHash {
  * a revision (corruption check) that some have already compacted.
  */
 export class CompactionHashes {
-  readonly #scheduler: TaskScheduler
+  readonly #onError: (error: unknown) => void
   /** The oldest first. */
   #hashes: CompactionHash[] = []
 
-  constructor(scheduler: TaskScheduler) {
-    this.#scheduler = scheduler
+  /** A hash that fails is missing, as after a restart; `onError` gets the reason. */
+  constructor(onError: (error: unknown) => void) {
+    this.#onError = onError
   }
 
   /** Computes the hash in the background. */
-  add(revision: number, task: Task<KvHash | RecentHash>): void {
+  add(revision: number, task: IoTask<KvHash | RecentHash>, scheduler: IoScheduler): void {
     const entry = { revision, cancelled: false }
-    const running = this.#scheduler.run(untilCancelled(task, entry))
-    // Rejects only if it is evicted.
-    const hash = running instanceof Promise ? running.catch(() => null) : running
+    const hash = scheduler.run(this.#compute(task, entry))
     this.#hashes.push(Object.assign(entry, { hash }))
     if (this.#hashes.length > MAX_HASHES) this.#evict(1)
   }
@@ -38,8 +38,22 @@ export class CompactionHashes {
     return this.#hashes.find((entry) => entry.revision === revision)?.hash ?? null
   }
 
+  /** Resolves when the hashes are computed, and no longer pin compacted records. */
+  async computed(): Promise<void> {
+    for (const { hash } of this.#hashes.slice()) await hash
+  }
+
   clear(): void {
     this.#evict(this.#hashes.length)
+  }
+
+  *#compute<Hash>(task: IoTask<Hash>, entry: Cancellable): IoTask<Hash | null> {
+    try {
+      return yield* untilCancelled(task, entry)
+    } catch (error) {
+      if (!entry.cancelled) this.#onError(error)
+      return null
+    }
   }
 
   #evict(count: number): void {

@@ -31,4 +31,9 @@ export interface KvContents {
    * bytes, and copy those that you keep.
    */
   changes(): AsyncIterable<readonly KvChange[]>
+  /**
+   * Unpins the files of these contents; `changes` must not be called afterwards. Without this call,
+   * the files stay until the contents are garbage.
+   */
+  close?(): void
 }

@@ -3,7 +3,7 @@ import type { AuthState } from '../commands/auth-types.ts'
 import type { StateCodec } from '../engine/checkpoint/state-codec.ts'
 import { inOrder } from '../engine/index/leases.ts'
 import type { StoreView } from '../engine/mvcc/store.ts'
-import type { TaskScheduler } from '../tasks/task.ts'
+import type { IoScheduler } from '../tasks/scheduler.ts'
 import { changesOf } from './changes.ts'
 import type { KvContents } from './contents.ts'
 import { type KvState, readSnapshot, writeSnapshot } from './snapshot-codec.ts'
@@ -21,7 +21,7 @@ export function freezeState({ store, cluster, auth }: KvState): FrozenState {
 
 export function contentsOf(
   { view, cluster, auth }: FrozenState,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): KvContents {
   return {
     revision: view.revision,
@@ -34,10 +34,7 @@ export function contentsOf(
 }
 
 /** The chunks of a snapshot. */
-export function encodeState(
-  state: FrozenState,
-  scheduler: TaskScheduler,
-): AsyncIterable<Uint8Array> {
+export function encodeState(state: FrozenState, scheduler: IoScheduler): AsyncIterable<Uint8Array> {
   const { cluster, view } = state
   const { renewals } = view.leases
   return writeSnapshot(contentsOf(state, scheduler), { cluster, renewals }, scheduler)

@@ -1,14 +1,17 @@
-import type { AuthState } from '../commands/auth-types.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
 import { combineCrc32c, crc32c } from '../bytes/crc32c.ts'
-import { inOrder } from '../engine/index/leases.ts'
-import { mapped, type Task, waitFor } from '../tasks/task.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { AuthState } from '../commands/auth-types.ts'
 import type { Lease } from '../commands/types.ts'
+import { inOrder } from '../engine/index/leases.ts'
 import { endOfRevision, segmentIndex } from '../engine/log/change-log.ts'
-import type { Sequence } from '../engine/ref.ts'
+import { fetchRecords } from '../engine/log/fetch.ts'
+import { RecordList } from '../engine/log/record-list.ts'
+import { encodedPair, readSub } from '../engine/log/record.ts'
 import type { Segment } from '../engine/log/segment.ts'
 import type { HistoryView, StoreView } from '../engine/mvcc/store.ts'
 import { removedBy } from '../engine/mvcc/superseded.ts'
+import type { Sequence } from '../engine/ref.ts'
+import { type IoTask, mapped, type Task } from '../tasks/task.ts'
 
 /** The result of etcd's HashKV. Members with equal data have equal values in all four numbers. */
 export interface KvHash {
@@ -33,7 +36,7 @@ const TOMBSTONE = 0x74
  * compaction kept, those no longer visible at the hashed revision. Revision 0 means the latest; a
  * negative one includes nothing.
  */
-export function* hashChanges(view: HistoryView, revision: number): Task<KvHash> {
+export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash> {
   const { compactRevision } = view
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
@@ -55,7 +58,10 @@ export interface RecentHash extends Omit<KvHash, 'type' | 'revision'> {
 }
 
 /** Takes time in proportion to the changes since the last compaction. */
-export function* hashRecentChanges(view: HistoryView, revision: number): Task<RecentHash | KvHash> {
+export function* hashRecentChanges(
+  view: HistoryView,
+  revision: number,
+): IoTask<RecentHash | KvHash> {
   const { log, compactRevision } = view
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
   // Later changes cannot have created more keys than there are of them.
@@ -66,7 +72,7 @@ export function* hashRecentChanges(view: HistoryView, revision: number): Task<Re
 }
 
 /** Adds the versions that have survived. Null if a later compaction may have removed some. */
-export function* completeHash(recent: RecentHash, view: HistoryView): Task<KvHash | null> {
+export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvHash | null> {
   const { compactRevision, hashRevision } = recent
   if (view.compactRevision !== hashRevision) return null
   const survivors = yield* hashLog(view, { to: endOfRevision(view.log, compactRevision) })
@@ -105,7 +111,7 @@ interface Hashed {
 function* hashLog(
   { log, sweep, compactRevision }: HistoryView,
   { from = 0, to, isExcluded, continued = BUCKET_HASH }: Hashed,
-): Task<{ readonly hash: number; readonly bytes: number }> {
+): IoTask<{ readonly hash: number; readonly bytes: number }> {
   const unswept = yield* removedBy(sweep, log)
   const revisionKey = new RevisionKey()
   let hash = continued
@@ -113,13 +119,16 @@ function* hashLog(
   for (const segment of log.segments.slice(Math.max(segmentIndex(log.firsts, from), 0))) {
     const end = segment.slotFrom(to)
     if (end === 0) break
-    const loaded = yield* loadedSegment(segment)
+    const list = new RecordList()
     for (let slot = segment.slotFrom(from); slot < end; slot++) {
       if (segment.isDead(slot) || unswept.has(segment, slot) || isExcluded?.(segment, slot))
         continue
       if (segment.isTombstone(slot) && segment.main(slot) === compactRevision) continue
-      const key = revisionKey.of(loaded, slot)
-      const pair = loaded.encodedPair(slot)
+      list.add(segment, slot)
+    }
+    for (const [at, record] of (yield* fetchRecords(list)).entries()) {
+      const key = revisionKey.of(segment, list.slot(at), readSub(record))
+      const pair = encodedPair(record)
       hash = crc32c(pair, crc32c(key, hash))
       bytes += key.length + pair.length
     }
@@ -128,18 +137,12 @@ function* hashLog(
   return { hash, bytes }
 }
 
-/** Reads a segment whose records are only in a file. */
-function* loadedSegment(segment: Segment): Task<Segment> {
-  if (segment.records.isInMemory) return segment
-  let loaded: Segment | null = null
-  yield* waitFor(async () => {
-    loaded = await segment.load()
-  })
-  return loaded ?? segment.loaded()
-}
-
 /** A hash of all readable data, and of the rest of the replicated state. */
-export function* hashStore(view: StoreView, cluster: ClusterState, auth: AuthState): Task<number> {
+export function* hashStore(
+  view: StoreView,
+  cluster: ClusterState,
+  auth: AuthState,
+): IoTask<number> {
   const { revision, compactRevision } = view
   const { hash } = yield* hashLog(view, { to: endOfRevision(view.log, revision) })
   const { renewals } = view.leases
@@ -192,11 +195,11 @@ class RevisionKey {
     this.#bytes[17] = TOMBSTONE
   }
 
-  of(segment: Segment, slot: number): Uint8Array {
+  of(segment: Segment, slot: number, sub: number): Uint8Array {
     const main = segment.main(slot)
     this.#view.setUint32(0, Math.floor(main / 2 ** 32))
     this.#view.setUint32(4, main)
-    this.#view.setUint32(13, segment.sub(slot))
+    this.#view.setUint32(13, sub)
     return segment.isTombstone(slot) ? this.#bytes : this.#ofPut
   }
 }

@@ -1,14 +1,9 @@
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { authBlocks, loadAuthBlock } from '../auth/auth-snapshot.ts'
 import { AuthStore, loadAuth } from '../auth/auth-store.ts'
-import { byMember, type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
-import type { KvChange, KvContents } from './contents.ts'
-import { keyOf } from '../engine/key.ts'
-import type { Change } from '../engine/log/record.ts'
-import type { Store } from '../engine/mvcc/store.ts'
-import { pause, synchronous, type Task, type TaskScheduler } from '../tasks/task.ts'
-import type { Alarm, Lease } from '../commands/types.ts'
 import { ByteQueue } from '../bytes/byte-queue.ts'
+import { crc32c } from '../bytes/crc32c.ts'
+import { byMember, type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
 import {
   readAlarm,
   readLease,
@@ -17,8 +12,14 @@ import {
   writeLease,
   writeMember,
 } from '../commands/command-codec.ts'
+import type { Alarm, Lease } from '../commands/types.ts'
+import { keyOf } from '../engine/key.ts'
+import type { Change } from '../engine/log/record.ts'
+import type { Store } from '../engine/mvcc/store.ts'
 import { NO_MIGRATION, withMigration } from '../migration/migration-state.ts'
-import { crc32c } from '../bytes/crc32c.ts'
+import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
+import { pause, type Task } from '../tasks/task.ts'
+import type { KvChange, KvContents } from './contents.ts'
 
 /**
  * `CKVS` and the format version. Version 2 has no cluster state except members, and version 3 has
@@ -128,7 +129,7 @@ class ChangeOrder {
 export async function* writeSnapshot(
   contents: KvContents,
   { cluster, renewals }: MemberState,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield HEADER.slice()
   const state = new BlockWriter(STATE_BLOCK, crc32c(HEADER))
@@ -186,7 +187,7 @@ export async function* writeSnapshot(
 export async function readSnapshot(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   store: Store,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): Promise<KvState> {
   const loader = new Loader(store)
   for await (const chunk of chunks) await scheduler.run(loader.take(chunk))

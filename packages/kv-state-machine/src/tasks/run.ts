@@ -1,8 +1,9 @@
-import { pause, type TaskScheduler } from './task.ts'
+import type { IoScheduler } from './scheduler.ts'
+import { pause } from './task.ts'
 
 /** How a call runs: its pace, and when it should end. */
 export interface Run {
-  readonly scheduler: TaskScheduler
+  readonly scheduler: IoScheduler
   readonly signal: AbortSignal
 }
 

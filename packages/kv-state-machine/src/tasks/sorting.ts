@@ -33,3 +33,23 @@ export function* sortedIndexes(
   }
   return from
 }
+
+/** Up to this many indexes are found by insertion, in one pass. */
+const MAX_INSERTED = 16
+
+/** The first `limit` of {@link sortedIndexes}. */
+export function* leastIndexes(
+  { length, limit }: { readonly length: number; readonly limit: number },
+  compare: (a: number, b: number) => number,
+): Task<ArrayLike<number>> {
+  if (limit > MAX_INSERTED) return (yield* sortedIndexes(length, compare)).subarray(0, limit)
+  const least: number[] = []
+  for (let index = 0; index < length; index++) {
+    if (index % BATCH_SIZE === BATCH_SIZE - 1) yield
+    let at = least.length
+    for (; at > 0 && compare(index, least[at - 1] as number) < 0; at--)
+      if (at < limit) least[at] = least[at - 1] as number
+    if (at < limit) least[at] = index
+  }
+  return least
+}

@@ -9,44 +9,69 @@ export type Task<Result> = Generator<void, Result, void>
 /** A task that finishes in its first batch has a synchronous result. */
 export type MaybePromise<Result> = Result | Promise<Result>
 
-/** A task waits for a disk. */
-class Wait {
-  readonly start: () => MaybePromise<void>
+/** A task that may also wait for a disk. Whoever runs it decides whether that blocks. */
+export type IoTask<Result> = Generator<Wait | void, Result, void>
 
-  constructor(start: () => MaybePromise<void>) {
-    this.start = start
-  }
-}
+/** Starts what a task waits for. Returns a promise if that takes long. Never throws or rejects. */
+export type Wait = () => MaybePromise<void>
 
 /**
  * Lets the caller call `start`, and wait for it if it takes long. A caller that cannot wait does not
- * call it: then the task must read synchronously.
+ * call it: then the task must read synchronously. An error of `start` is thrown in the task, so that
+ * it releases what it holds.
  */
-export function* waitFor(start: () => MaybePromise<void>): Task<void> {
-  // The released type of a task says that it yields nothing.
-  yield new Wait(start) as unknown as undefined
+export function* waitFor(start: () => MaybePromise<void>): IoTask<void> {
+  const errors: unknown[] = []
+  const fail = (error: unknown): void => {
+    errors.push(error)
+  }
+  yield () => {
+    try {
+      const started = start()
+      return started instanceof Promise ? started.catch(fail) : started
+    } catch (error) {
+      return fail(error)
+    }
+  }
+  if (errors.length > 0) throw errors[0]
 }
 
 /** The end of a task, or what it waits for; null if only its batch has ended. */
 export type Pause<Result> = { readonly result: Result } | Promise<void> | null
 
 /** Runs the next batch of a task. */
-export function runBatch<Result>(task: Task<Result>): Pause<Result> {
+export function runBatch<Result>(task: IoTask<Result>): Pause<Result> {
   for (;;) {
     const step = task.next()
     if (step.done === true) return { result: step.value }
-    const wait: unknown = step.value
-    if (!(wait instanceof Wait)) return null
-    const started = wait.start()
+    if (step.value === undefined) return null
+    const started = step.value()
     if (started instanceof Promise) return started
   }
 }
 
 /** Runs a task to completion without interruption. */
-export function finish<Result>(task: Task<Result>): Result {
+export function finish<Result>(task: IoTask<Result>): Result {
   for (;;) {
     const step = task.next()
     if (step.done === true) return step.value
+  }
+}
+
+/** Runs a task only if it ends in its first batch, without a disk. Otherwise ends it and returns null. */
+export function tryAtOnce<Result extends object>(task: IoTask<Result | null>): Result | null {
+  const step = task.next()
+  if (step.done === true) return step.value
+  task.return(null)
+  return null
+}
+
+/** The same task in one batch: it is interrupted only while it waits for a disk. */
+export function* withoutPauses<Result>(task: IoTask<Result>): IoTask<Result> {
+  for (;;) {
+    const step = task.next()
+    if (step.done === true) return step.value
+    if (step.value !== undefined) yield step.value
   }
 }
 
@@ -63,10 +88,10 @@ export function* forEach<Item>(
 
 export function* mapped<Item, Result>(
   items: ArrayLike<Item>,
-  map: (item: Item) => Result,
+  map: (item: Item, at: number) => Result,
 ): Task<Result[]> {
   const results: Result[] = []
-  yield* forEach(items, (item) => results.push(map(item)))
+  yield* forEach(items, (item, at) => results.push(map(item, at)))
   return results
 }
 
@@ -84,12 +109,17 @@ export function* filtered<Item>(
 /** Cancels a task: once `cancelled` is true, the task ends and rejects. */
 export interface Cancellable {
   readonly cancelled: boolean
+  /**
+   * Calls `listener` once, when the caller no longer reads the result. If this is given, the files of
+   * a long result stay pinned until then.
+   */
+  onceOver?(listener: () => void): void
 }
 
 export function* untilCancelled<Result>(
-  task: Task<Result>,
+  task: IoTask<Result>,
   cancellable: Cancellable,
-): Task<Result> {
+): IoTask<Result> {
   try {
     for (;;) {
       const step = task.next()
@@ -106,89 +136,4 @@ export function* untilCancelled<Result>(
 /** A task that only yields once to other events. */
 export function* pause(): Task<void> {
   yield
-}
-
-/** Runs tasks round-robin on an event loop. */
-export interface TaskScheduler {
-  /**
-   * Returns the result synchronously if the task finishes in its first batch. Rejects with the
-   * error of the task.
-   */
-  run<Result>(task: Task<Result>): MaybePromise<Result>
-}
-
-/** The part of raft-core's environment that schedules callbacks. */
-export interface EventLoop {
-  /** Runs `turn` once, after the events that are already queued. */
-  schedule(turn: () => void): void
-  /** In milliseconds. */
-  now(): number
-}
-
-/** Time slice of a turn: it ends after the batch that exceeds it, */
-const TURN_MS = 1
-/** or after this many batches, because in a simulation no time passes during execution. */
-const BATCHES_PER_TURN = 50
-
-/** Runs every task to completion, for callers without an event loop to share. */
-export const synchronous: TaskScheduler = { run: finish }
-
-export function taskScheduler(loop: EventLoop): TaskScheduler {
-  /** Queued tasks: each call runs one batch and returns whether more remain. */
-  const waiting: (() => boolean)[] = []
-  let isTurnScheduled = false
-  const scheduleTurn = (): void => {
-    if (isTurnScheduled || waiting.length === 0) return
-    isTurnScheduled = true
-    loop.schedule(runTurn)
-  }
-  const runTurn = (): void => {
-    isTurnScheduled = false
-    const first = waiting.shift()
-    if (first === undefined) return
-    const end = loop.now() + TURN_MS
-    let hasMore = true
-    for (let left = BATCHES_PER_TURN; hasMore && left > 0; left--) {
-      hasMore = first()
-      if (loop.now() >= end) break
-    }
-    if (hasMore) waiting.push(first)
-    scheduleTurn()
-  }
-  return {
-    run<Result>(task: Task<Result>) {
-      const first = runBatch(task)
-      if (first !== null && 'result' in first) return first.result
-      return new Promise<Result>((resolve, reject) => {
-        const enqueue = (): void => {
-          waiting.push(next)
-          scheduleTurn()
-        }
-        // The error is thrown where the task waits, so that it releases what it holds.
-        const fail = (error: unknown): void => {
-          try {
-            task.throw(error)
-          } catch (thrown) {
-            reject(thrown)
-          }
-        }
-        const next = (): boolean => {
-          try {
-            return goOn(runBatch(task))
-          } catch (error) {
-            reject(error)
-            return false
-          }
-        }
-        /** Returns whether the task stays in the queue. */
-        const goOn = (end: Pause<Result>): boolean => {
-          if (end === null) return true
-          if ('result' in end) resolve(end.result)
-          else end.then(enqueue, fail)
-          return false
-        }
-        if (goOn(first)) enqueue()
-      })
-    },
-  }
 }

@@ -59,6 +59,15 @@ export class IntervalIndex<Member extends object> {
     if (members !== undefined) visitAll(members, visit)
     stab(this.#root, key, visit)
   }
+
+  /** Whether any member's key or interval contains `key`. */
+  covers(key: Key): boolean {
+    if (this.#singles.has(key)) return true
+    let node = this.#root
+    while (node !== null && !(node.from <= key && isBelow(key, node.to)))
+      node = node.left !== null && isBelow(key, node.left.furthest) ? node.left : node.right
+    return node !== null
+  }
 }
 
 function stab<Member extends object>(

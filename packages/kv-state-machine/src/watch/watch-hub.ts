@@ -1,12 +1,13 @@
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { forEachChange } from '../engine/log/change-log.ts'
-import { eventOf, isWithin, visitChanges } from './history.ts'
-import type { Sequence } from '../engine/ref.ts'
-import type { Segment } from '../engine/log/segment.ts'
+import { FETCH_BYTES } from '../engine/log/record-list.ts'
 import type { Store } from '../engine/mvcc/store.ts'
-import type { Task } from '../tasks/task.ts'
+import type { Sequence } from '../engine/ref.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import { finish, type IoTask, type Task } from '../tasks/task.ts'
+import { eventOf, fetchChanges, type FetchedChange, planAll } from './history.ts'
 import { IntervalIndex } from './interval-index.ts'
+import { type Published, Replay, type ReplayPace } from './replay.ts'
 import { RoundRobin } from './round-robin.ts'
+import { Turns, type TurnWork } from './turns.ts'
 import type {
   WatchBatch,
   WatchCounts,
@@ -16,37 +17,29 @@ import type {
 } from './watch.ts'
 import { type Hub, Stream, type Watch } from './watcher.ts'
 
-/** The pace at which watchers that are behind read the history. */
-export interface ReplayPace {
-  /** Changes read in one turn of the event loop, by all watchers together. */
-  readonly changesPerTurn: number
-  /** Size of keys and values in one batch. A larger revision gets a batch of its own. */
-  readonly batchBytes: number
-}
-
-/** The maximum number of revisions in a batch, as in etcd. */
-const BATCH_REVISIONS = 1000
-/** Fixed cost of a read, in changes, so that a turn also ends if many watchers find nothing. */
-const READ_COST = 8
-
 /**
  * Fans out events to all watchers of one state machine. Synced watchers are found in the interval
- * tree when a revision is published, while its command is applied. Only after {@link replaceStore}
- * does publishing lag behind the store, and catches up in turns.
+ * tree when a revision is published, while its command is applied. Publishing lags behind the store
+ * only after {@link replaceStore}, or while it waits for a slow disk, and catches up in turns.
  *
  * A revision may contain a million changes, so its events are collected in batches and delivered
  * when they are complete. The same applies to reading from the history.
  *
  * A watcher is *behind* (etcd: unsynced) if it needs revisions that were already published: it
- * reads the history on its own, from `next` on. All other watchers have received everything
+ * gets them from {@link Replay}, from `next` on. All other watchers have received everything
  * published.
  */
-export class WatchHub implements Hub {
+export class WatchHub implements Hub, Published, TurnWork {
   readonly #pace: ReplayPace
   readonly #index = new IntervalIndex<Watch>()
   readonly #streams = new RoundRobin<Stream>()
-  /** Streams with watchers that are behind, unless paused. */
-  readonly #ready = new RoundRobin<Stream>()
+  /** The watchers that want previous pairs. */
+  readonly #withPrevKv = new IntervalIndex<Watch>()
+  readonly #replay: Replay
+  readonly #replaying: Turns
+  readonly #publishing: Turns
+  /** That of the stream which had the last turn. It outlives its stream. */
+  #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
   /** The last published revision. */
   #published: number
@@ -58,14 +51,11 @@ export class WatchHub implements Hub {
   #compacted: number
   /** Streams with events of the revision being collected. */
   readonly #matched: Stream[] = []
-  /**
-   * The watcher in the middle of a revision: only one at a time, because its events are buffered.
-   */
-  #reading: Reading | null = null
+  /** Increased when a window that is being fetched can no longer be published. */
+  #epoch = 0
+  /** Publishing lags because it had to wait for the disk. */
+  #isDelayed = false
   #isPublishing = false
-  /** A command is being published in batches, and not visible to readers yet. */
-  #isPublishingInBatches = false
-  #isTurnScheduled = false
 
   constructor(store: Store, pace: ReplayPace) {
     this.#store = store
@@ -74,11 +64,35 @@ export class WatchHub implements Hub {
     this.#collecting = store.revision
     this.#position = store.end
     this.#compacted = store.compactRevision
+    const schedule = (turn: () => void): void => {
+      this.#schedule = this.#streams.next()?.schedule ?? this.#schedule
+      this.#schedule(turn)
+    }
+    this.#replay = new Replay(this, pace)
+    this.#replaying = new Turns(this.#replay, schedule)
+    this.#publishing = new Turns(this, schedule)
+  }
+
+  get store(): Store {
+    return this.#store
+  }
+
+  get published(): number {
+    return this.#published
+  }
+
+  get isWithinRevision(): boolean {
+    return this.#collecting !== this.#published
+  }
+
+  get hasWork(): boolean {
+    return this.#published < this.#store.revision
   }
 
   openStream(options: WatchStreamOptions): WatchStream {
     const stream = new Stream(this, options.schedule)
     this.#streams.add(stream)
+    this.#schedule = options.schedule
     return stream
   }
 
@@ -95,69 +109,75 @@ export class WatchHub implements Hub {
 
   /** Publishes the changes of the last command. Called after each command. */
   publish(): void {
-    const { revision } = this.#store
-    if (revision === this.#published) return
-    const isNext = revision === this.#published + 1
+    if (!this.hasWork) return
     if (this.#index.size === 0) this.#skip()
-    else if (isNext && this.#collecting === this.#published) this.#publishBatch(Infinity)
-    else this.#scheduleTurn()
+    else finish(this.publishInBatches())
   }
 
-  /** Publishes a command with many changes in batches. */
+  /** Publishes the last command, until that is done or has to wait for the disk. */
   *publishInBatches(): Task<void> {
-    const { revision } = this.#store
-    if (this.#index.size === 0 || revision !== this.#published + 1) return
-    this.#isPublishingInBatches = true
-    for (;;) {
-      this.#publishBatch(BATCH_SIZE)
-      if (this.#published === revision) break
+    if (this.#index.size === 0) return
+    const turns = this.#publishing
+    if (this.#store.revision === this.#published + 1) {
+      // The command is not visible to readers yet, so no turn may deliver it.
+      turns.isSuspended = true
+      while (turns.isRunnable) {
+        turns.step()
+        if (turns.isRunnable && this.hasWork) yield
+      }
+      turns.isSuspended = false
+      this.#isDelayed = this.hasWork
+    }
+    turns.wake()
+  }
+
+  /** Publishes what the disk has delayed up to a revision, so that synced watchers do not lose it. */
+  *publishDelayed(revision: number): IoTask<void> {
+    while (this.#isDelayed && this.#published < revision) {
+      yield* this.start()
       yield
     }
-    this.#isPublishingInBatches = false
-    this.#scheduleTurn()
   }
 
   /** Switches to a restored store, whose history agrees with the old one where both have it. */
   replaceStore(store: Store): void {
     const published = this.#published
     this.#discardCollected()
-    this.#reading = null
+    this.#isDelayed = false
     this.#store = store
     if (this.#index.size === 0) return this.#skip()
     // Events that were already delivered are not repeated when the restored store reaches them
     // again.
     if (store.revision < published) this.#rewind(published)
     this.#restartCollecting()
-    this.#scheduleTurn()
+    this.#publishing.wake()
+    this.#replaying.wake()
   }
 
   add(watch: Watch): void {
-    if (this.#index.size === 0 && !this.#isPublishingInBatches) this.#skip()
-    const seen = this.#isPublishingInBatches ? this.#published : this.#store.revision
+    if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
+    const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
+    if (watch.prevKv) this.#withPrevKv.add(watch.bounds, watch)
+    // The window in progress may lack the previous pairs of its keys.
+    if (watch.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
     // Otherwise it would receive only the rest of the revision being collected.
     if (watch.next <= this.#collecting) watch.fallBehind(watch.next)
   }
 
   remove(watch: Watch): void {
     this.#index.remove(watch.bounds, watch)
-    if (this.#reading?.watch === watch) this.#reading = null
+    if (watch.prevKv) this.#withPrevKv.remove(watch.bounds, watch)
   }
 
   removeStream(stream: Stream): void {
     this.#streams.delete(stream)
-    this.#ready.delete(stream)
   }
 
   refresh(stream: Stream): void {
-    if (stream.isPaused || stream.behind.size === 0) {
-      this.#ready.delete(stream)
-      if (this.#reading?.watch.stream === stream) this.#reading = null
-      return
-    }
-    this.#ready.add(stream)
-    this.#scheduleTurn()
+    this.#replay.refresh(stream)
+    this.#replaying.wake()
   }
 
   #skip(): void {
@@ -175,6 +195,7 @@ export class WatchHub implements Hub {
   }
 
   #discardCollected(): void {
+    this.#epoch += 1
     for (const stream of this.#matched)
       for (let watch = stream.takeMatches(); watch !== null; watch = watch.takeNextMatch())
         watch.collected = null
@@ -191,47 +212,53 @@ export class WatchHub implements Hub {
     }
   }
 
-  /**
-   * Collects events, and delivers each revision when it is complete. Stops at the limit, possibly
-   * within a revision, and returns the cost.
-   */
-  #publishBatch(limit: number): number {
-    const { compactRevision } = this.#store
-    if (this.#published + 1 < compactRevision) {
-      this.#skipCompacted()
-      return 0
-    }
+  /** Publishes the next window: collects events, and delivers each revision when it is complete. */
+  *start(): IoTask<void> {
+    const store = this.#store
+    const { compactRevision, revision } = store
+    if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
     // Compaction removes prevKv: a revision must have it in all events or in none.
     if (compactRevision !== this.#compacted) this.#restartCollecting()
+    const epoch = this.#epoch
+    let from = this.#position
+    const isValid = (): boolean =>
+      this.#epoch === epoch && this.#position === from && store.compactRevision === compactRevision
+    const maxChanges = Math.min(BATCH_SIZE, this.#pace.changesPerTurn)
+    const window = planAll(store, { from, to: store.end, maxChanges, maxBytes: FETCH_BYTES })
+    let changes: FetchedChange[]
+    try {
+      changes = yield* fetchChanges(
+        store,
+        window,
+        (key) => isValid() && this.#withPrevKv.covers(key),
+      )
+    } catch {
+      // The watchers that need the record meet the error again, and only they fail.
+      if (isValid()) this.#leaveToReplay()
+      return
+    }
     let cost = 0
-    let isWhole = true
-    forEachChange(
-      this.#store.log,
-      { from: this.#position, to: this.#store.end },
-      (segment, slot) => {
-        if (cost >= limit) {
-          isWhole = false
-          return false
-        }
-        const main = segment.main(slot)
-        if (main !== this.#collecting) {
-          this.#deliver(this.#collecting)
-          this.#collecting = main
-        }
-        this.#position = segment.sequenceAt(slot) + 1
-        cost += Math.max(this.#collect(segment, slot), 1)
-        return true
-      },
-    )
-    if (isWhole) this.#deliver(this.#store.revision)
-    return cost
+    for (const change of changes) {
+      if (cost >= maxChanges) {
+        yield
+        cost = 0
+      }
+      if (isValid() && change.main !== this.#collecting) this.#deliver(this.#collecting)
+      if (!isValid()) return
+      this.#collecting = change.main
+      this.#position = from = change.sequence + 1
+      cost += Math.max(this.#collect(change), 1)
+    }
+    if (!window.isCut) this.#deliver(revision)
+    else if (from >= store.endOfRevision(this.#collecting)) this.#deliver(this.#collecting)
+    this.#replaying.wake()
   }
 
   /**
-   * Unpublished revisions were compacted. Watchers that need them are cancelled when they try to
-   * read.
+   * Unpublished revisions were compacted, or cannot be read. Watchers that need them are cancelled
+   * when they try to read.
    */
-  #skipCompacted(): void {
+  #leaveToReplay(): void {
     const next = this.#published + 1
     this.#skip()
     for (const stream of this.#streams) {
@@ -240,24 +267,24 @@ export class WatchHub implements Hub {
         watch.fallBehind(Math.max(watch.next, next))
       }
     }
+    this.#replaying.wake()
   }
 
   /** Collects the event of a change for its watchers, and returns their number. */
-  #collect(segment: Segment, slot: number): number {
+  #collect(change: FetchedChange): number {
     let count = 0
-    const main = segment.main(slot)
-    const isDelete = segment.isTombstone(slot)
+    const { key, main, isDelete } = change
     // Created on demand, and shared by all watchers.
     let bare: WatchEvent[] | null = null
     let full: WatchEvent[] | null = null
-    this.#index.forEach(segment.key(slot), (watch) => {
+    this.#index.forEach(key, (watch) => {
       if (watch.isBehind || main < watch.next || watch.excludes(isDelete)) return
       const { stream } = watch
       if (stream.isPaused) return watch.fallBehind(main)
       count += 1
       const events = watch.prevKv
-        ? (full ??= [eventOf(this.#store, { segment, slot }, true)])
-        : (bare ??= [eventOf(this.#store, { segment, slot }, false)])
+        ? (full ??= [eventOf(change, true)])
+        : (bare ??= [eventOf(change, false)])
       if (watch.collected === null) {
         if (stream.firstMatch === null) this.#matched.push(stream)
         stream.match(watch)
@@ -293,97 +320,6 @@ export class WatchHub implements Hub {
     this.#isPublishing = false
     this.#matched.length = 0
   }
-
-  #scheduleTurn(): void {
-    const isIdle = this.#ready.size === 0 && this.#published === this.#store.revision
-    if (this.#isTurnScheduled || isIdle) return
-    const stream = this.#streams.next()
-    if (stream === undefined) return
-    this.#isTurnScheduled = true
-    stream.schedule(() => this.#runTurn())
-  }
-
-  /**
-   * Schedules streams round-robin, and the watchers within each stream, so that none waits for the
-   * whole history of another.
-   */
-  #runTurn(): void {
-    this.#isTurnScheduled = false
-    if (this.#isPublishingInBatches) return
-    let left = this.#pace.changesPerTurn
-    if (this.#published < this.#store.revision) left -= this.#publishBatch(left)
-    while (left > 0) {
-      const reader = this.#reading?.watch
-      const stream = reader?.stream ?? this.#ready.next()
-      if (stream === undefined) break
-      const watch = reader ?? stream.behind.next()
-      if (watch !== undefined) left -= READ_COST + this.#replay(watch, left)
-      this.refresh(stream)
-    }
-    this.#scheduleTurn()
-  }
-
-  /** Reads a part of the history for a watcher. Returns the number of changes read. */
-  #replay(watch: Watch, limit: number): number {
-    const { compactRevision } = this.#store
-    if (watch.next < compactRevision) {
-      this.#reading = null
-      watch.cancel()
-      watch.sink.compacted(compactRevision)
-      return 0
-    }
-    const reading =
-      this.#reading?.compactRevision === compactRevision ? this.#reading : this.#startReading(watch)
-    const { revision, cost } = this.#readBatch(reading, limit)
-    this.#reading = revision === null ? reading : null
-    if (revision === null) return cost
-    const { events } = reading
-    watch.next = revision + 1
-    if (revision === this.#published) watch.catchUp()
-    if (events.length > 0) watch.sink.events({ revision, events })
-    return cost
-  }
-
-  #startReading(watch: Watch): Reading {
-    const { compactRevision } = this.#store
-    const position = this.#store.endOfRevision(watch.next - 1)
-    return { watch, compactRevision, position, current: 0, events: [], bytes: 0, revisions: 0 }
-  }
-
-  #readBatch(reading: Reading, limit: number): ReadProgress {
-    const { watch, position: from } = reading
-    const { bounds, prevKv } = watch
-    const store = this.#store
-    const { events } = reading
-    const isRest = reading.current > 0
-    let revision: number | null = this.#published
-    let cost = 0
-    visitChanges(store, { bounds, from, to: this.#position }, (segment, slot) => {
-      const main = segment.main(slot)
-      if (main !== reading.current) {
-        const isFull =
-          reading.bytes >= this.#pace.batchBytes || reading.revisions >= BATCH_REVISIONS
-        if (cost >= limit || isFull || isRest) {
-          revision = main - 1
-          return false
-        }
-        reading.current = main
-      } else if (cost >= limit) {
-        revision = null
-        return false
-      }
-      cost += 1
-      reading.position = segment.sequenceAt(slot) + 1
-      if (watch.excludes(segment.isTombstone(slot))) return true
-      if (!isWithin(segment.key(slot), bounds)) return true
-      const event = eventOf(store, { segment, slot }, prevKv)
-      if (events[events.length - 1]?.kv.modRevision !== main) reading.revisions += 1
-      events.push(event)
-      reading.bytes += bytesOfEvent(event)
-      return true
-    })
-    return { revision, cost }
-  }
 }
 
 /** Adds an event for a watcher. The first array is shared, and copied for the second event. */
@@ -392,29 +328,4 @@ function collect(watch: Watch, events: WatchEvent[]): void {
   if (collected === null) watch.collected = events
   else if (collected.length === 1) watch.collected = [...collected, ...events]
   else collected.push(...events)
-}
-
-/** The events that a watcher has read from the history and not received yet. */
-interface Reading {
-  readonly watch: Watch
-  /** The compacted revision at the start of the read. */
-  readonly compactRevision: number
-  readonly events: WatchEvent[]
-  /** The position to continue from, */
-  position: Sequence
-  /** and its revision; 0 at the start. */
-  current: number
-  bytes: number
-  revisions: number
-}
-
-interface ReadProgress {
-  /** The last revision that was read completely; null within a revision. */
-  readonly revision: number | null
-  readonly cost: number
-}
-
-function bytesOfEvent({ kv, prevKv }: WatchEvent): number {
-  const pair = kv.key.length + kv.value.length
-  return prevKv === null ? pair : pair + prevKv.key.length + prevKv.value.length
 }

@@ -3,7 +3,8 @@
  *
  * A watcher receives every change of its keys from a revision on: in the order of revisions, each
  * once, without gaps, and all changes of one revision together. A synced watcher receives them
- * while the command is applied. One that is behind (because it starts in the past or its stream was
+ * while the command is applied, or right after it if a slow disk has a previous pair.
+ * One that is behind (because it starts in the past or its stream was
  * paused) reads the missed changes from the history in batches, so that a slow watcher costs no
  * memory.
  */
@@ -49,6 +50,11 @@ export interface WatchSink {
    * lowest revision that can be watched.
    */
   compacted(compactRevision: number): void
+  /**
+   * The watcher was cancelled because its next events cannot be read from the disk. It can resume at
+   * another member. Without this method, the error is thrown from the turn.
+   */
+  failed?(error: unknown): void
 }
 
 export interface Watcher {

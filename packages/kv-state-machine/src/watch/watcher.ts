@@ -120,6 +120,11 @@ export class Watch implements Watcher {
     return this.isBehind ? this.next : null
   }
 
+  /** It is behind, and its stream takes events. */
+  get isReading(): boolean {
+    return this.isBehind && !this.stream.isPaused
+  }
+
   excludes(isDelete: boolean): boolean {
     if (this.#excluded === 'none') return false
     return this.#excluded === 'all' || (this.#excluded === 'deletes') === isDelete
@@ -149,6 +154,14 @@ export class Watch implements Watcher {
   catchUp(): void {
     this.isBehind = false
     this.stream.behind.delete(this)
+    this.stream.hub.refresh(this.stream)
+  }
+
+  /** Its next events cannot be read. */
+  fail(error: unknown): void {
+    this.cancel()
+    if (this.sink.failed === undefined) throw error
+    this.sink.failed(error)
   }
 
   cancel(): void {
@@ -157,6 +170,5 @@ export class Watch implements Watcher {
     this.stream.hub.remove(this)
     this.catchUp()
     this.stream.watches.delete(this)
-    this.stream.hub.refresh(this.stream)
   }
 }

@@ -1,18 +1,22 @@
 import { assert, type SnapshotMeta } from '@coracle/raft-core'
-import { CodecError, Writer } from '@coracle/raft-core/codec'
-import { nextTurn, type Run } from '../../tasks/run.ts'
-import { forEach, mapped, type Task, type TaskScheduler } from '../../tasks/task.ts'
+import { Writer } from '@coracle/raft-core/codec'
+import { Mutex } from '../../tasks/mutex.ts'
+import type { Run } from '../../tasks/run.ts'
+import type { IoScheduler } from '../../tasks/scheduler.ts'
+import { forEach, mapped, type Task } from '../../tasks/task.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
+import type { Disk } from '../files/disk.ts'
 import { StateDirectory } from '../files/state-directory.ts'
-import type { Disk, StoredFile } from '../files/stored-file.ts'
+import type { StoredFile } from '../files/stored-file.ts'
 import { indexBlocks, indexFile, readIndex } from '../index/index-file.ts'
 import type { LogView } from '../log/change-log.ts'
-import { RecordBytes } from '../log/record-bytes.ts'
-import { readSegments, type StoredSegment } from '../log/segment-file.ts'
-import { Segment } from '../log/segment.ts'
+import { assertLog } from '../log/invariants.ts'
+import { Pins, type Unpin } from '../log/pins.ts'
+import type { Segment } from '../log/segment.ts'
 import { Store } from '../mvcc/store.ts'
 import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
 import { type DiskSizes, Flusher, partsOf, placeOf } from './flusher.ts'
+import { openSegments } from './open-segments.ts'
 import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
 
 /** A checkpoint that is durable. */
@@ -20,14 +24,10 @@ export interface StoredCheckpoint {
   readonly meta: SnapshotMeta
   readonly state: EncodableState
   readonly index: StoredFile
+  /** Its own file, and those of its segments. */
+  readonly files: readonly StoredFile[]
   /** Everything but the keys, in the format of snapshots. */
   readonly rest: Uint8Array
-}
-
-/** Files that must not be removed: these, and those in which the segments of a log are. */
-interface Hold {
-  readonly log: LogView
-  readonly files: readonly StoredFile[]
 }
 
 /**
@@ -43,18 +43,20 @@ const COST_PER_SEGMENT = 1024
 export class Checkpoints<State extends HasStore = HasStore> {
   readonly codec: StateCodec<State>
   readonly sizes: DiskSizes
+  readonly disk: Disk
+  readonly pins: Pins
   readonly #directory: StateDirectory
   readonly #flusher: Flusher
   #newest: StoredCheckpoint | null = null
-  #releaseNewest: () => void = () => {}
-  readonly #holds = new Set<Hold>()
-  /** One call stores segments or finds unused files at a time. */
-  #writing: Promise<unknown> = Promise.resolve()
+  /** One call flushes segments or finds unused files at a time. */
+  readonly #mutex = new Mutex()
 
   constructor(disk: Disk, sizes: DiskSizes, codec: StateCodec<State>) {
     this.codec = codec
     this.sizes = sizes
     this.#directory = new StateDirectory(disk)
+    this.disk = disk
+    this.pins = new Pins(this.#directory.obsolete)
     this.#flusher = new Flusher(this.#directory, sizes)
   }
 
@@ -73,13 +75,13 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const index = this.#directory.named(checkpoint.index)
     const files = checkpoint.files.map((info) => this.#directory.named(info))
     const state = await this.codec.decode([rest], store, run.scheduler)
-    const segments = await openSegments(checkpoint.segments, files, run)
+    const segments = await openSegments(checkpoint, { files, revision: store.revision }, run)
     store.loadKeys(
       checkpoint.keys,
       await readIndex(indexBlocks(index), store.leases, run),
       segments,
     )
-    this.#replaceNewest({ meta, state: this.codec.freeze(state), index, rest }, [file, ...files])
+    this.#newest = { meta, state: this.codec.freeze(state), index, rest, files: [file, ...files] }
     await this.removeUnused(() => store.freezeLog(), run)
     return state
   }
@@ -95,6 +97,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const pages = indexFile(store.freezeKeys().root, scheduler)
     const { view: keys } = state
     const { files, segments } = await this.#flushing(store, async () => {
+      assert(keys.sweep.next <= keys.end && keys.sweep.end <= keys.end, 'a sweep is within the log')
+      await scheduler.run(assertLog(keys.log, keys.revision))
       await this.#flusher.flushAll(keys.log, run)
       return await scheduler.run(segmentsOf(keys.log))
     })
@@ -103,20 +107,20 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const checkpoint = { meta, keys, index, files, segments, rest }
     const content = block(await scheduler.run(encodeCheckpoint(checkpoint)))
     const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
-    this.#replaceNewest({ meta, state, index, rest }, [file, ...files])
+    this.#newest = { meta, state, index, rest, files: [file, ...files] }
     return Math.max(index.bytes + file.bytes, segments.length * COST_PER_SEGMENT)
   }
 
-  /** Stores all complete segments, so that their memory can be released. */
+  /** Flushes all complete segments, so that their memory can be released. */
   flush(store: Store, run: Run): Promise<void> {
     const log = store.freezeLog()
     return this.#flushing(store, () => this.#flusher.flushComplete(log, run))
   }
 
-  /** Stores segments of another member, and releases their memory. */
+  /** Flushes segments of another member, and releases their memory. */
   async flushReceived(segments: readonly Segment[], run: Run): Promise<void> {
     const parts = segments.map((segment) => ({ segment, count: segment.count }))
-    await this.#alone(() => this.#flusher.write(parts, run))
+    await this.#mutex.run(() => this.#flusher.write(parts, run))
     for (const { records } of segments) records.evict()
   }
 
@@ -128,53 +132,43 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /**
-   * Removes the files that neither the newest checkpoint, nor a reader, nor the log in use needs,
-   * which `live` freezes. No checkpoint may be written or received meanwhile.
+   * Removes the files that neither the newest checkpoint nor the log in use needs, which `live`
+   * freezes. A pinned file goes with its last pin. No checkpoint may be written or received meanwhile.
    */
   async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
-    const unused = await this.#alone(async () => {
-      const holds = [...this.#holds, { log: live(), files: [] }]
-      // A reader that begins meanwhile needs no other files than these.
-      return this.#directory.keepOnly(await scheduler.run(filesOf(holds)))
+    await this.#mutex.run(async () => {
+      this.#directory.keepOnly(await scheduler.run(filesInUse(live(), this.#newest)))
+      await scheduler.run(this.pins.pinObsolete())
     })
-    // Thousands of files take seconds, in which new segments must be stored, or commands would wait.
-    for (const file of unused) if (!signal.aborted) await file.remove()
+    // Thousands of files take seconds, in which new segments must be flushed, or commands would wait.
+    await this.#directory.removeObsolete(signal)
   }
 
-  /** Keeps the files of a frozen log, and these others, until the returned function is called. */
-  hold(log: LogView, files: readonly StoredFile[] = []): () => void {
-    const hold = { log, files }
-    this.#holds.add(hold)
-    return () => {
-      this.#holds.delete(hold)
-    }
+  /** Keeps a checkpoint readable when there is a newer one. */
+  pin({ state, index }: StoredCheckpoint): Unpin {
+    return this.pins.pin(state.view.log.segments, [index])
   }
 
-  #replaceNewest(newest: StoredCheckpoint, files: readonly StoredFile[]): void {
-    this.#releaseNewest()
-    this.#newest = newest
-    this.#releaseNewest = this.hold(newest.state.view.log, [newest.index, ...files])
+  /** Resolves when no file is being removed any more. */
+  close(): Promise<void> {
+    return this.#directory.close()
   }
 
-  /** Runs work that stores what `store` has written until now. */
+  /** Runs work that flushes what `store` has written until now. */
   async #flushing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
     const { writtenBytes } = store
-    const result = await this.#alone(work)
+    const result = await this.#mutex.run(work)
     store.flushedBytes = writtenBytes
-    return result
-  }
-
-  /** Waits for the previous call, whether it has succeeded or not. */
-  #alone<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#writing.then(work)
-    this.#writing = Promise.allSettled([result])
     return result
   }
 }
 
-function* filesOf(holds: readonly Hold[]): Task<ReadonlySet<StoredFile>> {
-  const used = new Set(holds.flatMap(({ files }) => files))
-  for (const segments of new Set(holds.map(({ log }) => log.segments)))
+function* filesInUse(
+  live: LogView,
+  newest: StoredCheckpoint | null,
+): Task<ReadonlySet<StoredFile>> {
+  const used = new Set(newest === null ? [] : [newest.index, ...newest.files])
+  for (const { segments } of newest === null ? [live] : [live, newest.state.view.log])
     yield* forEach(segments, ({ records }) => {
       const place = records.placeOf(0)
       if (place !== null) used.add(place.file)
@@ -184,7 +178,7 @@ function* filesOf(holds: readonly Hold[]): Task<ReadonlySet<StoredFile>> {
 
 const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()
 
-async function encodeRest(state: EncodableState, scheduler: TaskScheduler): Promise<Uint8Array> {
+async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promise<Uint8Array> {
   const view = { ...state.view, log: NO_KEYS.log, sweep: NO_KEYS.sweep }
   const writer = new Writer()
   for await (const chunk of state.encode(view, scheduler)) writer.raw(chunk)
@@ -205,25 +199,4 @@ function* segmentsOf(log: LogView): Task<{
     return { file, at: place.at, count: part.count, dead: part.segment.dead }
   })
   return { files: [...files.keys()], segments }
-}
-
-async function openSegments(
-  infos: readonly SegmentInfo[],
-  files: readonly StoredFile[],
-  run: Run,
-): Promise<Segment[]> {
-  const stored: StoredSegment[][] = []
-  for (const file of files) {
-    stored.push(await readSegments(file))
-    await nextTurn(run)
-  }
-  const open = ({ file: fileAt, at, count, dead }: SegmentInfo): Segment => {
-    const [file, segment] = [files[fileAt], stored[fileAt]?.[at]]
-    if (file === undefined || segment === undefined)
-      throw new CodecError('a checkpoint names a segment that does not exist')
-    const columns = segment.columns(count)
-    const place = { file, at, offset: segment.offset, length: columns.offset(count) }
-    return Segment.stored(columns, RecordBytes.at(place), dead)
-  }
-  return await run.scheduler.run(mapped(infos, open))
 }

@@ -11,7 +11,7 @@ export interface DiskSizes {
   readonly cacheBytes: number
 }
 
-/** Stores the segments of a log in files, and keeps the newest ones in memory as well. */
+/** Flushes the segments of a log to files, and keeps the newest ones in memory as well. */
 export class Flusher {
   readonly #directory: StateDirectory
   readonly #sizes: DiskSizes
@@ -24,7 +24,7 @@ export class Flusher {
     this.#sizes = sizes
   }
 
-  /** Stores all segments of a frozen log but the last one, which can grow. */
+  /** Flushes all segments of a frozen log but the last one, which can grow. */
   async flushComplete({ segments }: LogView, run: Run): Promise<void> {
     const inMemory = await run.scheduler.run(
       filtered(segments, ({ records }, at) => records.isInMemory && at < segments.length - 1),

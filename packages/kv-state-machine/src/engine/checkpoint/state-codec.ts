@@ -1,5 +1,5 @@
 /** The engine stores keys. What else belongs to the state, such as users, is opaque to it. */
-import type { TaskScheduler } from '../../tasks/task.ts'
+import type { IoScheduler } from '../../tasks/scheduler.ts'
 import type { Store, StoreView } from '../mvcc/store.ts'
 
 /** A store, and whatever is saved with it. */
@@ -11,7 +11,7 @@ export interface HasStore {
 export interface EncodableState {
   readonly view: StoreView
   /** The snapshot of this state with the changes of `view`. */
-  encode(view: StoreView, scheduler: TaskScheduler): AsyncIterable<Uint8Array>
+  encode(view: StoreView, scheduler: IoScheduler): AsyncIterable<Uint8Array>
 }
 
 /** Converts between a state and its snapshot. */
@@ -21,6 +21,6 @@ export interface StateCodec<State extends HasStore> {
   decode(
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     store: Store,
-    scheduler: TaskScheduler,
+    scheduler: IoScheduler,
   ): Promise<State>
 }

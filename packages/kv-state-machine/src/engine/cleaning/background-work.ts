@@ -1,28 +1,27 @@
-import type { Task } from '../../tasks/task.ts'
+import type { Run } from '../../tasks/run.ts'
+import { pause } from '../../tasks/task.ts'
+import type { Checkpoints } from '../checkpoint/checkpoints.ts'
 import type { Segment } from '../log/segment.ts'
 import type { Store } from '../mvcc/store.ts'
 import { MAX_UNFLUSHED_FILES } from '../sizes.ts'
-import type { Checkpoints } from '../checkpoint/checkpoints.ts'
 import { segmentsToClean } from './cleaning.ts'
 import { Pace, type Throttle } from './pace.ts'
-import { nextTurn, type Run } from '../../tasks/run.ts'
 
 /** Cleaning begins when this share of the bytes in files is dead, */
 const CLEAN_FROM = 1 / 2
 /** and commands wait for it from this share on. */
 const BACKPRESSURE_FROM = 3 / 4
-/** A batch in the background sweeps as much as this many commands. */
-const SWEEPS_PER_BATCH = 32
-
 interface Machine {
   readonly store: Store
-  readonly isWithinCommand: boolean
+  /** Resolves when the command that is partly applied is complete; null if there is none. */
+  readonly commandInProgress: Promise<void> | null
+  finishSweep(run: Run): Promise<void>
 }
 
 /**
- * The work of a durable store between commands: stores complete segments, sweeps after a compaction,
- * and cleans files. A failure loses nothing, because every change is in the newest checkpoint or in
- * the Raft log. The work is repeated later, and if the disk still fails, so does the next checkpoint.
+ * The work of a durable store between commands: flushes complete segments, sweeps after a compaction,
+ * and cleans files. The disk reports every failure. After a failed read, cleaning goes on with the
+ * other segments, and tries that one again after the next compaction.
  */
 export class BackgroundWork {
   readonly #machine: Machine
@@ -43,9 +42,9 @@ export class BackgroundWork {
 
   /** Starts the work that is due. */
   start(run: Run): void {
-    if (run.signal.aborted) return
+    if (run.signal.aborted || !this.#checkpoints.disk.isWritable) return
     const { store } = this.#machine
-    if (this.#flushing === null && this.#unflushedFiles >= 1) this.#flushing = this.#store(run)
+    if (this.#flushing === null && this.#unflushedFiles >= 1) this.#flushing = this.#flush(run)
     if (this.#cleaning === null && store.compactRevision !== this.#cleanedRevision)
       this.#cleaning = this.#cleanAfterCompaction(run)
   }
@@ -64,7 +63,7 @@ export class BackgroundWork {
 
   /** Resolves when the work has ended, after its signal was aborted. */
   async ended(): Promise<void> {
-    await Promise.all([this.#flushing, this.#cleaning, this.#step])
+    await Promise.allSettled([this.#flushing, this.#cleaning, this.#step])
   }
 
   get #unflushedFiles(): number {
@@ -72,33 +71,40 @@ export class BackgroundWork {
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
   }
 
-  async #store(run: Run): Promise<void> {
-    await Promise.allSettled([this.#checkpoints.flush(this.#machine.store, run)])
+  /** Nobody awaits this work, so its errors go to the disk's policy. */
+  async #inBackground(work: Promise<void>, { signal }: Run): Promise<void> {
+    try {
+      await work
+    } catch (error) {
+      if (!signal.aborted || error !== signal.reason) this.#checkpoints.disk.backgroundFailed(error)
+    }
+  }
+
+  async #flush(run: Run): Promise<void> {
+    await this.#inBackground(this.#checkpoints.flush(this.#machine.store, run), run)
     this.#flushing = null
   }
 
   async #cleanAfterCompaction(run: Run): Promise<void> {
     this.#cleanedRevision = this.#machine.store.compactRevision
-    await Promise.allSettled([this.#clean(CLEAN_FROM, run)])
+    await this.#inBackground(this.#clean(CLEAN_FROM, run), run)
     this.#cleaning = null
     this.start(run)
   }
 
   async #clean(maxDeadShare: number, run: Run): Promise<void> {
+    await this.#machine.finishSweep(run)
     const { store } = this.#machine
-    while (store.isSweeping) {
-      await nextTurn(run)
-      await run.scheduler.run(this.#sweep(store, run))
-    }
     const log = store.freezeLog()
-    const release = this.#checkpoints.hold(log)
+    const unpin = store.pins.pin(log.segments)
+    const errors: unknown[] = []
     const pace = new Pace(store.counts, this.#throttle)
     try {
       for (const segment of await run.scheduler.run(segmentsToClean(log, maxDeadShare))) {
         if (this.#machine.store !== store) return
-        const step = this.#cleanSegment(store, segment, run)
-        this.#step = Promise.allSettled([step])
-        await step
+        this.#step = this.#cleanSegment(store, segment, errors, run)
+        await this.#step
+        run.signal.throwIfAborted()
         this.start(run)
         // Cleaning must not be the cause of backpressure.
         if (this.#unflushedFiles >= MAX_UNFLUSHED_FILES / 4) await this.#flushing
@@ -106,19 +112,17 @@ export class BackgroundWork {
       }
     } finally {
       this.#step = null
-      release()
+      unpin()
     }
+    if (errors.length > 0) throw errors[0]
   }
 
-  *#sweep(store: Store, { signal }: Run): Task<void> {
-    for (; store.isSweeping && !this.#machine.isWithinCommand && !signal.aborted; yield)
-      store.sweepSome(SWEEPS_PER_BATCH)
-  }
-
-  async #cleanSegment(store: Store, segment: Segment, run: Run): Promise<void> {
-    const loaded = await segment.load()
-    do await nextTurn(run)
-    while (this.#machine.isWithinCommand)
-    store.rewrite(segment, loaded)
+  /** Adds the error of a read to `errors`: one unreadable file must not keep all others. */
+  async #cleanSegment(store: Store, segment: Segment, errors: unknown[], run: Run): Promise<void> {
+    const [read] = await Promise.allSettled([segment.sealed(segment.count)])
+    await run.scheduler.run(pause())
+    while (this.#machine.commandInProgress !== null) await this.#machine.commandInProgress
+    if (read.status === 'rejected') errors.push(read.reason)
+    else if (read.value.length === segment.usedBytes) store.rewrite(segment, read.value)
   }
 }

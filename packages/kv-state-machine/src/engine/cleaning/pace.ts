@@ -1,12 +1,12 @@
 import type { KvCounts } from '../mvcc/counts.ts'
 
-/** Returns a promise if bulk work should rest, so that clients have processor and disk. */
+/** Returns a promise if bulk work should be throttled, so that clients have processor and disk. */
 export type Throttle = () => Promise<void> | undefined
 
 /** Bulk work stays this many times ahead of the puts, or it might never catch up with them. */
 const MIN_LEAD = 2
 
-/** The pace of one piece of bulk work, a transfer or a cleaning: it rests only if there are clients. */
+/** The pace of one piece of bulk work, a transfer or a cleaning: throttled only if there are clients. */
 export class Pace {
   readonly #counts: KvCounts
   readonly #throttle: Throttle

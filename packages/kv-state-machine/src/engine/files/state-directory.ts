@@ -1,5 +1,7 @@
+import { Mutex } from '../../tasks/mutex.ts'
 import { FILE_HEADER } from './blocks.ts'
-import { type Disk, type FileInfo, StoredFile } from './stored-file.ts'
+import type { Disk } from './disk.ts'
+import { type FileInfo, StoredFile } from './stored-file.ts'
 
 export type FileKind = 'checkpoint' | 'index' | 'segments'
 
@@ -10,6 +12,10 @@ export type FileKind = 'checkpoint' | 'index' | 'segments'
 export class StateDirectory {
   readonly #disk: Disk
   readonly #existing = new Map<string, StoredFile>()
+  /** Files that only readers may still need. */
+  readonly obsolete: Set<StoredFile> = new Set()
+  readonly #removals = new Mutex()
+  #isClosed = false
   #lastNumber = 0
 
   constructor(disk: Disk) {
@@ -19,10 +25,10 @@ export class StateDirectory {
   /** Finds all files. Returns the newest checkpoint, whose size is not known, or null. */
   async open(): Promise<StoredFile | null> {
     let newest: StoredFile | null = null
-    for (const name of await this.#disk.files.names()) {
+    for (const name of await this.#disk.names()) {
       const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
-      const number = numberOf(name)
-      if (name.startsWith('checkpoint-') && number > numberOf(newest?.name ?? '')) newest = file
+      const { number } = file
+      if (name.startsWith('checkpoint-') && number > (newest?.number ?? 0)) newest = file
       this.#lastNumber = Math.max(this.#lastNumber, number)
     }
     return newest
@@ -58,26 +64,44 @@ export class StateDirectory {
     this.#lastNumber += 1
     const name = `${kind}-${this.#lastNumber}`
     const size = { bytes: 0 }
-    await this.#disk.files.write(name, measured(chunks, size, signal))
+    await this.#disk.write(name, measured(chunks, size, signal))
     return this.#add({ name, bytes: size.bytes, blocksAt: layout.blocksAt })
   }
 
-  /** Returns all other files, which the caller removes. */
-  keepOnly(used: ReadonlySet<StoredFile>): readonly StoredFile[] {
-    const unused = [...this.#existing.values()].filter((file) => !used.has(file))
-    for (const { name } of unused) this.#existing.delete(name)
-    return unused
+  /** All other files become obsolete. */
+  keepOnly(used: ReadonlySet<StoredFile>): void {
+    for (const file of this.#existing.values()) if (!used.has(file)) this.obsolete.add(file)
+  }
+
+  /** Removes the obsolete files: now, or each when its last pin is released. */
+  async removeObsolete(signal: AbortSignal): Promise<void> {
+    for (const file of Array.from(this.obsolete)) {
+      if (signal.aborted) return
+      file.whenUnpinned(() => {
+        this.#remove(file).catch((error: unknown) => this.#disk.backgroundFailed(error))
+      })
+      await this.#remove(file)
+    }
+  }
+
+  /** Removes no more files, and resolves when a removal in progress has ended. */
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.#removals.run(async () => {})
+  }
+
+  /** One at a time: thousands at once would take the disk from the log. */
+  #remove(file: StoredFile): Promise<void> {
+    return this.#removals.run(async () => {
+      if (this.#isClosed || file.isPinned || !this.obsolete.delete(file)) return
+      if (await file.remove()) this.#existing.delete(file.name)
+    })
   }
 }
 
 /** The size of the records of all segments in a file. */
 export function recordBytesOf({ blocksAt }: FileInfo): number {
   return blocksAt - FILE_HEADER.byteLength
-}
-
-/** 0 for a name of another form. */
-function numberOf(name: string): number {
-  return Number(/-(\d{1,15})$/.exec(name)?.[1] ?? 0)
 }
 
 async function* measured(

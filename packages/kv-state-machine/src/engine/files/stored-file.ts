@@ -1,9 +1,7 @@
-import { type StateFiles, StorageError } from '@coracle/raft-core'
-
-/** Thrown when a frozen view is read whose file was removed: the data has moved. */
-export class FileRemovedError extends Error {
-  override readonly name = 'FileRemovedError'
-}
+import { StorageError } from '@coracle/raft-core'
+import type { Sequence } from '../ref.ts'
+import type { DiskFault } from './disk-health.ts'
+import type { Disk } from './disk.ts'
 
 export interface FileInfo {
   readonly name: string
@@ -12,46 +10,51 @@ export interface FileInfo {
   readonly blocksAt: number
 }
 
-/** The files of a state machine. */
-export interface Disk {
-  readonly files: StateFiles
-  readonly onCorruption: (error: StorageError) => void
-}
-
 /** A file of the state, which never changes. */
 export class StoredFile implements FileInfo {
   readonly name: string
   readonly bytes: number
   readonly blocksAt: number
+  /** The number in its name; 0 for a name of another form. */
+  readonly number: number
   readonly #disk: Disk
+  #pins = 0
+  /** Removes an obsolete file that readers still pin. */
+  #onUnpinned: (() => void) | null = null
   #isRemoved = false
 
   constructor(disk: Disk, { name, bytes, blocksAt }: FileInfo) {
     this.#disk = disk
     this.name = name
+    this.number = Number(/-(\d{1,15})$/.exec(name)?.[1] ?? 0)
     this.bytes = bytes
     this.blocksAt = blocksAt
   }
 
   /** Returns a promise if the disk is slow. */
   read(offset: number, length: number): Uint8Array | Promise<Uint8Array> {
-    this.#checkExists()
-    return this.#disk.files.read(this.name, offset, length)
+    return this.#disk.read(this.name, offset, length)
   }
 
   readNow(offset: number, length: number): Uint8Array {
-    this.#checkExists()
-    return this.#disk.files.readNow(this.name, offset, length)
+    return this.#disk.readNow(this.name, offset, length)
   }
 
   corruptedAt(offset: number): StorageError {
     return this.corrupted(`cannot be read at byte ${offset}`)
   }
 
+  /** Reports a corrupted record. Dead records never stop a member. */
+  corruptedRecord(offset: number, sequence: Sequence): Pick<DiskFault, 'error' | 'isFatal'> {
+    if (!this.#disk.isCompacted(sequence)) return { error: this.corruptedAt(offset), isFatal: true }
+    const how = `cannot be read at byte ${offset}, in a record that is compacted`
+    return { error: this.corrupted(how, false), isFatal: false }
+  }
+
   /** Reports the corruption, and returns the error for the reader that has found it. */
-  corrupted(how: string): StorageError {
+  corrupted(how: string, isFatal: boolean = true): StorageError {
     const error = this.#error('CORRUPT', `is corrupted: the file ${this.name} ${how}`)
-    this.#disk.onCorruption(error)
+    this.#disk.report({ kind: 'corruption', file: this.name, error, isFatal })
     return error
   }
 
@@ -64,16 +67,35 @@ export class StoredFile implements FileInfo {
 
   #error(code: StorageError['code'], message: string): StorageError {
     return new StorageError(code, message, {
-      location: this.#disk.files.location ?? 'of the state',
+      location: this.#disk.location,
     })
   }
 
-  async remove(): Promise<void> {
-    this.#isRemoved = true
-    await this.#disk.files.remove(this.name)
+  get isRemoved(): boolean {
+    return this.#isRemoved
   }
 
-  #checkExists(): void {
-    if (this.#isRemoved) throw new FileRemovedError(`the file ${this.name} was removed`)
+  get isPinned(): boolean {
+    return this.#pins > 0
+  }
+
+  /** Keeps the file until {@link unpin}. */
+  pin(): void {
+    this.#pins += 1
+  }
+
+  unpin(): void {
+    this.#pins -= 1
+    if (this.#pins === 0 && !this.#isRemoved) this.#onUnpinned?.()
+  }
+
+  whenUnpinned(listener: () => void): void {
+    this.#onUnpinned = listener
+  }
+
+  /** Resolves with whether the file is gone. */
+  remove(): Promise<boolean> {
+    this.#isRemoved = true
+    return this.#disk.remove(this.name)
   }
 }

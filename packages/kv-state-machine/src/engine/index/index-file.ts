@@ -1,29 +1,38 @@
 /** The index in a file: its pages in order of their keys. */
+import { assert } from '@coracle/raft-core'
 import { type Reader, Writer } from '@coracle/raft-core/codec'
-import { pause, type TaskScheduler } from '../../tasks/task.ts'
+import { nextTurn, type Run } from '../../tasks/run.ts'
+import type { IoScheduler } from '../../tasks/scheduler.ts'
+import { pause } from '../../tasks/task.ts'
+import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
+import type { StoredFile } from '../files/stored-file.ts'
+import type { Key } from '../key.ts'
 import type { Leases } from './leases.ts'
 import { Page } from './page.ts'
 import { pagesOf, type Root, Tree } from './tree.ts'
-import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
-import { nextTurn, type Run } from '../../tasks/run.ts'
-import type { StoredFile } from '../files/stored-file.ts'
 
 const BLOCK_BYTES = 256 * 1024
 
 /** Writes the pages of a frozen index. */
 export async function* indexFile(
   root: Root,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield FILE_HEADER
   let writer = new Writer()
+  let lastKey: Key | null = null
+  let live = 0
   for (const page of pagesOf(root)) {
+    assert(lastKey === null || lastKey < page.key(0), 'the pages of the index are in order')
+    lastKey = page.key(page.count - 1)
+    live += page.live
     page.write(writer)
     if (writer.length < BLOCK_BYTES) continue
     yield block(writer.finish())
     writer = new Writer(BLOCK_BYTES + BLOCK_BYTES / 8)
     await scheduler.run(pause())
   }
+  assert(live === root.live, 'the index counts the keys of its pages')
   if (writer.length > 0) yield block(writer.finish())
 }
 

@@ -1,4 +1,5 @@
 import type { Reader, Writer } from '@coracle/raft-core/codec'
+import { BytePool } from '../../bytes/byte-pool.ts'
 import {
   skipVarint,
   varintBytes,
@@ -6,9 +7,8 @@ import {
   writeVarint,
   writeVarint64,
 } from '../../bytes/varint.ts'
-import { BytePool } from '../../bytes/byte-pool.ts'
 import { bytesOf, type Key, keyOf } from '../key.ts'
-import { isLive, type Ref } from '../ref.ts'
+import { isLive, NO_REF, type Ref, sequenceOf } from '../ref.ts'
 
 /** The newest version of a key: all that the next version needs to know of it. */
 export interface Newest {
@@ -24,6 +24,8 @@ const STEP_BYTES = 512
 const STEP_SLOTS = 16
 
 const REF_BYTES = 6
+/** From here on, the six bytes have only the bit of a tombstone, and the sequence number follows. */
+const LONG_REF = 2 ** (8 * REF_BYTES)
 const HAS_LEASE = 1
 
 /** Shared by empty pages, and replaced before the first entry is written. */
@@ -35,7 +37,7 @@ const pool = new BytePool()
 /** Shared by all reads, none of which is interrupted. */
 const cursor = new VarintReader()
 /** The version being written: a ref, two numbers and a lease. */
-const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 10)
+const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 8 + 10)
 
 /**
  * A leaf of the index: the newest versions in order of their keys, packed in one buffer outside the
@@ -49,6 +51,7 @@ export class Page {
   #prefix: Key = ''
   #count = 0
   #live = 0
+  #stableSince: Ref = NO_REF
   /** The offset of each entry, and the end of the last one. */
   #offsets: Uint32Array = NO_OFFSETS
   #bytes: Uint8Array = NO_BYTES
@@ -67,10 +70,11 @@ export class Page {
     const bytes = page.#bytes
     // A start reads millions of entries, so numbers are skipped: the flags are their lowest bits.
     for (let slot = 0; slot < page.#count; slot++) {
-      const refAt = page.#enter(slot) + cursor.at
-      const versionAt = skipVarint(bytes, refAt + REF_BYTES)
+      const ref = page.ref(slot)
+      const versionAt = skipVarint(bytes, cursor.at)
       let end = skipVarint(bytes, versionAt)
-      if (((bytes[refAt] as number) & 1) === 0) page.#live += 1
+      if (isLive(ref)) page.#live += 1
+      if (ref > page.#stableSince) page.#stableSince = ref
       if ((bytes[versionAt] as number) & HAS_LEASE) {
         end = skipVarint(bytes, end)
         attach(page.newest(slot).lease, page.key(slot))
@@ -101,6 +105,11 @@ export class Page {
   /** The number of live refs. */
   get live(): number {
     return this.#live
+  }
+
+  /** No key of the page was created or deleted after this change. */
+  get stableSince(): Ref {
+    return this.#stableSince
   }
 
   /** The number of live refs before `slot`. */
@@ -161,20 +170,35 @@ export class Page {
     return this.#prefix + keyOf(this.#bytes.subarray(cursor.at, cursor.at + length))
   }
 
+  keyLength(slot: number): number {
+    return this.#prefix.length + this.#enter(slot)
+  }
+
+  /** Writes a key at `start`, and returns its end. */
+  copyKey(slot: number, target: Uint8Array, start: number): number {
+    const prefix = this.#prefix
+    const bytes = this.#bytes
+    const end = this.#enter(slot) + cursor.at
+    let at = start
+    for (let i = 0; i < prefix.length; i++) target[at++] = prefix.charCodeAt(i)
+    for (let i = cursor.at; i < end; i++) target[at++] = bytes[i] as number
+    return at
+  }
+
   /** The first key as a flat string, which inner nodes compare with fewer cache misses. */
   separator(): Key {
     return keyOf(bytesOf(this.key(0), pool))
   }
 
   ref(slot: number): Ref {
-    const length = this.#enter(slot)
-    cursor.at += length
-    return readRef(this.#bytes, cursor.at)
+    const at = this.#enter(slot) + cursor.at
+    const ref = readRef(this.#bytes, at)
+    cursor.at = at + REF_BYTES
+    return ref > 1 ? ref : ref + 2 * cursor.next()
   }
 
   newest(slot: number): Newest {
     const ref = this.ref(slot)
-    cursor.at += REF_BYTES
     const createRevision = cursor.next()
     const version = cursor.next()
     const lease = version % 2 === HAS_LEASE ? cursor.next64() : 0n
@@ -183,11 +207,13 @@ export class Page {
 
   update(slot: number, newest: Newest): void {
     const before = this.ref(slot)
-    const { at } = cursor
+    const at = this.#enter(slot) + cursor.at
     const length = encode(newest)
     this.#resize(slot, at + length)
     this.#write(at, length)
-    this.#live += Number(isLive(newest.ref)) - Number(isLive(before))
+    if (isLive(newest.ref) === isLive(before)) return
+    this.#live += isLive(before) ? -1 : 1
+    this.#stableSince = newest.ref
   }
 
   insert(slot: number, key: Key, newest: Newest): void {
@@ -206,6 +232,7 @@ export class Page {
     for (let i = from; i < key.length; i++) this.#bytes[at++] = key.charCodeAt(i)
     this.#write(at, length)
     this.#live += Number(isLive(newest.ref))
+    this.#stableSince = newest.ref
   }
 
   remove(slot: number): void {
@@ -260,12 +287,14 @@ export class Page {
       this.#offsets[this.#count] = at
     }
     this.#live += page.liveBefore(to) - page.liveBefore(from)
+    this.#stableSince = Math.max(this.#stableSince, page.#stableSince)
   }
 
   #become(other: Page): void {
     this.#prefix = other.#prefix
     this.#count = other.#count
     this.#live = other.#live
+    this.#stableSince = other.#stableSince
     this.#offsets = other.#offsets
     this.#bytes = other.#bytes
   }
@@ -340,9 +369,15 @@ function commonPrefix(a: Key, b: Key): Key {
 
 /** Encodes a version into {@link encoded}, and returns its length. */
 function encode({ ref, createRevision, version, lease }: Newest): number {
-  for (let at = 0, rest = ref; at < REF_BYTES; at++, rest = Math.floor(rest / 256))
+  const isLong = ref >= LONG_REF
+  for (
+    let at = 0, rest = isLong ? ref % 2 : ref;
+    at < REF_BYTES;
+    at++, rest = Math.floor(rest / 256)
+  )
     encoded[at] = rest
-  const at = writeVarint(encoded, REF_BYTES, createRevision)
+  const refEnd = isLong ? writeVarint(encoded, REF_BYTES, sequenceOf(ref)) : REF_BYTES
+  const at = writeVarint(encoded, refEnd, createRevision)
   if (lease === 0n) return writeVarint(encoded, at, version * 2)
   return writeVarint64(encoded, writeVarint(encoded, at, version * 2 + HAS_LEASE), lease)
 }

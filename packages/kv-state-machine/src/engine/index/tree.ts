@@ -5,6 +5,8 @@ import { type Newest, Page } from './page.ts'
 /** The maximum number of children of an inner node. */
 const CAPACITY = 64
 
+const ALL_KEYS = { from: '', to: null }
+
 /**
  * Copy on write: a tree may modify only nodes that carry its current token, and copies all others.
  */
@@ -209,17 +211,29 @@ export function scan(
   bounds: { readonly from: Key; readonly to: Key | null },
   visit: (page: Page, slot: number) => boolean,
 ): boolean {
+  return scanPages(node, bounds, (page, from, to) => {
+    for (let slot = from; slot < to; slot++) if (!visit(page, slot)) return false
+    return true
+  })
+}
+
+/** As {@link scan}, a page at a time: its entries in the slots [from, to), at least one. */
+export function scanPages(
+  node: Root,
+  bounds: { readonly from: Key; readonly to: Key | null },
+  visit: (page: Page, from: number, to: number) => boolean,
+): boolean {
   const { from, to } = bounds
   if (node.children === null) {
+    const start = from === '' ? 0 : slotFrom(node, from)
     const end = to === null ? node.count : slotFrom(node, to)
-    for (let slot = slotFrom(node, from); slot < end; slot++) {
-      if (!visit(node, slot)) return false
-    }
-    return true
+    return start >= end || visit(node, start, end)
   }
+  const first = upperBound(node.keys, from)
   const last = to === null ? node.keys.length : lowerBound(node.keys, to)
-  for (let at = upperBound(node.keys, from); at <= last; at++) {
-    if (!scan(childOf(node, at), bounds, visit)) return false
+  for (let at = first; at <= last; at++) {
+    if (!scanPages(childOf(node, at), at === first || at === last ? bounds : ALL_KEYS, visit))
+      return false
   }
   return true
 }
@@ -242,7 +256,8 @@ export function rank(root: Root, key: Key): number {
   return before + node.liveBefore(slotFrom(node, key))
 }
 
-function pageOf(root: Root, key: Key): Page {
+/** The page that has a key, if any has. */
+export function pageOf(root: Root, key: Key): Page {
   let node = root
   while (node.children !== null) node = childOf(node, upperBound(node.keys, key))
   return node

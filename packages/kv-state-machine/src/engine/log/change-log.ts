@@ -1,7 +1,7 @@
-import { SEGMENT_SLOTS } from '../sizes.ts'
-import type { Ancestry } from './columns.ts'
-import type { Change } from './record.ts'
 import { NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
+import { SEGMENT_SLOTS } from '../sizes.ts'
+import { type Ancestry, NO_ANCESTRY } from './columns.ts'
+import type { Change } from './record.ts'
 import { Segment } from './segment.ts'
 
 /** Segments rewritten per call, to keep pauses short. */
@@ -184,12 +184,12 @@ export class ChangeLog implements LogView {
 
   /**
    * Rewrites a segment without its dead records, unless that has happened, or it is the last one.
-   * `loaded` is a copy with the records in memory.
+   * `bytes` are its records.
    */
-  rewrite({ first, records }: Segment, loaded: Segment): void {
+  rewrite({ first, records }: Segment, bytes: Uint8Array): void {
     const at = segmentIndex(this.#firsts, first)
     if (this.#segments[at]?.records !== records || at === this.#segments.length - 1) return
-    records.loadFrom(loaded.records)
+    records.load(bytes)
     this.#rewrite(...this.#rangeAround(at))
   }
 
@@ -220,6 +220,8 @@ export class ChangeLog implements LogView {
       const segment = this.#segments[index]
       if (segment === undefined || index === last) return false
       if (index !== at && !needsNoFile(segment)) return false
+      if (index !== at && !this.#isNarrow(Math.min(from, index), Math.max(to - 1, index)))
+        return false
       if (bytes + segment.liveBytes > this.#segmentBytes / 2) return false
       if (count + segment.liveCount > SEGMENT_SLOTS / 2) return false
       bytes += segment.liveBytes
@@ -231,6 +233,13 @@ export class ChangeLog implements LogView {
       while (joins(to)) to += 1
     }
     return [from, to]
+  }
+
+  /** Whether the columns of the segment at `first` can hold the rows up to the one at `last`. */
+  #isNarrow(first: number, last: number): boolean {
+    const { columns } = this.#segments[first] as Segment
+    const end = this.#segments[last] as Segment
+    return columns.reaches(end.sequenceAt(end.count - 1), end.main(end.count - 1))
   }
 
   #rewrite(from: number, to: number): void {
@@ -255,7 +264,7 @@ export class ChangeLog implements LogView {
     const tail = this.#segments[this.#segments.length - 1]
     if (tail?.hasRoomFor(this.#end, change, this.#segmentBytes) === true) return tail
     tail?.columns.trim()
-    const segment = Segment.startingAt(this.#end, change.main, this.#owner, this.#segmentBytes)
+    const segment = Segment.startingAt(this.#end, change, this.#owner, this.#segmentBytes)
     this.#allocatedBytes += segment.allocatedBytes
     this.#freeBytes += segment.allocatedBytes
     this.#ownArrays()
@@ -307,8 +316,6 @@ function needsNoFile({ records, liveCount }: Segment): boolean {
 function isTidy(segment: Segment): boolean {
   return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }
-
-const NO_ANCESTRY: Ancestry = { previous: NO_REF, jump: NO_REF, span: 0 }
 
 /** The record of a version; null if it was compacted. */
 export function locate(view: LogView, ref: Ref): Located | null {

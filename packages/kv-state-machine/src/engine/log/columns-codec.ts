@@ -3,8 +3,8 @@
  * instead of 8 to 36 in memory.
  */
 import { VarintReader, writeVarint } from '../../bytes/varint.ts'
-import { Columns } from './columns.ts'
-import { NO_REF } from '../ref.ts'
+import { NO_REF, type Sequence } from '../ref.ts'
+import { Columns, NO_ANCESTRY, type Row } from './columns.ts'
 
 const HAS_SEQUENCES = 1
 const HAS_LINKS = 2
@@ -59,18 +59,25 @@ export function decodeColumns(
     end += reader.next()
     const revision = reader.next()
     main += Math.floor(revision / 2)
-    const sequence = flags & HAS_SEQUENCES ? next + reader.next() : next
+    const { sequence, ancestry } = readRestOfRow(reader, flags, next)
     next = sequence + 1
-    const distance = flags & HAS_LINKS ? reader.next() : 0
-    const ancestry =
-      distance === 0
-        ? { previous: NO_REF, jump: NO_REF, span: 0 }
-        : {
-            previous: 2 * sequence - distance,
-            jump: 2 * sequence - reader.next(),
-            span: reader.next(),
-          }
     columns.append({ sequence, main, tombstone: revision % 2 === 1, ancestry, end })
   }
   return columns
+}
+
+/** Reads what follows the revision in a row. `next` follows the sequence number of the row before. */
+export function readRestOfRow(
+  reader: VarintReader,
+  flags: number,
+  next: Sequence,
+): Pick<Row, 'sequence' | 'ancestry'> {
+  const sequence = flags & HAS_SEQUENCES ? next + reader.next() : next
+  const distance = flags & HAS_LINKS ? reader.next() : 0
+  if (distance === 0) return { sequence, ancestry: NO_ANCESTRY }
+  const ref = 2 * sequence
+  return {
+    sequence,
+    ancestry: { previous: ref - distance, jump: ref - reader.next(), span: reader.next() },
+  }
 }

@@ -9,6 +9,8 @@ export interface Ancestry {
   readonly span: number
 }
 
+export const NO_ANCESTRY: Ancestry = { previous: NO_REF, jump: NO_REF, span: 0 }
+
 /** What the columns hold of one record. */
 export interface Row {
   readonly sequence: Sequence
@@ -22,7 +24,7 @@ export interface Row {
 const FIRST_SLOTS = 64
 
 /** Sequence numbers and revisions take 32 bits each, as distances from those of the first record. */
-const MAX_DISTANCE = 2 ** 31
+export const MAX_DISTANCE: number = 2 ** 31
 
 /**
  * What has to be known of the records of a segment without reading them. Rows are only appended, so
@@ -34,8 +36,11 @@ export class Columns {
   #count = 0
   /** The offset of each record, and the end of the last one. */
   #offsets: Uint32Array
-  /** Twice the distance from the first revision, plus one for a tombstone. */
-  #revisions: Uint32Array
+  /**
+   * Twice the distance from the first revision, plus one for a tombstone. Wide only for a segment
+   * that version 0.1 has merged beyond {@link reaches}.
+   */
+  #revisions: Uint32Array | Float64Array
   /** The distance from the first sequence number; null while they are consecutive. */
   #sequences: Uint32Array | null = null
   /** Previous version, jump and span of each record; null while no key has an earlier version. */
@@ -74,6 +79,8 @@ export class Columns {
       this.#links[3 * slot + 1] = ancestry.jump
       this.#links[3 * slot + 2] = ancestry.span
     }
+    if (main - this.firstRevision >= MAX_DISTANCE && this.#revisions instanceof Uint32Array)
+      this.#revisions = Float64Array.from(this.#revisions)
     this.#revisions[slot] = 2 * (main - this.firstRevision) + (tombstone ? 1 : 0)
     this.#offsets[slot + 1] = end
     this.#count += 1
@@ -121,7 +128,7 @@ export class Columns {
   }
 
   main(slot: number): number {
-    return this.firstRevision + ((this.#revisions[slot] as number) >>> 1)
+    return this.firstRevision + Math.floor((this.#revisions[slot] as number) / 2)
   }
 
   isTombstone(slot: number): boolean {
@@ -163,7 +170,8 @@ export class Columns {
 
   #resize(slots: number): void {
     this.#offsets = resized(this.#offsets, new Uint32Array(slots + 1))
-    this.#revisions = resized(this.#revisions, new Uint32Array(slots))
+    const Revisions = this.#revisions instanceof Uint32Array ? Uint32Array : Float64Array
+    this.#revisions = resized(this.#revisions, new Revisions(slots))
     if (this.#sequences !== null) this.#sequences = resized(this.#sequences, new Uint32Array(slots))
     if (this.#links !== null) this.#links = resized(this.#links, new Float64Array(3 * slots))
   }

@@ -1,3 +1,4 @@
+import { assert } from '@coracle/raft-core'
 import type { StoredFile } from '../files/stored-file.ts'
 import { view } from './record.ts'
 
@@ -75,29 +76,15 @@ export class RecordBytes {
     return grown
   }
 
-  /** A part of the records. Reads the file if they are not in memory. */
-  read(start: number, end: number): Uint8Array {
-    const memory = this.#memory
-    if (memory !== null) return view(memory, start, end - start)
-    return this.#stored.file.readNow(this.#stored.offset + start, end - start)
-  }
-
-  /** As `read`, but does not wait for a slow disk. */
-  readSoon(start: number, end: number): Uint8Array | Promise<Uint8Array> {
-    if (this.#memory !== null) return this.read(start, end)
-    return this.#stored.file.read(this.#stored.offset + start, end - start)
-  }
-
-  /** The records that are in memory now, unaffected by {@link evict}. */
-  pinned(): RecordBytes {
-    const records = new RecordBytes(this.#memory, this.allocatedBytes)
-    records.length = this.length
-    return records
+  /** A part of records that are in memory. */
+  view(start: number, end: number): Uint8Array {
+    assert(this.#memory !== null, 'records are fetched before they are read')
+    return view(this.#memory, start, end - start)
   }
 
   /** Keeps a copy in memory that was read from the file. */
-  loadFrom(copy: RecordBytes): void {
-    this.#memory ??= copy.#memory
+  load(bytes: Uint8Array): void {
+    this.#memory ??= bytes
   }
 
   storedAt(place: Place): void {
@@ -109,12 +96,9 @@ export class RecordBytes {
     if (this.placeOf() !== null) this.#memory = null
   }
 
-  corruptedAt(offset: number): Error {
-    return this.#stored.file.corruptedAt(this.#stored.offset + offset)
-  }
-
-  get #stored(): Place {
-    if (this.#place === null) throw new Error('records are in memory or in a file')
+  /** The place of records that are not in memory. */
+  get place(): Place {
+    assert(this.#place !== null, 'records are in memory or in a file')
     return this.#place
   }
 }

@@ -4,7 +4,7 @@
  * for a deletion those of the key alone.
  */
 import { crc32 } from '@coracle/raft-core/codec'
-import { VarintReader, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
+import { skipVarint, VarintReader, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { Key } from '../key.ts'
 
@@ -26,12 +26,13 @@ export const CHECKSUM_BYTES = 4
 /** The most that a record has besides its key and value. */
 const OVERHEAD_BYTES = 64
 
-const KEY = 0x0a
-const CREATE_REVISION = 0x10
-const MOD_REVISION = 0x18
-const VERSION = 0x20
+/** The tags of the fields. */
+export const KEY = 0x0a
+export const CREATE_REVISION = 0x10
+export const MOD_REVISION = 0x18
+export const VERSION = 0x20
 const VALUE = 0x2a
-const LEASE = 0x30
+export const LEASE = 0x30
 
 const EMPTY = new Uint8Array(0)
 
@@ -85,8 +86,8 @@ export function isIntact(record: Uint8Array): boolean {
 /** Shared by all reads, none of which is interrupted. */
 const reader = new VarintReader()
 
-/** Reads the pair of a put, without the value if `keyOnly`. */
-export function readPair(record: Uint8Array, keyOnly: boolean): KeyValue {
+/** Reads the pair of a put. */
+export function readPair(record: Uint8Array): KeyValue {
   const key = readKey(record)
   reader.at += 1
   const createRevision = reader.next()
@@ -98,12 +99,33 @@ export function readPair(record: Uint8Array, keyOnly: boolean): KeyValue {
   if (record[reader.at] === VALUE) {
     reader.at += 1
     const length = reader.next()
-    if (!keyOnly) value = view(record, reader.at, length)
+    value = view(record, reader.at, length)
     reader.at += length
   }
   const isLast = reader.at === record.length
   reader.at += 1
   return { key, value, createRevision, modRevision, version, lease: isLast ? 0n : reader.next64() }
+}
+
+/** The pair of a put, or of a deletion at revision `main`, which has only the key and that. */
+export function pairOfChange(record: Uint8Array, main: number): KeyValue {
+  if (!isDeletion(record)) return readPair(record)
+  return {
+    key: readKey(record),
+    value: EMPTY,
+    createRevision: 0,
+    modRevision: main,
+    version: 0,
+    lease: 0n,
+  }
+}
+
+/** Whether a record ends after its key. */
+export function isDeletion(record: Uint8Array): boolean {
+  readSub(record)
+  if (record[reader.at] !== KEY) return reader.at === record.length
+  reader.at += 1
+  return reader.next() + reader.at === record.length
 }
 
 /** The key, as a view. */
@@ -126,8 +148,12 @@ export function readSub(record: Uint8Array): number {
 
 /** The pair as etcd's `mvccpb.KeyValue`; for a deletion only the key. */
 export function encodedPair(record: Uint8Array): Uint8Array {
-  readSub(record)
-  return view(record, reader.at)
+  return view(record, pairOffset(record))
+}
+
+/** Where the pair of a record begins: after 5 bytes, and more in a revision of many changes. */
+export function pairOffset(record: Uint8Array): number {
+  return skipVarint(record, CHECKSUM_BYTES)
 }
 
 /** Unlike `subarray`, the constructor does not look up the species: a third of the time. */

@@ -3,12 +3,14 @@
  * that a start reads only these.
  */
 import { Writer } from '@coracle/raft-core/codec'
-import { pause, type TaskScheduler } from '../../tasks/task.ts'
-import type { Columns } from './columns.ts'
-import type { Segment } from './segment.ts'
+import type { IoScheduler } from '../../tasks/scheduler.ts'
+import { pause } from '../../tasks/task.ts'
 import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
-import { decodeColumns, encodeColumns } from './columns-codec.ts'
 import type { StoredFile } from '../files/stored-file.ts'
+import { decodeColumns, encodeColumns } from './columns-codec.ts'
+import type { Columns } from './columns.ts'
+import { assertColumns, assertLastRecord } from './invariants.ts'
+import type { Segment } from './segment.ts'
 
 /** The first records of a segment: those of a frozen view. */
 export interface Part {
@@ -28,13 +30,15 @@ export interface Layout {
 export async function* segmentFile(
   parts: readonly Part[],
   layout: Layout,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield FILE_HEADER
   let at = FILE_HEADER.byteLength
   const columns = new Writer()
   for (const { segment, count } of parts) {
     const records = await segment.sealed(count)
+    assertColumns(segment.columns, count)
+    assertLastRecord(segment.columns, count, records)
     layout.offsets.push(at)
     writeColumns(columns, segment, count, at)
     at += records.byteLength
@@ -49,6 +53,10 @@ export async function* segmentFile(
 export interface StoredSegment {
   /** The offset of its records. */
   readonly offset: number
+  /** Where its records end. */
+  readonly end: number
+  /** Its columns as in the file. */
+  readonly encoded: Uint8Array
   /** The columns of its first `count` records. */
   columns(count: number): Columns
 }
@@ -57,7 +65,7 @@ export interface StoredSegment {
 export async function readSegments(file: StoredFile): Promise<StoredSegment[]> {
   await checkHeader(file)
   const { content } = await readBlock(file, file.blocksAt)
-  const segments: StoredSegment[] = []
+  const segments: Omit<StoredSegment, 'end'>[] = []
   while (content.remaining > 0) {
     const first = content.u64()
     const firstRevision = content.u64()
@@ -65,9 +73,9 @@ export async function readSegments(file: StoredFile): Promise<StoredSegment[]> {
     const bytes = content.bytes()
     const columns = (count: number): Columns =>
       decodeColumns(bytes, { first, firstRevision, count })
-    segments.push({ offset, columns })
+    segments.push({ offset, encoded: bytes, columns })
   }
-  return segments
+  return segments.map((each, at) => ({ ...each, end: segments[at + 1]?.offset ?? file.blocksAt }))
 }
 
 function writeColumns(writer: Writer, { columns }: Segment, count: number, offset: number): void {

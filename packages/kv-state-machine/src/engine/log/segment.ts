@@ -1,27 +1,11 @@
-import type { MaybePromise } from '../../tasks/task.ts'
-import type { KeyValue } from '../key-value.ts'
-import { type Key, keyOf } from '../key.ts'
 import type { Ref, Sequence } from '../ref.ts'
 import { SEGMENT_SLOTS } from '../sizes.ts'
 import { type Ancestry, Columns } from './columns.ts'
 import { RecordBytes } from './record-bytes.ts'
-import {
-  type Change,
-  encodedPair,
-  isIntact,
-  maxRecordBytes,
-  readKey,
-  readPair,
-  readSub,
-  sealRecord,
-  view,
-  writeRecord,
-} from './record.ts'
+import { type Change, isIntact, maxRecordBytes, sealRecord, view, writeRecord } from './record.ts'
 
 /** Initial size of the first segment, so that a small store stays small. */
 const FIRST_BYTES = 4096
-
-const DELETED = { value: new Uint8Array(0), createRevision: 0, version: 0, lease: 0n } as const
 
 /**
  * Consecutive changes, packed in one buffer: as a separate object, a small value would take twice
@@ -43,9 +27,10 @@ export class Segment {
     this.records = records
   }
 
-  static startingAt(first: Sequence, revision: number, owner: object, maxBytes: number): Segment {
-    const bytes = first === 1 ? Math.min(FIRST_BYTES, maxBytes) : maxBytes
-    return new Segment(owner, new Columns(first, revision), RecordBytes.ofSize(bytes))
+  static startingAt(first: Sequence, change: Change, owner: object, maxBytes: number): Segment {
+    const usual = first === 1 ? Math.min(FIRST_BYTES, maxBytes) : maxBytes
+    const bytes = Math.max(usual, maxRecordBytes(change))
+    return new Segment(owner, new Columns(first, change.main), RecordBytes.ofSize(bytes))
   }
 
   /** A segment whose records are in a file. */
@@ -61,7 +46,7 @@ export class Segment {
     return segment
   }
 
-  /** Merges the live records of neighbouring segments; null if there are none. */
+  /** Merges the live records of neighbouring segments in memory; null if there are none. */
   static merged(segments: readonly Segment[], owner: object): Segment | null {
     const live = segments.filter(({ liveCount }) => liveCount > 0)
     const first = live[0]
@@ -70,9 +55,8 @@ export class Segment {
     const columns = new Columns(first.sequenceAt(0), first.main(0))
     const merged = new Segment(owner, columns, RecordBytes.ofSize(bytes))
     for (const source of live) {
-      const loaded = source.loaded()
       for (let slot = 0; slot < source.count; slot++)
-        if (!source.isDead(slot)) merged.#copy(loaded, slot)
+        if (!source.isDead(slot)) merged.#copy(source, slot)
     }
     columns.trim()
     return merged
@@ -80,26 +64,12 @@ export class Segment {
 
   /** A copy that shares the records but not the marks. The original must not grow any more. */
   copyFor(owner: object): Segment {
-    return this.#copyWith(owner, this.records)
+    return this.#copyWith(owner)
   }
 
   /** A copy for records whose earlier versions are all compacted. */
   withoutLinks(owner: object): Segment {
-    return this.#copyWith(owner, this.records, this.columns.withoutLinks())
-  }
-
-  /** This segment with its records in memory, to read many of them. */
-  loaded(): Segment {
-    const { records } = this
-    return records.isInMemory ? this : this.#loadedFrom(records.read(0, records.length))
-  }
-
-  /** As `loaded`, but does not wait for a slow disk. */
-  async load(): Promise<Segment> {
-    const { records } = this
-    return records.isInMemory
-      ? this.#copyWith(this.owner, records.pinned())
-      : this.#loadedFrom(await records.readSoon(0, records.length))
+    return this.#copyWith(owner, this.columns.withoutLinks())
   }
 
   get first(): Sequence {
@@ -195,35 +165,9 @@ export class Segment {
     return this.columns.span(slot)
   }
 
-  key(slot: number): Key {
-    return keyOf(readKey(this.#record(slot)))
-  }
-
-  sub(slot: number): number {
-    return readSub(this.#record(slot))
-  }
-
-  /**
-   * The pair of a change, in views that stay valid; without the value if `keyOnly`. That of a
-   * deletion has only the key and its revision.
-   */
-  pair(slot: number, keyOnly: boolean): KeyValue {
-    return this.#pairOf(this.#record(slot), slot, keyOnly)
-  }
-
-  /** As `pair`, but does not wait for a slow disk. */
-  pairSoon(slot: number, keyOnly: boolean): MaybePromise<KeyValue> {
-    const { columns, records } = this
-    if (records.isInMemory) return this.pair(slot, keyOnly)
-    const record = records.readSoon(columns.offset(slot), columns.offset(slot + 1))
-    return record instanceof Promise
-      ? record.then((late) => this.#storedPair(late, slot, keyOnly))
-      : this.#storedPair(record, slot, keyOnly)
-  }
-
-  /** The pair as etcd's `mvccpb.KeyValue`. */
-  encodedPair(slot: number): Uint8Array {
-    return encodedPair(this.#record(slot))
+  /** A record that is in memory, as a view that stays valid. */
+  record(slot: number): Uint8Array {
+    return this.records.view(this.columns.offset(slot), this.columns.offset(slot + 1))
   }
 
   recordBytes(slot: number): number {
@@ -245,10 +189,14 @@ export class Segment {
     return bytes
   }
 
-  /** The first `count` records with their checksums, for a file or another member. */
+  /**
+   * The first `count` records with their checksums, for a file or another member. Compacted ones are
+   * passed on as they are, intact or not.
+   */
   async sealed(count: number): Promise<Uint8Array> {
-    const { columns, records } = this.records.isInMemory ? this : await this.load()
-    const bytes = records.read(0, columns.offset(count))
+    const { columns, records } = this
+    if (!records.isInMemory) return await this.#readVerified(count)
+    const bytes = records.view(0, columns.offset(count))
     for (let slot = count - 1; slot >= 0 && columns.offset(slot) >= records.sealedBytes; slot--)
       sealRecord(view(bytes, columns.offset(slot), this.recordBytes(slot)))
     records.sealedBytes = Math.max(records.sealedBytes, bytes.length)
@@ -263,35 +211,25 @@ export class Segment {
     return (this.#dead = grown)
   }
 
-  #record(slot: number): Uint8Array {
-    const { columns, records } = this
-    const record = records.read(columns.offset(slot), columns.offset(slot + 1))
-    if (!records.isInMemory) this.#check(record, slot)
-    return record
-  }
-
-  #storedPair(record: Uint8Array, slot: number, keyOnly: boolean): KeyValue {
-    this.#check(record, slot)
-    return this.#pairOf(record, slot, keyOnly)
-  }
-
-  #pairOf(record: Uint8Array, slot: number, keyOnly: boolean): KeyValue {
-    if (!this.isTombstone(slot)) return readPair(record, keyOnly)
-    return { ...DELETED, key: readKey(record), modRevision: this.main(slot) }
-  }
-
-  #check(record: Uint8Array, slot: number): void {
-    if (record.length === this.recordBytes(slot) && isIntact(record)) return
-    throw this.records.corruptedAt(this.columns.offset(slot))
+  async #readVerified(count: number): Promise<Uint8Array> {
+    const { columns } = this
+    const { file, offset } = this.records.place
+    const bytes = await file.read(offset, columns.offset(count))
+    if (bytes.length < columns.offset(count)) throw file.corruptedAt(offset + bytes.length)
+    for (let slot = 0; slot < count; slot++) {
+      const start = columns.offset(slot)
+      if (this.isDead(slot) || isIntact(view(bytes, start, this.recordBytes(slot)))) continue
+      const { error, isFatal } = file.corruptedRecord(offset + start, this.sequenceAt(slot))
+      if (isFatal) throw error
+    }
+    return bytes
   }
 
   /** Copies a live record of a loaded segment. */
   #copy(source: Segment, slot: number): void {
     const start = this.usedBytes
-    const from = source.columns.offset(slot)
-    const to = source.columns.offset(slot + 1)
-    const end = start + to - from
-    this.records.reserve(end, end).set(source.records.read(from, to), start)
+    const end = start + source.recordBytes(slot)
+    this.records.reserve(end, end).set(source.record(slot), start)
     this.records.length = end
     this.columns.append({
       sequence: source.sequenceAt(slot),
@@ -306,15 +244,8 @@ export class Segment {
     })
   }
 
-  #loadedFrom(bytes: Uint8Array): Segment {
-    if (bytes.length < this.usedBytes) throw this.records.corruptedAt(bytes.length)
-    const loaded = this.#copyWith(this.owner, RecordBytes.of(bytes))
-    for (let slot = 0; slot < this.count; slot++) this.#check(loaded.#record(slot), slot)
-    return loaded
-  }
-
-  #copyWith(owner: object, records: RecordBytes, columns: Columns = this.columns): Segment {
-    const copy = new Segment(owner, columns, records)
+  #copyWith(owner: object, columns: Columns = this.columns): Segment {
+    const copy = new Segment(owner, columns, this.records)
     copy.#dead = this.#dead === null ? null : this.#dead.slice()
     copy.#deadCount = this.#deadCount
     copy.#deadBytes = this.#deadBytes

@@ -1,18 +1,6 @@
-import { FileRemovedError } from '../files/stored-file.ts'
-import type { KeyValue } from '../key-value.ts'
-import { locate, type LogView } from '../log/change-log.ts'
-import type { Ref } from '../ref.ts'
-import { pairAt } from './reading.ts'
-
-/** Key-value pairs that are read lazily; an array is a valid implementation. */
-export interface Pairs extends Iterable<KeyValue> {
-  readonly length: number
-}
-
-/** Thrown by {@link Pairs} when their read view has expired. */
-export class PairsGoneError extends Error {
-  override readonly name = 'PairsGoneError'
-}
+import type { PlannedPairs } from '../pairs.ts'
+import { type ReadSource, ReadView } from './read-view.ts'
+import type { Selection } from './selection.ts'
 
 /**
  * The read views of results that are still being read. A view retains data that the store has
@@ -27,22 +15,21 @@ export class ReadViews {
   #views: { readonly view: WeakRef<ReadView>; readonly releasedBytes: number }[] = []
   #pruneAt = 16
 
-  /** The log in use, to which data may have moved. */
-  readonly #inUse: () => LogView
+  readonly #source: ReadSource
 
-  constructor(maxBytes: number, inUse: () => LogView) {
+  constructor(maxBytes: number, source: ReadSource) {
     this.#maxBytes = maxBytes
-    this.#inUse = inUse
+    this.#source = source
   }
 
-  /** `released` is the total number of bytes that the store has released since its creation. */
-  open(view: LogView, released: number): ReadView {
+  /** With `keysOnly`, the index of the selection must be frozen. */
+  open(selection: Selection, keysOnly: boolean): PlannedPairs {
     if (this.#views.length >= this.#pruneAt) {
       this.#views = this.#views.filter(({ view: each }) => each.deref() !== undefined)
       this.#pruneAt = 16 + 2 * this.#views.length
     }
-    const opened = new ReadView(view, this.#inUse)
-    this.#views.push({ view: new WeakRef(opened), releasedBytes: released })
+    const opened = new ReadView(selection, keysOnly, this.#source)
+    this.#views.push({ view: new WeakRef(opened), releasedBytes: this.#source.store.releasedBytes })
     return opened
   }
 
@@ -54,47 +41,4 @@ export class ReadViews {
       this.#views.shift()
     }
   }
-}
-
-class ReadView {
-  #view: LogView | null
-  readonly #inUse: () => LogView
-
-  constructor(view: LogView, inUse: () => LogView) {
-    this.#view = view
-    this.#inUse = inUse
-  }
-
-  expire(): void {
-    this.#view = null
-  }
-
-  /** The pairs can be iterated repeatedly; each iteration reads them again. */
-  pairs(refs: readonly Ref[], keysOnly: boolean): Pairs {
-    const read = (ref: Ref): KeyValue => this.#read(ref, keysOnly)
-    return {
-      length: refs.length,
-      *[Symbol.iterator]() {
-        for (const ref of refs) yield read(ref)
-      },
-    }
-  }
-
-  #read(ref: Ref, keysOnly: boolean): KeyValue {
-    if (this.#view === null) throw expired()
-    try {
-      return pairAt(this.#view, ref, keysOnly)
-    } catch (error) {
-      if (!(error instanceof FileRemovedError)) throw error
-    }
-    const moved = locate(this.#inUse(), ref)
-    if (moved === null) throw expired()
-    return moved.segment.pair(moved.slot, keysOnly)
-  }
-}
-
-function expired(): PairsGoneError {
-  return new PairsGoneError(
-    'the result has expired, because it retained too much compacted data: repeat the request',
-  )
 }

@@ -1,55 +1,53 @@
 /**
- * Reads of a consistent state: the store between changes, or a frozen view. Intervals may contain
- * millions of keys, so they are read in batches.
+ * Plans reads of a consistent state, the store between changes or a frozen view, from the index and
+ * the columns alone. Intervals may contain millions of keys, so they are visited in batches.
  */
-import { assert } from '@coracle/raft-core'
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
 import type { Page } from '../index/page.ts'
-import { newestOf, rank, type Root, scan } from '../index/tree.ts'
-import type { KeyValue } from '../key-value.ts'
+import { newestOf, pageOf, rank, type Root, scan, scanPages } from '../index/tree.ts'
 import type { Bounds, Key } from '../key.ts'
-import {
-  endOfRevision,
-  locate,
-  type Located,
-  type LogView,
-  newestBefore,
-} from '../log/change-log.ts'
-import { isLive, NO_REF, type Ref } from '../ref.ts'
+import { endOfRevision, type LogView, newestBefore } from '../log/change-log.ts'
+import type { Pins } from '../log/pins.ts'
+import { isLive, NO_REF, sequenceOf } from '../ref.ts'
+import { Selection } from './selection.ts'
 
 export interface Readable {
   readonly root: Root
   readonly log: LogView
+  readonly pins: Pins
   /** The revision of reads that specify none. */
   readonly readRevision: number
   readonly compactRevision: number
 }
 
-interface Selection {
+interface Wanted {
   /** Null: the latest. */
   readonly revision: number | null
   readonly limit: number
+  /** Keys or heads will be read from the selection. */
+  readonly hasEntries?: boolean
 }
 
 /** The live keys of an interval at a revision, in order, at most `limit`. */
 export function* select(
-  { root, log }: Readable,
+  { root, log, pins }: Readable,
   bounds: Bounds,
-  { revision, limit }: Selection,
-): Task<Ref[]> {
+  { revision, limit, hasEntries = false }: Wanted,
+): Task<Selection> {
   const end = revision === null ? Infinity : endOfRevision(log, revision)
+  const selection = new Selection(pins, hasEntries)
   if (bounds.single) {
-    const ref = newestBefore(log, newestOf(root, bounds.from)?.ref ?? NO_REF, end)
-    return isLive(ref) ? [ref] : []
+    const page = pageOf(root, bounds.from)
+    const slot = page.find(bounds.from)
+    if (slot >= 0) selection.addVersion(log, page, slot, end)
+    return selection
   }
-  const refs: Ref[] = []
   yield* scanned(root, bounds, (page, slot) => {
-    const ref = newestBefore(log, page.ref(slot), end)
-    if (isLive(ref)) refs.push(ref)
-    return refs.length < limit
+    selection.addVersion(log, page, slot, end)
+    return selection.length < limit
   })
-  return refs
+  return selection
 }
 
 /** The keys that exist in an interval, in order. */
@@ -84,11 +82,28 @@ function* scanned(
 
 /** The number of live keys in an interval at a revision (null: the latest). */
 export function* count(of: Readable, bounds: Bounds, revision: number | null): Task<number> {
-  if (revision !== null && revision < of.readRevision) {
-    const refs = yield* select(of, bounds, { revision, limit: Infinity })
-    return refs.length
+  const { root, log } = of
+  if (revision === null || revision >= of.readRevision) return countNewest(root, bounds)
+  const end = endOfRevision(log, revision)
+  let total = 0
+  let left = BATCH_SIZE
+  let { from } = bounds
+  // Only the pages in which a key was created or deleted since are visited key by key.
+  const countPage = (page: Page, start: number, stop: number): boolean => {
+    const isStable = sequenceOf(page.stableSince) < end && stop - start === page.count
+    if (isStable) total += page.live
+    else
+      for (let slot = start; slot < stop; slot++)
+        total += Number(isLive(newestBefore(log, page.ref(slot), end)))
+    left -= isStable ? 1 : stop - start
+    if (left <= 0) from = `${page.key(stop - 1)}\0`
+    return left > 0
   }
-  return countNewest(of.root, bounds)
+  while (!scanPages(root, { from, to: bounds.to }, countPage)) {
+    left = BATCH_SIZE
+    yield
+  }
+  return total
 }
 
 /** The current number of keys in an interval, in logarithmic time. */
@@ -96,16 +111,4 @@ export function countNewest(root: Root, { from, to, single }: Bounds): number {
   if (single) return Number(isLive(newestOf(root, from)?.ref ?? NO_REF))
   const below = to === null ? root.live : rank(root, to)
   return Math.max(below - rank(root, from), 0)
-}
-
-export function find(log: LogView, ref: Ref): Located {
-  const found = locate(log, ref)
-  assert(found !== null, 'the log contains every version in the tree')
-  return found
-}
-
-/** The pair of this version of the key; without the value if `keyOnly`. */
-export function pairAt(log: LogView, ref: Ref, keyOnly: boolean): KeyValue {
-  const { segment, slot } = find(log, ref)
-  return segment.pair(slot, keyOnly)
 }

@@ -1,6 +1,9 @@
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
-import { Leases, type LeasesView } from '../index/leases.ts'
 import { finish, type Task } from '../../tasks/task.ts'
+import { Leases, type LeasesView } from '../index/leases.ts'
+import type { Newest } from '../index/page.ts'
+import { type Root, scanPages, Tree } from '../index/tree.ts'
+import type { Key } from '../key.ts'
 import {
   ChangeLog,
   endOfRevision,
@@ -8,15 +11,14 @@ import {
   type Located,
   type LogView,
 } from '../log/change-log.ts'
+import { Pins } from '../log/pins.ts'
+import type { Change } from '../log/record.ts'
+import type { Segment } from '../log/segment.ts'
+import { isLive, NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
 import { SEGMENT_BYTES } from '../sizes.ts'
 import { Counts } from './counts.ts'
-import type { Key } from '../key.ts'
-import type { Newest } from '../index/page.ts'
 import type { Readable } from './reading.ts'
-import type { Change } from '../log/record.ts'
-import { isLive, NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
-import type { Segment } from '../log/segment.ts'
-import { type Root, Tree } from '../index/tree.ts'
+import { removedBy, type Sweep } from './superseded.ts'
 
 /** The pace of compaction, in changes: before it responds, and with each later command. */
 export interface SweepPace {
@@ -43,16 +45,6 @@ export interface Put {
   readonly key: Key
   readonly value: Uint8Array
   readonly lease: bigint
-}
-
-/**
- * Compaction responds immediately and sweeps in the background, a few changes with each command,
- * because the pause would grow with the number of changes. The remaining changes are [next, end).
- */
-export interface Sweep {
-  readonly next: Sequence
-  readonly end: Sequence
-  readonly revision: number
 }
 
 /** What a store knows of its keys besides the index and the log. */
@@ -96,11 +88,14 @@ export class Store implements Readable {
   origin = 0
   /** Passed on to the next store when a snapshot is restored. */
   readonly counts: Counts
+  readonly pins: Pins
   #tree = new Tree()
   #log: ChangeLog
   #revision = 1
   #compactRevision = -1
   #sweep: Sweep = { next: 1, end: 1, revision: -1 }
+  /** From this key on, the index may still have tombstones that were swept; null if it has none. */
+  #purgeFrom: Key | null = null
   /** Number of changes of the current request. */
   #changes = 0
   #keyBytes = 0
@@ -114,7 +109,9 @@ export class Store implements Readable {
     pace: SweepPace,
     counts: Counts = new Counts(),
     segmentBytes: number = SEGMENT_BYTES,
+    pins: Pins = new Pins(),
   ) {
+    this.pins = pins
     this.#segmentBytes = segmentBytes
     this.#log = new ChangeLog(segmentBytes)
     this.#pace = pace
@@ -134,6 +131,7 @@ export class Store implements Readable {
     this.origin = keys.origin
     this.#sweep = keys.sweep
     this.#keyBytes = keys.keyBytes
+    if (tree.entries > tree.live) this.#purgeFrom = ''
     this.#dropLinks(0, keys.sweep.next)
   }
 
@@ -170,8 +168,8 @@ export class Store implements Readable {
   }
 
   /** See {@link ChangeLog.rewrite}. */
-  rewrite(segment: Segment, loaded: Segment): void {
-    this.#log.rewrite(segment, loaded)
+  rewrite(segment: Segment, bytes: Uint8Array): void {
+    this.#log.rewrite(segment, bytes)
   }
 
   /** The end of the log after the last complete request. */
@@ -237,10 +235,27 @@ export class Store implements Readable {
    */
   *compact(revision: number): Task<void> {
     yield* this.finishSweep()
+    this.beginCompaction(revision)
+    yield* this.sweepAtOnce()
+  }
+
+  /** The step of {@link compact} that readers notice. The sweep before must have ended. */
+  beginCompaction(revision: number): void {
     // A tombstone exactly at the last compacted revision was kept; it is removed now.
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
+  }
+
+  /** The part of a sweep that precedes the response. */
+  *sweepAtOnce(): Task<void> {
+    yield* this.#sweepInBatches()
+    // The keys of the tombstones among these changes have a budget of their own.
+    if (this.#sweep.next >= this.#sweep.end && this.#purgeFrom !== null)
+      yield* this.#sweepInBatches()
+  }
+
+  *#sweepInBatches(): Task<void> {
     for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
       this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
       if (!this.isSweeping) return
@@ -258,7 +273,7 @@ export class Store implements Readable {
   }
 
   get isSweeping(): boolean {
-    return this.#sweep.next < this.#sweep.end || this.#log.hasWaste
+    return this.#sweep.next < this.#sweep.end || this.#purgeFrom !== null || this.#log.hasWaste
   }
 
   /** Increases the revision, and compacts everything before it. */
@@ -289,6 +304,7 @@ export class Store implements Readable {
 
   freezeHistory(): HistoryView {
     return {
+      pins: this.pins,
       keyCount: this.keyCount,
       log: this.#log.freeze(),
       revision: this.#revision,
@@ -311,6 +327,14 @@ export class Store implements Readable {
     return this.#log.locate(ref)
   }
 
+  /** Whether a compaction has made a change unreadable, swept or not. May take long. */
+  isCompacted(sequence: Sequence): boolean {
+    const found = this.locate(2 * sequence)
+    if (found === null) return sequence < this.#log.end
+    const { segment, slot } = found
+    return segment.isDead(slot) || finish(removedBy(this.#sweep, this.#log)).has(segment, slot)
+  }
+
   /** The first change of a key at or after a position, found without scanning the log. */
   oldestChange(key: Key, from: Sequence): Located | null {
     return this.#log.oldestFrom(this.#tree.get(key)?.ref ?? NO_REF, from)
@@ -326,7 +350,9 @@ export class Store implements Readable {
     const previous = this.#set(change)
     if (main > this.#compactRevision) return
     if (previous !== NO_REF) this.#drop(previous)
-    if (tombstone && main < this.#compactRevision) this.#dropTombstone(key, ref)
+    if (!tombstone || main === this.#compactRevision) return
+    this.#drop(ref)
+    this.#removeKey(key)
   }
 
   /** Appends a change, and returns the version before it. */
@@ -362,12 +388,38 @@ export class Store implements Readable {
     forEachChange(this.#log, { from: next, to }, (segment, slot) => {
       const previous = segment.previous(slot)
       if (previous !== NO_REF) this.#drop(previous)
-      if (segment.isTombstone(slot) && segment.main(slot) < revision)
-        this.#dropTombstone(segment.key(slot), segment.refAt(slot))
+      if (!segment.isTombstone(slot) || segment.main(slot) >= revision) return
+      this.#drop(segment.refAt(slot))
+      this.#purgeFrom = ''
     })
     this.#dropLinks(next, to)
     this.#log.reclaim()
     this.#sweep = { next: to, end, revision }
+    if (to === end && this.#purgeFrom !== null) this.#purge(this.#purgeFrom, limit)
+  }
+
+  /**
+   * Removes about `limit` keys whose newest version is a swept tombstone. They are searched in the
+   * index, because their records may be on disk, or corrupted.
+   */
+  #purge(from: Key, limit: number): void {
+    const firstKept = 2 * this.endOfRevision(this.#compactRevision - 1)
+    const keys: Key[] = []
+    let pages = 0
+    this.#purgeFrom = null
+    scanPages(this.root, { from, to: null }, (page, start, end) => {
+      if (pages + keys.length >= limit) {
+        this.#purgeFrom = page.key(start)
+        return false
+      }
+      pages += 1
+      for (let slot = start; slot < end && page.live < page.count; slot++) {
+        const ref = page.ref(slot)
+        if (!isLive(ref) && ref < firstKept) keys.push(page.key(slot))
+      }
+      return true
+    })
+    for (const key of keys) this.#removeKey(key)
   }
 
   /** Watchers can start at the compacted revision, and follow the links of its changes. */
@@ -379,10 +431,7 @@ export class Store implements Readable {
     if (this.#log.markDead(sequenceOf(ref))) this.counts.compactedChanges += 1
   }
 
-  /** Also removes the key, unless it has a later version. */
-  #dropTombstone(key: Key, tombstone: Ref): void {
-    this.#drop(tombstone)
-    if (this.#tree.get(key)?.ref !== tombstone) return
+  #removeKey(key: Key): void {
     this.#tree.remove(key)
     this.#keyBytes -= key.length + KEY_OVERHEAD_BYTES
   }

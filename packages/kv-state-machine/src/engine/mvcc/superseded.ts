@@ -2,9 +2,18 @@
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
 import { forEachChange, locate, type LogView } from '../log/change-log.ts'
-import { NO_REF } from '../ref.ts'
 import type { Segment } from '../log/segment.ts'
-import type { Sweep } from './store.ts'
+import { NO_REF, type Sequence } from '../ref.ts'
+
+/**
+ * Compaction responds immediately and sweeps in the background, a few changes with each command,
+ * because the pause would grow with the number of changes. The remaining changes are [next, end).
+ */
+export interface Sweep {
+  readonly next: Sequence
+  readonly end: Sequence
+  readonly revision: number
+}
 
 /** A set of records of one frozen log, which may have millions. */
 export class RecordSet {

@@ -1,13 +1,14 @@
 /** Streams a checkpoint as it is on disk, without the records that the receiver has. */
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { writeVarint } from '../../bytes/varint.ts'
-import { pause, type Task, type TaskScheduler } from '../../tasks/task.ts'
+import type { IoScheduler } from '../../tasks/scheduler.ts'
+import { pause, type Task } from '../../tasks/task.ts'
 import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
-import { encodeColumns } from '../log/columns-codec.ts'
-import { indexBlocks } from '../index/index-file.ts'
-import type { Part } from '../log/segment-file.ts'
 import { bytesOf, partsOf } from '../checkpoint/flusher.ts'
+import { indexBlocks } from '../index/index-file.ts'
+import { encodeColumns } from '../log/columns-codec.ts'
+import type { Part } from '../log/segment-file.ts'
 import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
@@ -15,7 +16,7 @@ import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 export async function sendCheckpoint(
   { meta, state: { view }, index, rest }: StoredCheckpoint,
   base: Base,
-  scheduler: TaskScheduler,
+  scheduler: IoScheduler,
 ): Promise<StoredSnapshot> {
   const shared = sharedEnd(view, base)
   const isShared = ({ segment }: Part): boolean => segment.first < shared

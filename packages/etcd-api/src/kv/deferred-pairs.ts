@@ -1,0 +1,29 @@
+/** The pairs that a command returns, such as `prev_kv`: only the member that answers reads them. */
+import type { MaybePromise, OperationResult, Pairs, PlannedPairs } from '@coracle/kv-state-machine'
+import type { Call } from '../call/call.ts'
+
+/** Fetches the short lists of a result. Long ones stay pinned, and are fetched while they are sent. */
+export function withPairs<Result extends OperationResult>(
+  result: Result,
+  call: Call,
+): MaybePromise<Result> {
+  const lists = deferredOf(result)
+  if (lists.length === 0) return result
+  for (const pairs of lists) call.onceOver(pairs.pin())
+  return fetchShort(lists).then(() => result)
+}
+
+/** The pairs of a result that {@link withPairs} has left on disk. */
+export function longPairsOf({ deferred }: { readonly deferred?: PlannedPairs }): Pairs | undefined {
+  return deferred?.isShort === false ? deferred : undefined
+}
+
+function deferredOf(result: OperationResult, lists: PlannedPairs[] = []): PlannedPairs[] {
+  if (result.type === 'txn') for (const each of result.results) deferredOf(each, lists)
+  else if (result.deferred !== undefined) lists.push(result.deferred)
+  return lists
+}
+
+async function fetchShort(lists: readonly PlannedPairs[]): Promise<void> {
+  for (const pairs of lists) if (pairs.isShort) await pairs.fetchAll()
+}

@@ -1,0 +1,95 @@
+/**
+ * Version 0.1 merged records that are 2^31 or more revisions apart into one segment, and wrote their
+ * revisions modulo 2^31. Where the distance from the row before became negative, it wrote only its
+ * lowest byte, which may look like the start of a longer varint. The records are intact, so the
+ * columns are rebuilt from them.
+ */
+import { skipVarint, VarintReader } from '../../bytes/varint.ts'
+import { readRestOfRow } from '../log/columns-codec.ts'
+import { Columns, type Row } from '../log/columns.ts'
+import { isDeletion, isIntact, pairOfChange, readSub } from '../log/record.ts'
+import type { StoredSegment } from '../log/segment-file.ts'
+import type { Sweep } from '../mvcc/superseded.ts'
+import type { Sequence } from '../ref.ts'
+
+/** A segment whose revisions may have wrapped. */
+export interface Suspect {
+  readonly stored: StoredSegment
+  readonly count: number
+  readonly records: Uint8Array
+  /** The latest revision that its last change can have. */
+  readonly lastRevision: number
+  /** Changes from `end` on are later than the compacted revision. */
+  readonly sweep: Sweep
+}
+
+interface Parsed extends Pick<Row, 'sequence' | 'ancestry' | 'end'> {
+  readonly record: Uint8Array
+}
+
+/** The right columns. If the records do not tell, those of the file. */
+export function unwrappedColumns(suspect: Suspect): Columns {
+  const { stored, count, sweep } = suspect
+  const written = stored.columns(count)
+  const parsed = parseRows(suspect, written.first)
+  if (parsed === null) return written
+  const rows = withRevisions(parsed, suspect.lastRevision)
+  const isRight = ({ sequence, main, tombstone, end }: Row, slot: number): boolean =>
+    written.offset(slot + 1) === end &&
+    written.sequence(slot) === sequence &&
+    (written.main(slot) === main ||
+      (tombstone && (written.main(slot) >= sweep.revision || main < sweep.revision)))
+  if (rows.every(isRight)) return written
+  const columns = new Columns(written.first, rows[0]?.main ?? 0, count)
+  for (const row of rows) columns.append(row)
+  return columns
+}
+
+/** The latest revision of the change before this one. Exact unless that change is compacted. */
+export function revisionBefore(record: Uint8Array, main: number): number {
+  return readSub(record) > 0 ? main : main - 1
+}
+
+/** A put has its revision in its record. That of a deletion follows from the next change. */
+function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
+  let latest = lastRevision
+  return parsed
+    .toReversed()
+    .map(({ record, ...row }) => {
+      const main = pairOfChange(record, latest).modRevision
+      latest = revisionBefore(record, main)
+      return { ...row, main, tombstone: isDeletion(record) }
+    })
+    .reverse()
+}
+
+/** Tries both lengths of each revision. The right ones lead from intact record to intact record. */
+function parseRows(
+  { stored: { encoded }, count, records }: Suspect,
+  first: Sequence,
+): Parsed[] | null {
+  const reader = new VarintReader()
+  reader.bytes = encoded
+  const flags = reader.next()
+  const rows: Parsed[] = []
+  const choices: { readonly at: number; readonly slot: number; readonly row?: Parsed }[] = [
+    { at: reader.at, slot: 0 },
+  ]
+  for (let choice = choices.pop(); choice !== undefined; choice = choices.pop()) {
+    const { at, slot, row } = choice
+    if (row !== undefined) rows[slot - 1] = row
+    if (slot === count && at === encoded.length) return rows
+    if (slot === count || at >= encoded.length) continue
+    reader.at = at
+    const start = row?.end ?? 0
+    const end = start + reader.next()
+    const record = records.subarray(start, end)
+    if (end > records.length || !isIntact(record)) continue
+    for (const afterRevision of new Set([reader.at + 1, skipVarint(encoded, reader.at)])) {
+      reader.at = afterRevision
+      const rest = readRestOfRow(reader, flags, row === undefined ? first : row.sequence + 1)
+      choices.push({ at: reader.at, slot: slot + 1, row: { ...rest, end, record } })
+    }
+  }
+  return null
+}

@@ -1,0 +1,124 @@
+/** Fetches planned records: in the order of their files, neighbours in one read, several at a time. */
+import { type IoTask, type MaybePromise, waitFor } from '../../tasks/task.ts'
+import type { StoredFile } from '../files/stored-file.ts'
+import { sequenceOf } from '../ref.ts'
+import type { RecordList } from './record-list.ts'
+import { isIntact, view } from './record.ts'
+
+/** Reading this much between two records costs less than another system call. */
+const MAX_GAP_BYTES = 4096
+/** Reads between two pauses. Those that the disk answers at once occupy the event loop. */
+const READS_PER_BATCH = 128
+/** Node has four threads for files, and the Raft log needs one. */
+const READS_IN_FLIGHT = 3
+
+/** A record in a file, and its index in the list. */
+interface Stored {
+  readonly at: number
+  readonly file: StoredFile
+  readonly offset: number
+  readonly end: number
+}
+
+/** One read. */
+interface Extent {
+  readonly file: StoredFile
+  readonly offset: number
+  end: number
+  readonly records: Stored[]
+  bytes: Uint8Array | null
+}
+
+const NOT_FETCHED = new Uint8Array(0)
+
+/** The records of a list in its order, each verified. The caller bounds their size. */
+export function* fetchRecords(list: RecordList): IoTask<Uint8Array[]> {
+  const records: Uint8Array[] = []
+  const stored: Stored[] = []
+  for (let at = 0; at < list.length; at++) {
+    const segment = list.segment(at)
+    const slot = list.slot(at)
+    if (segment.records.isInMemory) {
+      records.push(segment.record(slot))
+      continue
+    }
+    const { columns } = segment
+    const { file, offset } = segment.records.place
+    stored.push({
+      at,
+      file,
+      offset: offset + columns.offset(slot),
+      end: offset + columns.offset(slot + 1),
+    })
+    records.push(NOT_FETCHED)
+  }
+  if (stored.length === 0) return records
+  const extents = extentsOf(stored)
+  for (const { file } of extents) file.pin()
+  try {
+    for (let from = 0; from < extents.length; from += READS_PER_BATCH) {
+      if (from > 0) yield
+      const some = extents.slice(from, from + READS_PER_BATCH)
+      yield* waitFor(() => readAll(some))
+      for (const extent of some) takeRecords(extent, list, records)
+    }
+    return records
+  } finally {
+    for (const { file } of extents) file.unpin()
+  }
+}
+
+function extentsOf(stored: Stored[]): Extent[] {
+  if (stored.length > 1) stored.sort((a, b) => a.file.number - b.file.number || a.offset - b.offset)
+  const extents: Extent[] = []
+  let last: Extent | undefined
+  for (const record of stored) {
+    const { file, offset, end } = record
+    if (last?.file === file && offset - last.end <= MAX_GAP_BYTES) {
+      last.end = end
+      last.records.push(record)
+    } else extents.push((last = { file, offset, end, records: [record], bytes: null }))
+  }
+  return extents
+}
+
+/** Returns a promise if the disk is slow. It settles when no read is in flight any more. */
+function readAll(extents: readonly Extent[]): MaybePromise<void> {
+  for (let at = 0; at < extents.length; at++) {
+    const reading = read(extents[at] as Extent)
+    if (reading !== undefined) return readSlowly(reading, extents.slice(at + 1).reverse())
+  }
+}
+
+async function readSlowly(first: Promise<void>, stack: Extent[]): Promise<void> {
+  const lane = async (started?: Promise<void>): Promise<void> => {
+    await started
+    for (let extent = stack.pop(); extent !== undefined; extent = stack.pop()) await read(extent)
+  }
+  const lanes = Array.from({ length: READS_IN_FLIGHT }, (_, at) =>
+    lane(at === 0 ? first : undefined),
+  )
+  for (const end of await Promise.allSettled(lanes)) if (end.status === 'rejected') throw end.reason
+}
+
+function read(extent: Extent): Promise<void> | undefined {
+  const bytes = extent.file.read(extent.offset, extent.end - extent.offset)
+  if (bytes instanceof Promise) return fill(extent, bytes)
+  extent.bytes = bytes
+  return undefined
+}
+
+async function fill(extent: Extent, bytes: Promise<Uint8Array>): Promise<void> {
+  extent.bytes = await bytes
+}
+
+function takeRecords(extent: Extent, list: RecordList, into: Uint8Array[]): void {
+  const { file, offset: start } = extent
+  const bytes = extent.bytes ?? file.readNow(start, extent.end - start)
+  if (bytes.length < extent.end - start) throw file.corruptedAt(start + bytes.length)
+  for (const { at, offset, end } of extent.records) {
+    const record = end - offset === bytes.length ? bytes : view(bytes, offset - start, end - offset)
+    if (!isIntact(record)) throw file.corruptedRecord(offset, sequenceOf(list.ref(at))).error
+    into[at] = record
+  }
+}

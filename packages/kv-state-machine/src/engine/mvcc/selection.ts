@@ -1,0 +1,147 @@
+import { assert } from '@coracle/raft-core'
+import { BytePool } from '../../bytes/byte-pool.ts'
+import { BATCH_SIZE } from '../../tasks/batch-size.ts'
+import { forEach, type IoTask, mapped, type Task } from '../../tasks/task.ts'
+import type { Page } from '../index/page.ts'
+import type { KeyValue } from '../key-value.ts'
+import { locate, type LogView, newestBefore } from '../log/change-log.ts'
+import { fetchRecords } from '../log/fetch.ts'
+import type { Pins } from '../log/pins.ts'
+import { FETCH_BYTES, RecordList } from '../log/record-list.ts'
+import { readPair } from '../log/record.ts'
+import { isLive, type Ref, type Sequence } from '../ref.ts'
+
+/** What a pair has besides its key, its revision and its value. */
+export type Head = Pick<KeyValue, 'createRevision' | 'version' | 'lease'>
+
+const NO_VALUE = new Uint8Array(0)
+const pool = new BytePool()
+
+/**
+ * Versions of keys: their records and, if asked for, their entries in the index. Those answer all but
+ * the value without a read, and are valid while the index does not change, or if it is frozen.
+ */
+export class Selection extends RecordList {
+  readonly pins: Pins
+  readonly #hasEntries: boolean
+  readonly #pages: Page[] = []
+  readonly #entries: number[] = []
+  /** The heads of versions that are not the newest of their keys; null if there is no such version. */
+  #olderHeads: Map<Ref, Head> | null = null
+
+  constructor(pins: Pins, hasEntries: boolean) {
+    super()
+    this.pins = pins
+    this.#hasEntries = hasEntries
+  }
+
+  /** Adds the last version before the change `end` of an entry of the index, if it is live. */
+  addVersion(log: LogView, page: Page, entry: number, end: Sequence): void {
+    const newest = page.ref(entry)
+    const ref = newestBefore(log, newest, end)
+    if (!isLive(ref)) return
+    const found = locate(log, ref)
+    assert(found !== null, 'the log contains every version in the index')
+    this.add(found.segment, found.slot)
+    this.#addEntry(page, entry)
+    if (ref !== newest) this.#olderHeads ??= new Map()
+  }
+
+  /** The versions at these indexes, in their order. */
+  *pick(indexes: ArrayLike<number>): Task<Selection> {
+    const picked = new Selection(this.pins, this.#hasEntries)
+    picked.#olderHeads = this.#olderHeads
+    yield* forEach(indexes, (at) => {
+      picked.add(this.segment(at), this.slot(at))
+      picked.#addEntry(this.#page(at), this.#entry(at))
+    })
+    return picked
+  }
+
+  *filter(keeps: (at: number) => boolean): Task<Selection> {
+    const indexes: number[] = []
+    yield* forEach(this.segments, (_, at) => {
+      if (keeps(at)) indexes.push(at)
+    })
+    return yield* this.pick(indexes)
+  }
+
+  /** Call before {@link head}. Reads only the records of keys that have changed since. */
+  *fetchHeads(): IoTask<void> {
+    const heads = this.#olderHeads
+    if (heads === null) return
+    const older = yield* this.filter(
+      (at) => this.#page(at).ref(this.#entry(at)) !== this.ref(at) && !heads.has(this.ref(at)),
+    )
+    yield* older.forEachPair(({ createRevision, version, lease }, at) => {
+      heads.set(older.ref(at), { createRevision, version, lease })
+    })
+  }
+
+  head(at: number): Head {
+    return this.#olderHeads?.get(this.ref(at)) ?? this.#page(at).newest(this.#entry(at))
+  }
+
+  keyLength(at: number): number {
+    return this.#page(at).keyLength(this.#entry(at))
+  }
+
+  /** Writes a key at `start`, and returns its end. */
+  copyKey(at: number, target: Uint8Array, start: number): number {
+    return this.#page(at).copyKey(this.#entry(at), target, start)
+  }
+
+  pairWithoutValue(at: number): KeyValue {
+    const key = pool.take(this.keyLength(at))
+    this.copyKey(at, key, 0)
+    const { createRevision, version, lease } = this.head(at)
+    return { key, value: NO_VALUE, createRevision, modRevision: this.main(at), version, lease }
+  }
+
+  /** All pairs, if that takes one batch and no disk; otherwise null. */
+  pairsAtHand(): KeyValue[] | null {
+    if (this.length >= BATCH_SIZE || !this.isInMemory) return null
+    return this.segments.map((segment, at) => readPair(segment.record(this.slot(at))))
+  }
+
+  *pairs(keysOnly: boolean): IoTask<KeyValue[]> {
+    if (keysOnly) return yield* mapped(this.segments, (_, at) => this.pairWithoutValue(at))
+    if (this.length < BATCH_SIZE && this.bytes <= FETCH_BYTES)
+      return (yield* fetchRecords(this)).map((record) => readPair(record))
+    const pairs: KeyValue[] = []
+    yield* this.forEachPair((pair) => {
+      pairs.push(pair)
+    })
+    return pairs
+  }
+
+  /** Fetches the pairs batch by batch until `visit` returns false. Returns whether it never did. */
+  forEachPair(visit: Visit): IoTask<boolean> {
+    return this.pins.during(this.segments, this.#visitPairs(visit))
+  }
+
+  *#visitPairs(visit: Visit): IoTask<boolean> {
+    for (let at = 0; at < this.length;) {
+      if (at > 0) yield
+      for (const record of yield* fetchRecords(this.batchFrom(at)))
+        if (visit(readPair(record), at++) === false) return false
+    }
+    return true
+  }
+
+  #addEntry(page: Page, entry: number): void {
+    if (!this.#hasEntries) return
+    this.#pages.push(page)
+    this.#entries.push(entry)
+  }
+
+  #page(at: number): Page {
+    return this.#pages[at] as Page
+  }
+
+  #entry(at: number): number {
+    return this.#entries[at] as number
+  }
+}
+
+type Visit = (pair: KeyValue, at: number) => boolean | void

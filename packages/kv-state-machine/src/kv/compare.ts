@@ -1,0 +1,47 @@
+/** The comparisons of transactions. Only those of values read records. */
+import { compareBytes } from '../bytes/compare.ts'
+import type { Compare, CompareOperator } from '../commands/types.ts'
+import { boundsOf } from '../engine/key.ts'
+import { type Readable, select } from '../engine/mvcc/reading.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
+import type { IoTask } from '../tasks/task.ts'
+import { numberOf } from './range.ts'
+
+/** An empty interval is compared like a missing key, whose numbers are all 0. */
+export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
+  const { target, operator } = compare
+  const hasEntries = target.type !== 'value' && target.type !== 'mod'
+  const selection = yield* select(of, boundsOf(compare), {
+    revision: null,
+    limit: Infinity,
+    hasEntries,
+  })
+  if (selection.length === 0)
+    return target.type !== 'value' && agrees(operator, -Number(target.value))
+  if (target.type === 'value')
+    return yield* selection.forEachPair(({ value }) =>
+      agrees(operator, compareBytes(value, target.value)),
+    )
+  for (let at = 0; at < selection.length; at++) {
+    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
+    const difference =
+      target.type === 'lease'
+        ? Number(selection.head(at).lease - target.value)
+        : numberOf(selection, at, target.type) - target.value
+    if (!agrees(operator, difference)) return false
+  }
+  return true
+}
+
+function agrees(operator: CompareOperator, difference: number): boolean {
+  switch (operator) {
+    case 'equal':
+      return difference === 0
+    case 'not-equal':
+      return difference !== 0
+    case 'greater':
+      return difference > 0
+    case 'less':
+      return difference < 0
+  }
+}

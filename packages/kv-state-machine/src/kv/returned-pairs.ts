@@ -1,0 +1,77 @@
+import type { DeleteRangeResult, PutResult, RangeResult } from '../commands/types.ts'
+import type { KeyValue } from '../engine/key-value.ts'
+import type { Unpin } from '../engine/log/pins.ts'
+import type { ReadViews } from '../engine/mvcc/read-views.ts'
+import type { Selection } from '../engine/mvcc/selection.ts'
+import type { PlannedPairs } from '../engine/pairs.ts'
+import type { IoTask } from '../tasks/task.ts'
+
+type Returning = PutResult | DeleteRangeResult | RangeResult
+
+/** The property of each result that has its pairs. */
+const PROPERTY = { put: 'prevKv', 'delete-range': 'prevKvs', range: 'kvs' } as const
+
+/**
+ * The pairs that commands only return. They decide nothing, so they are fetched after the command:
+ * before the next one, or, if they are deferred, only by the member that answers.
+ */
+export class ReturnedPairs {
+  /** Null unless pairs are deferred. */
+  readonly #views: ReadViews | null
+  readonly #missing: { readonly result: Returning; readonly selection: Selection }[] = []
+  readonly #unpins: Unpin[] = []
+
+  constructor(views: ReadViews | null) {
+    this.#views = views
+  }
+
+  /** Whether results lack their pairs until {@link fetch}. */
+  get areMissing(): boolean {
+    return this.#missing.length > 0
+  }
+
+  /** Gives a result the pairs of a selection, now or later, and returns it. */
+  attach<Result extends Returning>(result: Result, selection: Selection): Result {
+    const pairs = selection.pairsAtHand()
+    if (pairs !== null) return fill(result, pairs)
+    this.#unpins.push(selection.pins.pin(selection.segments))
+    if (this.#views !== null) return defer(result, this.#views.open(selection, false))
+    this.#missing.push({ result, selection })
+    return result
+  }
+
+  *fetch(): IoTask<void> {
+    if (!this.areMissing) return
+    try {
+      for (const { result, selection } of this.#missing.splice(0))
+        fill(result, yield* selection.pairs(false))
+    } finally {
+      this.takePins()()
+    }
+  }
+
+  /** The pins of the results so far. Release them when whoever answers has had time to pin its own. */
+  takePins(): Unpin {
+    const unpins = this.#unpins.splice(0)
+    return () => {
+      for (const unpin of unpins) unpin()
+    }
+  }
+}
+
+function fill<Result extends Returning>(result: Result, pairs: readonly KeyValue[]): Result {
+  Reflect.set(result, PROPERTY[result.type], propertyOf(result, pairs))
+  return result
+}
+
+function defer<Result extends Returning>(result: Result, deferred: PlannedPairs): Result {
+  let pairs: readonly KeyValue[] | undefined
+  return Object.defineProperties(result, {
+    deferred: { value: deferred },
+    [PROPERTY[result.type]]: { get: () => propertyOf(result, (pairs ??= [...deferred])) },
+  })
+}
+
+function propertyOf({ type }: Returning, pairs: readonly KeyValue[]): unknown {
+  return type === 'put' ? (pairs[0] ?? null) : pairs
+}

@@ -1,0 +1,97 @@
+/** Puts and deletions. */
+import { failure } from '../commands/failure.ts'
+import type {
+  DeleteRangeRequest,
+  DeleteRangeResult,
+  KvErrorCode,
+  KvFailure,
+  PutRequest,
+  PutResult,
+} from '../commands/types.ts'
+import { boundsOf, type Key, keyOf } from '../engine/key.ts'
+import { keysIn, select } from '../engine/mvcc/reading.ts'
+import type { Selection } from '../engine/mvcc/selection.ts'
+import type { Store } from '../engine/mvcc/store.ts'
+import { finish, forEach, type IoTask, type Task } from '../tasks/task.ts'
+import type { ReturnedPairs } from './returned-pairs.ts'
+
+/**
+ * The error of a put, or null: it would keep the value or lease of a missing key, or its lease does
+ * not exist.
+ */
+export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
+  if (request.ignoreValue || request.ignoreLease) {
+    if (store.newest(keyOf(request.key)) === null) return 'KEY_NOT_FOUND'
+  }
+  return checkLease(store, request.lease)
+}
+
+/** LEASE_NOT_FOUND if the lease does not exist, or null. 0n means no lease. */
+function checkLease(store: Store, lease: bigint): KvErrorCode | null {
+  return lease === 0n || store.leases.has(lease) ? null : 'LEASE_NOT_FOUND'
+}
+
+const NEWEST = { revision: null, limit: Infinity }
+
+/** Checks the lease before the key, as etcd does; in a transaction, etcd checks the key first. */
+export function executePut(
+  store: Store,
+  request: PutRequest,
+  returned: ReturnedPairs,
+): PutResult | KvFailure | IoTask<PutResult> {
+  const code = checkLease(store, request.lease) ?? errorOfPut(store, request)
+  if (code === null) return (request.ignoreValue ? putKeepingValue : put)(store, request, returned)
+  if (code === 'KEY_NOT_FOUND') store.counts.ranges += 1
+  return failure(code)
+}
+
+/** Executes a put with `ignoreValue`, for which it fetches the value. */
+export function* putKeepingValue(
+  store: Store,
+  request: PutRequest,
+  returned: ReturnedPairs,
+): IoTask<PutResult> {
+  const [kept] = yield* versionOf(store, keyOf(request.key)).pairs(false)
+  // The key existed before the transaction. If the transaction itself has deleted it, there is
+  // nothing to keep.
+  return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)
+}
+
+/** Executes a put that passed {@link errorOfPut}, with the value of the request. */
+export function put(store: Store, request: PutRequest, returned: ReturnedPairs): PutResult {
+  const { value, prevKv, ignoreValue, ignoreLease } = request
+  const key = keyOf(request.key)
+  if (prevKv || ignoreValue || ignoreLease) store.counts.ranges += 1
+  const previous = prevKv ? versionOf(store, key) : null
+  store.put({ key, value, lease: ignoreLease ? (store.newest(key)?.lease ?? 0n) : request.lease })
+  store.counts.puts += 1
+  store.counts.putBytes += key.length + value.length
+  const result: PutResult = { type: 'put', prevKv: null, revision: store.readRevision }
+  return previous === null ? result : returned.attach(result, previous)
+}
+
+/** Deletes the live keys of an interval. If there are none, it succeeds without a new revision. */
+export function* deleteRange(
+  store: Store,
+  request: DeleteRangeRequest,
+  returned: ReturnedPairs,
+): Task<DeleteRangeResult> {
+  store.counts.deletes += 1
+  if (request.prevKv) store.counts.ranges += 1
+  const bounds = boundsOf(request)
+  const previous = request.prevKv ? yield* select(store, bounds, NEWEST) : null
+  const keys = yield* keysIn(store.root, bounds)
+  yield* forEach(keys, (key) => store.delete(key))
+  const revision = store.readRevision
+  const result: DeleteRangeResult = {
+    type: 'delete-range',
+    deleted: keys.length,
+    prevKvs: [],
+    revision,
+  }
+  return previous === null ? result : returned.attach(result, previous)
+}
+
+function versionOf(store: Store, key: Key): Selection {
+  return finish(select(store, { from: key, to: `${key}\0`, single: true }, NEWEST))
+}

@@ -1,0 +1,10 @@
+/** Runs asynchronous work one call at a time, in the order of the calls. */
+export class Mutex {
+  #last: Promise<unknown> = Promise.resolve()
+
+  run<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(work)
+    this.#last = Promise.allSettled([result])
+    return result
+  }
+}

@@ -1,0 +1,179 @@
+import { describe, expect, test, vi } from 'vitest'
+import { Columns } from '../src/engine/log/columns.ts'
+import type { DiskFault } from '../src/index.ts'
+import {
+  applyTo,
+  bytesIn,
+  fetched,
+  loop,
+  metaAt,
+  open,
+  rounds,
+  signal,
+  SlowFiles,
+  until,
+} from './on-disk.ts'
+import {
+  applyCompact,
+  applyDelete,
+  applyPut,
+  op,
+  pairs,
+  range,
+  read,
+  text,
+  txn,
+} from './requests.ts'
+import { watch, watchRequest } from './watchers.ts'
+
+const EIO = new Error('EIO')
+
+async function filled() {
+  const files = new SlowFiles()
+  const faults: DiskFault[] = []
+  const machine = await open(files, { eventLoop: loop, onFault: (fault) => faults.push(fault) })
+  applyPut(machine, 'a', 'OLD')
+  applyPut(machine, 'a', 'NEW')
+  applyPut(machine, 'GONE')
+  applyDelete(machine, 'GONE')
+  const fill = (): void => {
+    for (let at = 0; at < 40; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
+  }
+  fill()
+  await machine.persist(metaAt(1), { signal })
+  /** Flips a bit where this text is for the last time. */
+  const corrupt = (what: string): void => {
+    const bytes = files.inner.readNow('segments-1', 0, Infinity)
+    bytes[text(bytes).lastIndexOf(what)]! ^= 1
+  }
+  const shrink = async (): Promise<void> => {
+    await applyTo(face, { type: 'compact', request: { revision: machine.revision } })
+    await machine.defragment()
+    await machine.persist(metaAt(2), { signal })
+  }
+  const face = machine.cooperative(loop)
+  return { files, faults, machine, face, fill, corrupt, shrink }
+}
+
+describe('faults of the disk', () => {
+  test('a failed flush is reported once with its file, and stops the node', async () => {
+    const { files, faults, machine, fill } = await filled()
+    vi.spyOn(files, 'write').mockRejectedValue(EIO)
+    fill()
+    await until(() => faults.length > 0)
+    expect(() => applyPut(machine, 'k')).toThrow(EIO)
+    await expect(machine.persist(metaAt(2), { signal })).rejects.toThrow(EIO)
+    expect(faults).toEqual([
+      { kind: 'write', file: expect.stringMatching(/^segments-/), error: EIO, isFatal: true },
+    ])
+    expect(await machine.disk!.check()).toBe(faults[0])
+  })
+
+  test('a broken invariant stops the node before the file is written', async () => {
+    const { files, faults, machine, fill } = await filled()
+    const names = await files.names()
+    fill()
+    const wrong = vi.spyOn(Columns.prototype, 'main').mockReturnValue(0)
+    await until(() => faults.length > 0).finally(() => wrong.mockRestore())
+    expect(faults).toMatchObject([{ kind: 'defect', isFatal: true }])
+    expect(() => applyPut(machine, 'k')).toThrow('revisions do not decrease')
+    expect(await files.names()).toEqual(names)
+  })
+
+  test('a failed read fails its request, pins nothing, and shows until the disk has recovered', async () => {
+    const { files, faults, machine, face, shrink } = await filled()
+    files.delay = () => Promise.reject(EIO)
+    await expect(face.range(range('a', 'z'))).rejects.toThrow(EIO)
+    await expect(face.readTxn(txn({ success: [op.range('a'), op.range('k1')] }))).rejects.toThrow(
+      EIO,
+    )
+    await expect(face.hashKv(0)).rejects.toThrow(EIO)
+    await expect(face.snapshot()[Symbol.asyncIterator]().return!()).resolves.toBeDefined()
+    expect(await machine.disk!.check()).toMatchObject({
+      kind: 'read',
+      file: 'segments-1',
+      isFatal: false,
+    })
+    expect(machine.disk!.faults.read).toBe(faults.length)
+    files.delay = () => rounds(1)
+    expect(await machine.disk!.check()).toBeNull()
+    applyDelete(machine, 'a', 'z')
+    await shrink()
+    expect(await files.names()).not.toContain('segments-1')
+  })
+
+  test('only the watchers that need an unreadable record fail', async () => {
+    const { files, machine, face } = await filled()
+    files.delay = () => Promise.reject(EIO)
+    const stream = machine.watchStream(loop)
+    const sink = { events: vi.fn(), compacted: vi.fn(), failed: vi.fn() }
+    stream.watch(watchRequest('a', '', { prevKv: true }), sink)
+    stream.watch(watchRequest('a', 'z', { startRevision: 1 }), sink)
+    const sound = watch(stream, watchRequest('a'))
+    await applyTo(face, op.put('a', 'next') as never)
+    await until(() => stream.bookmark !== null)
+    expect(sink.failed.mock.calls).toEqual([[EIO], [EIO]])
+    expect(sink.events).not.toHaveBeenCalled()
+    expect(sound.events).toEqual([`${machine.revision} a=next`])
+  })
+
+  test('a file that cannot be removed is reported, and removed later', async () => {
+    const { files, faults, machine } = await filled()
+    vi.spyOn(files, 'remove').mockRejectedValueOnce(EIO)
+    await machine.persist(metaAt(2), { signal })
+    expect(faults).toMatchObject([{ kind: 'remove', isFatal: false }])
+    await machine.persist(metaAt(3), { signal })
+    expect(await files.names()).not.toContain(faults[0]!.file)
+  })
+
+  test.each(['OLD', 'GONE'])(
+    'the corrupted dead record %s stops neither compaction, transfer nor cleaning',
+    async (what) => {
+      const { files, faults, machine, face, corrupt } = await filled()
+      corrupt(what)
+      applyCompact(machine, machine.revision)
+      await machine.persist(metaAt(2), { signal })
+      const other = await open(new SlowFiles().inner)
+      await other.writeSnapshot(
+        metaAt(2),
+        (await machine.readSnapshot(other.snapshotBase()))!.chunks,
+      )
+      await other.adopt({ signal })
+      expect(pairs(read(other, 'A', 'b'))).toEqual(['a=NEW'])
+      expect(await face.hashKvBefore(machine.revision)).toEqual(other.hashKv(0))
+      await machine.defragment()
+      await machine.persist(metaAt(3), { signal })
+      expect(await files.names()).not.toContain('segments-1')
+      expect(faults).toMatchObject([{ kind: 'corruption', file: 'segments-1', isFatal: false }])
+      expect(await machine.disk!.check()).toBeNull()
+    },
+  )
+
+  test('a corrupted live record is fatal, and cleaning does not give it a new checksum', async () => {
+    const { faults, face, corrupt, shrink } = await filled()
+    corrupt('NEW')
+    await expect(shrink()).rejects.toThrow('is corrupted')
+    expect(faults[0]).toMatchObject({ kind: 'corruption', isFatal: true })
+    await expect(face.range(range('a'))).rejects.toThrow('is corrupted')
+  })
+})
+
+test('a file goes with its last pin, without another checkpoint', async () => {
+  const { files, machine, face, shrink } = await filled()
+  for (let at = 0; at < 200; at++) applyPut(machine, `l${at}`, 'v'.repeat(200))
+  await machine.persist(metaAt(2), { signal })
+  const contents = face.contents()
+  const call = { cancelled: false, onceOver: vi.fn<(end: () => void) => void>() }
+  const result = await face.range(range('l', 'm'), call)
+  applyDelete(machine, 'a', 'z')
+  applyPut(machine, 'last')
+  await shrink()
+  expect(await files.names()).toContain('segments-1')
+  contents.close!()
+  await rounds(1_000)
+  expect(await files.names()).not.toContain('segments-1')
+  expect(await fetched(result)).toHaveProperty('kvs.length', 200)
+  call.onceOver.mock.calls[0]![0]()
+  await rounds(1_000)
+  expect(await bytesIn(files.inner)).toBeLessThan(3_000)
+})
