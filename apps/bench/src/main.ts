@@ -1,5 +1,5 @@
 import { benchClient } from './client.ts'
-import { benchCapacity, benchEtcd, benchScale } from './etcd/bench.ts'
+import { benchCapacity, benchEtcd, benchObjects, benchScale } from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchProtocol } from './protocol.ts'
@@ -13,6 +13,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   simulation: benchSimulation,
   client: benchClient,
   etcd: benchEtcd,
+  objects: benchObjects,
   capacity: benchCapacity,
   scale: benchScale,
 }
@@ -29,7 +30,8 @@ const progress = (what: string): void => {
 }
 const rows: Row[] = []
 for (const [name, bench] of Object.entries(BENCHES)) {
-  if (chosen.length > 0 && !chosen.includes(name)) continue
+  // `etcd` includes `objects`.
+  if (chosen.length > 0 ? !chosen.includes(name) : name === 'objects') continue
   for await (const row of await bench(progress)) {
     progress(line(row))
     rows.push(row)

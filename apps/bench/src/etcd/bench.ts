@@ -1,6 +1,7 @@
 /** Our server beside the etcd on the path, if there is one: three members each, with fsync, on one machine. */
-import type { Bench } from '../report.ts'
+import type { Bench, Row } from '../report.ts'
 import { goClient, loadGenerator } from './generator.ts'
+import { measureObjects } from './objects.ts'
 import { measureOutage, measureStart } from './restarts.ts'
 import type { Round } from './rounds.ts'
 import { measureScale } from './scale.ts'
@@ -16,11 +17,19 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   yield await measureStart(products)
   progress('new clusters')
   yield* await measureFresh(products, generator)
+  yield* benchObjects(progress)
   await using clusters = await startClusters(products, 3)
   yield await measureOutage(clusters.all, 'little data')
   progress('warming up')
   yield* measureWarm(clusters.all, generator)
   yield await measureOutage(clusters.all, 'after this load')
+}
+
+/** Lists, watches from the past and larger values: a part of {@link benchEtcd}. */
+export async function* benchObjects(progress: (what: string) => void): AsyncGenerator<Row> {
+  await using clusters = await startClusters(await findProducts(progress), 3)
+  progress('50,000 values of 2 kB')
+  yield* measureObjects(clusters.all)
 }
 
 /** Watchers, leases and much data. */
