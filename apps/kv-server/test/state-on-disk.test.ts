@@ -104,6 +104,22 @@ describe('a member with a full disk', () => {
   })
 })
 
+test('a failed fsync in the background stops the member, which names the file and has lost nothing', async () => {
+  await using cluster = await startCluster({ size: 1 })
+  const [member] = cluster.members as [TestMember]
+  const fixture = new URL('failing-sync.fixture.js', import.meta.url).href
+  await member.kill()
+  await member.restart({ through: ['env', `NODE_OPTIONS=--import=${fixture}`] })
+  const acknowledged = await fill(member, 400)
+  // This completes the first file, long before a checkpoint is due.
+  await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
+  const { code, why } = await member.process.exited
+  expect(code).toBe(1)
+  expect(why).toMatch(/EIO.*segments-1.*start this member again/)
+  await member.restart()
+  await expectAllHold([member], 'key/', acknowledged)
+})
+
 test('a corrupted file stops the member, which names it, and one command repairs it', async () => {
   await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
   const [damaged, other] = cluster.members as [TestMember, TestMember]

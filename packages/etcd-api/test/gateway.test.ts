@@ -333,7 +333,7 @@ test('backpressure on a stream stops reading its body', () => {
     maxTextBytes: 100,
     tooLarge: (bytes) => messageTooLarge(bytes, 100),
     decode: (text) => ({ text }),
-    encodeLong: () => [],
+    async *encodeLong() {},
     encode: () => '',
   }
   const call = new HttpDuplexCall(exchange, codec)

@@ -38,7 +38,7 @@ export async function startHarness(
   options: Partial<EtcdServerOptions> = {},
   prepare: (node: FakeNode) => void = () => {},
 ): Promise<Harness> {
-  const stateMachine = kvStateMachine()
+  const { stateMachine = kvStateMachine() } = options
   const membership = bootstrapMembership([{ id: NODE_ID, address: 'localhost:2380' }])
   const node = fakeNode(stateMachine, NODE_ID, membership)
   prepare(node)

@@ -168,7 +168,8 @@ class DirectoryFiles implements StateFiles {
     } catch (error) {
       await sync.settled()
       // The first error is the cause. What cannot be removed now is removed at the next start.
-      await Promise.allSettled([file.close().finally(() => rm(unfinished, { force: true }))])
+      await Promise.allSettled([file.close()])
+      await Promise.allSettled([rm(unfinished, { force: true })])
       throw error
     }
     await attempt(

@@ -10,7 +10,14 @@ export function withPairs<Result extends OperationResult>(
   const lists = deferredOf(result)
   if (lists.length === 0) return result
   for (const pairs of lists) call.onceOver(pairs.pin())
-  return fetchShort(lists).then(() => result)
+  return fetchShort(lists).then(
+    () => result,
+    (cause: unknown) => {
+      // Not Unavailable, after which clients repeat a call.
+      const message = `the request was applied at revision ${result.revision}, but its pairs cannot be read`
+      throw new Error(`${message}: ${String(cause)}`, { cause })
+    },
+  )
 }
 
 /** The pairs of a result that {@link withPairs} has left on disk. */

@@ -1,10 +1,11 @@
 import { joined } from '../codec/joined.ts'
+import type { Closable } from './closable.ts'
 import { RaftError } from '../errors.ts'
 import { checkStateFileName, type StateFiles } from './state-files.ts'
 
 /** {@link StateFiles} in memory, for a state that may be lost when the process ends. */
-export function memoryStateFiles(): StateFiles {
-  return memoryStateDisk().open()
+export function memoryStateFiles(): StateFiles & Closable {
+  return new MemoryStateFiles(new Map(), null)
 }
 
 /** A disk in memory. Its files survive the {@link StateFiles} that are opened on it. */
@@ -84,7 +85,11 @@ class MemoryStateFiles implements StateFiles {
     this.#files.delete(name)
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async close(): Promise<void> {
     if (this.state === 'open') this.state = 'disposed'
   }
 

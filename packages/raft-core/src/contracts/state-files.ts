@@ -30,7 +30,7 @@ export interface StateFiles extends AsyncDisposable {
   read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array>
 
   /**
-   * As `read`, but always at once: for what must be known while a command is applied. A slow disk
+   * As `read`, but always at once: for a caller that cannot wait for a promise. A slow disk
    * stops everything else meanwhile.
    */
   readNow(name: string, offset: number, length: number): Uint8Array

@@ -1,0 +1,137 @@
+/** The API over a store whose values are all on a disk that is slow, or fails. */
+import { setImmediate } from 'node:timers/promises'
+import { codecsOf } from '@coracle/etcd-protocol'
+import type { KeyValue } from '@coracle/etcd-protocol/wire'
+import { durableKvStateMachine, encodeCommand } from '@coracle/kv-state-machine'
+import { bootstrapMembership, memoryStateFiles } from '@coracle/raft-core'
+import { status } from '@grpc/grpc-js'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { type Harness, startHarness, text } from './harness.ts'
+
+/** From the 128th and the 16,384th change of a revision on, a record has a longer header. */
+const KEYS = 16_500
+const PAIRS = Array.from({ length: KEYS }, (_, at) => ({
+  key: `${10_000 + at}`,
+  value: 'v'.repeat(at % 1_000 === 499 ? 20_000 : at % 50),
+}))
+
+const files = memoryStateFiles()
+const stateMachine = durableKvStateMachine(files, {
+  deferValues: true,
+  cacheBytes: 0,
+  segmentBytes: 8_000,
+})
+let harness: Harness
+let isBroken = false
+
+beforeAll(async () => {
+  const { signal } = new AbortController()
+  await stateMachine.loadSnapshot({ signal })
+  const plain = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
+  const success = PAIRS.map(({ key, value }) => ({
+    type: 'put' as const,
+    request: { ...plain, key: text(key), value: text(value) },
+  }))
+  const position = { index: 1, term: 1 }
+  stateMachine.apply([
+    {
+      ...position,
+      data: encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } }),
+    },
+  ])
+  await stateMachine.persist(
+    { position, membership: bootstrapMembership([]), membershipIndex: 0 },
+    { signal },
+  )
+  const read = files.readNow.bind(files)
+  files.readNow = () => expect.unreachable('a read blocks the event loop')
+  files.read = async (...args) => {
+    await setImmediate()
+    if (isBroken) throw new Error('EIO')
+    return read(...args)
+  }
+  harness = await startHarness({ stateMachine })
+})
+beforeEach(() => {
+  isBroken = false
+})
+afterAll(async () => {
+  await harness[Symbol.asyncDispose]()
+  await stateMachine.close()
+})
+
+async function call<Method extends 'DeleteRange' | 'Put' | 'Range' | 'Txn'>(
+  method: Method,
+  request: object,
+) {
+  const path = `etcdserverpb.KV/${method}` as const
+  const { requests, responses } = codecsOf(path)
+  return responses.decode(await harness.client.bytes(`/${path}`, requests.encode(request as never)))
+}
+
+const interval = (from: string, to: string) => ({ key: text(from), range_end: text(to) })
+const shown = (kvs: readonly KeyValue[]) =>
+  kvs.map(({ key, value }) => ({
+    key: Buffer.from(key).toString(),
+    value: Buffer.from(value).toString(),
+  }))
+const http = async (path: string, body?: object): Promise<string> =>
+  (
+    await fetch(
+      `http://${harness.address}${path}`,
+      body && { method: 'POST', body: JSON.stringify(body) },
+    )
+  ).text()
+
+test('lists are complete, as protobuf and as JSON', async () => {
+  expect(shown((await call('Range', interval('1', '3'))).kvs)).toEqual(PAIRS)
+  expect(
+    JSON.parse(await http('/v3/kv/range', { key: btoa('1'), range_end: btoa('13') })),
+  ).toHaveProperty('kvs.length', 3_000)
+})
+
+test('keys only needs no disk, and has the numbers of the whole pairs', async () => {
+  const { kvs } = await call('Range', interval('10', '13'))
+  isBroken = true
+  const keys = await call('Range', { ...interval('10', '13'), keys_only: true })
+  const numbers = ({ key, create_revision, mod_revision, version }: KeyValue) =>
+    JSON.stringify([key, create_revision, mod_revision, version])
+  expect(keys.kvs.map(numbers)).toEqual(kvs.map(numbers))
+})
+
+test('writes return previous pairs and ranges', async () => {
+  const { responses } = await call('Txn', {
+    success: [
+      { request_range: interval('10', '12') },
+      { request_put: { key: text('10001'), prev_kv: true } },
+      { request_delete_range: { ...interval('11', '12'), prev_kv: true } },
+    ],
+  })
+  expect(shown(responses[0]!.response_range!.kvs)).toEqual(PAIRS.slice(0, 2_000))
+  expect(shown([responses[1]!.response_put!.prev_kv!])).toEqual([PAIRS[1]])
+  expect(shown(responses[2]!.response_delete_range!.prev_kvs)).toEqual(PAIRS.slice(1_000, 2_000))
+})
+
+test('a write whose answer cannot be read is not repeated by the client', async () => {
+  isBroken = true
+  const { deletes } = stateMachine.counts
+  await expect(
+    call('DeleteRange', { ...interval('14', '15'), prev_kv: true }),
+  ).rejects.toMatchObject({ code: status.INTERNAL })
+  expect(stateMachine.counts.deletes).toBe(deletes + 1)
+  await expect(call('Put', { key: text('15000'), prev_kv: true })).rejects.toThrow('was applied')
+})
+
+test('a failed read ends its call, is counted, and shows in the health until the disk is back', async () => {
+  isBroken = true
+  await expect(
+    call('Txn', { success: [{ request_range: { key: text('20499') } }] }),
+  ).rejects.toThrow('EIO')
+  expect(
+    await http('/v3/watch', { create_request: { key: btoa('20000'), start_revision: 1 } }),
+  ).toContain('EIO')
+  expect(await http('/metrics')).toMatch(/coracle_disk_faults_total\{kind="read"\} [1-9]/)
+  expect(await http('/health')).toContain('DISK ERROR:read fault in segments-')
+  isBroken = false
+  expect(await http('/health')).toContain('"true"')
+})
