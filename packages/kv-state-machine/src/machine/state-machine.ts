@@ -325,18 +325,15 @@ export class KvMachine implements KvStateMachine {
   async finishSweep({ scheduler = this.scheduler, signal }: Partial<Run> = {}): Promise<void> {
     while (this.#store.isSweeping) {
       await (this.commandInProgress ?? scheduler.run(pause()))
-      signal?.throwIfAborted()
       await scheduler.run(this.#sweep(signal))
     }
   }
 
   *#sweep(signal: AbortSignal | undefined): Task<void> {
-    for (
-      ;
-      this.#store.isSweeping && this.commandInProgress === null && signal?.aborted !== true;
-      yield
-    )
+    for (; this.#store.isSweeping && this.commandInProgress === null; yield) {
+      signal?.throwIfAborted()
       this.#store.sweepSome(SWEEPS_PER_BATCH)
+    }
   }
 
   members(): readonly MemberAttributes[] {

@@ -94,7 +94,7 @@ export class Store implements Readable {
   #revision = 1
   #compactRevision = -1
   #sweep: Sweep = { next: 1, end: 1, revision: -1 }
-  /** From this key on, the index may still have tombstones that were swept; null if it has none. */
+  /** From this key on, the index may still have tombstones that are compacted; null if it has none. */
   #purgeFrom: Key | null = null
   /** Number of changes of the current request. */
   #changes = 0
@@ -245,17 +245,11 @@ export class Store implements Readable {
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
+    if (this.entries > this.keyCount) this.#purgeFrom = ''
   }
 
   /** The part of a sweep that precedes the response. */
   *sweepAtOnce(): Task<void> {
-    yield* this.#sweepInBatches()
-    // The keys of the tombstones among these changes have a budget of their own.
-    if (this.#sweep.next >= this.#sweep.end && this.#purgeFrom !== null)
-      yield* this.#sweepInBatches()
-  }
-
-  *#sweepInBatches(): Task<void> {
     for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
       this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
       if (!this.isSweeping) return
@@ -388,18 +382,17 @@ export class Store implements Readable {
     forEachChange(this.#log, { from: next, to }, (segment, slot) => {
       const previous = segment.previous(slot)
       if (previous !== NO_REF) this.#drop(previous)
-      if (!segment.isTombstone(slot) || segment.main(slot) >= revision) return
-      this.#drop(segment.refAt(slot))
-      this.#purgeFrom = ''
+      if (segment.isTombstone(slot) && segment.main(slot) < revision)
+        this.#drop(segment.refAt(slot))
     })
     this.#dropLinks(next, to)
     this.#log.reclaim()
     this.#sweep = { next: to, end, revision }
-    if (to === end && this.#purgeFrom !== null) this.#purge(this.#purgeFrom, limit)
+    if (this.#purgeFrom !== null) this.#purge(this.#purgeFrom, limit)
   }
 
   /**
-   * Removes about `limit` keys whose newest version is a swept tombstone. They are searched in the
+   * Removes about `limit` keys whose newest version is a compacted tombstone. They are searched in the
    * index, because their records may be on disk, or corrupted.
    */
   #purge(from: Key, limit: number): void {
