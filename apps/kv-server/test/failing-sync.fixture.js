@@ -1,14 +1,17 @@
-/** Loaded before a member: every fsync of a file of segments fails. */
-import fs from 'node:fs/promises'
+// Preloaded into a member: the first fsync of each file of segments fails.
+import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 
-const { open } = fs
-fs.open = async (path, ...rest) => {
+const failing = new Set()
+const { fsync } = fs
+const { open } = fs.promises
+fs.promises.open = async (path, ...rest) => {
   const file = await open(path, ...rest)
-  const fail = () =>
-    Promise.reject(Object.assign(new Error('EIO: i/o error, fsync'), { code: 'EIO' }))
-  return /segments-\d+/.test(String(path))
-    ? Object.assign(file, { sync: fail, datasync: fail })
-    : file
+  if (/segments-\d+/.test(String(path))) failing.add(file.fd)
+  return file
+}
+fs.fsync = (fd, done) => {
+  if (!failing.delete(fd)) return fsync(fd, done)
+  done(Object.assign(new Error('EIO: i/o error, fsync'), { code: 'EIO' }))
 }
 syncBuiltinESMExports()

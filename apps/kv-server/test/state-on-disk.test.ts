@@ -138,7 +138,12 @@ test('a corrupted file stops the member, which names it, and one command repairs
   expect(why).toContain(`coracle repair --data-dir ${damaged.plan.dataDir} --from`)
 
   await expect(repair(damaged, damaged)).rejects.toThrow(/not repaired: .*ECONNREFUSED/)
-  expect(await readdir(damaged.plan.dataDir)).toEqual(['member.json', 'raft', 'state'])
+  expect(await readdir(damaged.plan.dataDir)).toEqual([
+    '.etcd-fingerprint',
+    'member.json',
+    'raft',
+    'state',
+  ])
   await rm(join(damaged.plan.dataDir, 'state'), { recursive: true })
   await expect(damaged.restart()).rejects.toThrow('coracle repair --data-dir')
   await until('the others go on', () => other.client.put('key/later', '1').catch(() => null))
