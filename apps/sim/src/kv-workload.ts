@@ -13,7 +13,7 @@ import {
   type RangeRequest,
   type RangeResult,
 } from '@coracle/kv-state-machine'
-import type { Command, StateMachine } from '@coracle/raft-core'
+import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
 import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simulator'
 
 const encoder = new TextEncoder()
@@ -30,6 +30,8 @@ const SMALL = {
 }
 /** The log entries between two compactions. */
 const COMPACT_EVERY = 16
+/** The log entries between two jumps of the revision, as `--bump-revision` makes them. */
+const JUMP_EVERY = 37
 
 /**
  * The server's state machine with puts, deletions, transactions and reads of a few keys. Each result is the
@@ -58,24 +60,21 @@ function subjectOf(
   machine: KvStateMachine,
   applier: StateMachine<KvResult> = machine,
 ): TestedMachine<KeyValueInput, KeyValueOutput> {
-  /** Every node compacts before the same commands, however they are grouped. */
   function apply(
     commands: readonly Command[],
     outputs: KeyValueOutput[],
   ): MaybePromise<KeyValueOutput[]> {
     for (const command of commands.slice(outputs.length)) {
-      const compacts = command.index % COMPACT_EVERY === 0
-      const results = applier.apply(compacts ? [compaction(command), command] : [command])
+      const before = maintenanceAt(command.index, machine.revision)
+      const results = applier.apply(
+        before === null ? [command] : [{ ...command, data: encodeCommand(before) }, command],
+      )
       if (results instanceof Promise)
         return results.then((late) => apply(commands, [...outputs, lastOutputOf(late)]))
       outputs.push(lastOutputOf(results))
     }
     return outputs
   }
-  const compaction = (at: Command): Command => ({
-    ...at,
-    data: encodeCommand({ type: 'compact', request: { revision: machine.revision - 1 } }),
-  })
   return {
     durableIndex: 0,
     apply: (commands) => apply(commands, []),
@@ -84,6 +83,15 @@ function subjectOf(
     snapshot: () => machine.snapshot(),
     restore: (chunks) => machine.restore(chunks),
   }
+}
+
+/** Every node compacts and jumps before the same commands, however they are grouped. */
+function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
+  if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
+  if (index % JUMP_EVERY !== 0) return null
+  // To just below 2^31, then 2^32 and so on, which the next writes cross; now and then much further.
+  const step = index % (5 * JUMP_EVERY) === 0 ? 2 ** 48 : 2 ** 31
+  return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }
 
 function lastOutputOf(results: readonly KvResult[]): KeyValueOutput {
