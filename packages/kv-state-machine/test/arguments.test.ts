@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest'
-import { attributeCommand, decodeCommand, encodeCommand, ownCommand } from '../src/index.ts'
+import {
+  attributeCommand,
+  decodeCommand,
+  encodeCommand,
+  kvStateMachine,
+  ownCommand,
+} from '../src/index.ts'
 
 const key = Uint8Array.of(1)
 const interval = { key, rangeEnd: new Uint8Array(0) }
@@ -46,4 +52,18 @@ test.each([ownCommand, attributeCommand, decodeCommand])('%o takes an encoded co
   expect(() => call(key.buffer as never, { user: 'u', revision: 1 })).toThrow(
     'must be a Uint8Array',
   )
+})
+
+test('a malformed read, watch or observer is refused at the call', () => {
+  const store = kvStateMachine()
+  expect(() => store.range({ ...interval, key: 'k' } as never)).toThrow('key must be')
+  expect(() => store.readTxn({} as never)).toThrow('compare must be')
+  expect(() => store.lease(7 as never)).toThrow('must be a bigint')
+  expect(() => store.followLeases({} as never)).toThrow('observer.renewed must be')
+  const stream = store.watchStream({ schedule() {} })
+  expect(() => stream.watch({ ...interval, startRevision: 0 } as never, {} as never)).toThrow(
+    'sink.events must be',
+  )
+  stream.close?.()
+  expect(store.watchCounts().streams).toBe(0)
 })

@@ -1,3 +1,4 @@
+import { requireNumber, requireRange, requireTxn } from '../commands/arguments.ts'
 import type { AuthStore } from '../auth/auth-store.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { failure } from '../commands/failure.ts'
@@ -109,6 +110,7 @@ export class Reads {
    * view, because the store changes between the batches.
    */
   *range<Kvs>(request: RangeRequest, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
+    requireRange(request)
     const done = this.#workObservers.begin(RANGE)
     let result: RangeOf<Kvs> | null = null
     let unpin: Unpin | null = null
@@ -132,6 +134,7 @@ export class Reads {
 
   /** As {@link range}. */
   *readTxn<Kvs>(request: TxnRequest, answer: Answer<Kvs>): IoTask<TxnOf<RangeOf<Kvs>> | KvFailure> {
+    requireTxn(request)
     if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
     let counted = { ranges: 0 }
     const unpins: Unpin[] = []
@@ -181,6 +184,7 @@ export class Reads {
   }
 
   *hashKv(revision: number): IoTask<KvHash | KvFailure> {
+    requireNumber('revision', revision)
     const code = checkRevision(this.visible, revision)
     if (code !== null) return failure(code)
     return yield* this.#pinned(hashChanges(this.#freezeHistory(), revision))

@@ -1,5 +1,7 @@
 import type { Command } from '@coracle/raft-core'
 import { CodecError } from '@coracle/raft-core/codec'
+import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
+import { requireLease } from '../commands/arguments.ts'
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { AuthObservers, changeAuth } from '../auth/auth-commands.ts'
 import { AuthStore } from '../auth/auth-store.ts'
@@ -295,6 +297,7 @@ export class KvMachine implements KvStateMachine {
   }
 
   cooperative(loop: EventLoop): CooperativeKvStateMachine {
+    checkMethods('loop', loop, ['now', 'schedule'])
     if (!this.#hasEventLoop) this.scheduler = taskScheduler(loop)
     const { scheduler } = this
     const face = cooperative(
@@ -361,14 +364,17 @@ export class KvMachine implements KvStateMachine {
   }
 
   lease(id: bigint): Lease | null {
+    requireLease(id)
     return this.#store.leases.get(id)
   }
 
   keysOfLease(id: bigint): readonly Uint8Array[] {
+    requireLease(id)
     return finish(this.#store.leases.keysInOrder(id)).map((key) => bytesOf(key, pool))
   }
 
   followLeases(observer: LeaseObserver): () => void {
+    checkMethods('observer', observer, ['renewed', 'checkpointed', 'ended', 'restored'])
     return this.#leaseObservers.add(observer)
   }
 
@@ -429,14 +435,17 @@ export class KvMachine implements KvStateMachine {
   }
 
   followAuth(observer: AuthObserver): () => void {
+    checkMethods('observer', observer, ['authenticated', 'credentialsChanged', 'reset'])
     return this.#authObservers.add(observer)
   }
 
   followWork(observer: WorkObserver): () => void {
+    checkFunction('observer', observer)
     return this.#workObservers.add(observer)
   }
 
   watchStream(options: WatchStreamOptions): WatchStream {
+    checkMethods('options', options, ['schedule'])
     return this.#watches.openStream(options)
   }
 

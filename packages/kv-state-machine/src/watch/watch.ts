@@ -77,6 +77,8 @@ export interface WatchStream extends Disposable {
   readonly bookmark: number | null
   /** Starts a watcher. Its sink is not called before this returns. */
   watch(request: WatchRequest, sink: WatchSink): Watcher
+  /** The same as disposal. Every stream of this package has it. */
+  close?(): void
   /**
    * Backpressure: no sink is called until {@link resume}, after which the watchers read what they
    * missed.

@@ -1,3 +1,5 @@
+import { checkMethods } from '@coracle/raft-core/checks'
+import { requireInterval, requireNumber } from '../commands/arguments.ts'
 import { type Bounds, boundsOf } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
 import type { Watcher, WatchEvent, WatchRequest, WatchSink, WatchStream } from './watch.ts'
@@ -41,6 +43,9 @@ export class Stream implements WatchStream {
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watcher {
+    requireInterval(request)
+    requireNumber('startRevision', request.startRevision)
+    checkMethods('sink', sink, ['events', 'compacted'])
     if (this.#isDisposed) throw new TypeError('cannot watch: the watch stream is disposed')
     const watch = new Watch(this, request, sink)
     this.watches.add(watch)
@@ -72,6 +77,10 @@ export class Stream implements WatchStream {
   }
 
   [Symbol.dispose](): void {
+    this.close()
+  }
+
+  close(): void {
     this.#isDisposed = true
     for (const watch of this.watches) watch.cancel()
     this.hub.removeStream(this)
