@@ -112,6 +112,7 @@ export interface MemberStatus {
   readonly leaderId: Id | null
   readonly term: number
   readonly revision: number
+  /** 0, like the sizes, for a member of a release that does not tell. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeBytes: number

@@ -43,9 +43,11 @@ test('an interval has counts, failures and percentiles, and the slowest request 
 test('a sample estimates the load, which is forgotten after minutes, and the rates after an hour', async () => {
   const { time, activity, put } = recording()
   for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
-  expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 2_000))).toEqual([
-    5, 15,
+  expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 5_000))).toEqual([
+    2, 6,
   ])
+  time.advance(5_000)
+  expect(activity.report().intervals).toMatchObject([{ writes: { count: 40_000 } }])
   for (let i = 0; i < 800; i++) time.advance(5_000)
   expect(activity.report()).toMatchObject({
     loads: [],

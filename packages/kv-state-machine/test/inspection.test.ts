@@ -22,6 +22,7 @@ test('usage tells live bytes from history, and omits what is compacted but not y
     applyPut(machine, key, VALUE)
   applyDelete(machine, '/\xff', '0')
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+2', '/\xff/ 0 0+2', '/a 1 1+0'])
+  expect(await usageOf(machine, '')).toContain('/a/ 2 2+2')
   applyCompact(machine, machine.revision)
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
 })

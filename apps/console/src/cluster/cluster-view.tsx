@@ -65,7 +65,7 @@ function Findings({ cluster }: { cluster: Cluster }) {
 function Summary({ cluster }: { cluster: Cluster }) {
   const { members } = cluster
   const statuses = members.flatMap(({ status }) => status ?? [])
-  const status = leaderOf(cluster)?.status ?? statuses[0]
+  const [status] = statuses.toSorted((a, b) => b.appliedIndex - a.appliedIndex)
   const quorum = Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1
   if (status === undefined) return null
   return (

@@ -65,7 +65,7 @@ function Vitals({
       )}
       <Fact label="Version">{version}</Fact>
       <Fact label="Size">
-        {sizeBytes > 0 ? bytes(sizeBytes) : '–'}
+        {appliedIndex > 0 ? bytes(sizeBytes) : '–'}
         {quotaBytes > 0 && (
           <>
             {' '}

@@ -15,16 +15,20 @@ async function measureStatistics(): Promise<void> {
   await using off = await startCluster({ size: 1, flags: ['--enable-console=false'] })
   const members = [on.members[0]!, off.members[0]!]
   const rounds = []
-  for (let round = 0; round < 11; round++) rounds.push(await Promise.all(members.map(microsPerPut)))
-  const warm = rounds.slice(2)
+  for (let round = 0; round < 90; round++) {
+    // They take turns in going first.
+    const inTurn = <Each>(pair: Each[]): Each[] => (round % 2 === 0 ? pair : pair.toReversed())
+    rounds.push(inTurn(await Promise.all(inTurn(members).map(microsPerPut))))
+  }
+  const warm = rounds.slice(10)
   report(
     'CPU of a put without statistics, µs',
     warm.map(([, without]) => without!),
   )
-  report(
-    'cost of statistics, %',
-    warm.map(([own, without]) => 100 * (own! / without! - 1)),
-  )
+  const costs = warm.map(([own, without]) => 100 * Math.log(own! / without!))
+  const mean = costs.reduce((a, b) => a + b) / costs.length
+  const standardError = Math.hypot(...costs.map((cost) => cost - mean)) / costs.length
+  console.log(`cost of statistics, %: ${mean.toFixed(1)} ± ${standardError.toFixed(1)}`)
   const starts: number[][] = [[], []]
   for (let round = 0; round < 10; round++) {
     await using cluster = await startCluster({
@@ -38,7 +42,7 @@ async function measureStatistics(): Promise<void> {
 }
 
 async function microsPerPut(member: TestMember): Promise<number> {
-  const puts = 20_000
+  const puts = 5_000
   await using etcd = etcdClient({ endpoints: member.address })
   const before = await cpuSecondsOf(member)
   await concurrently(puts, 500, (i) => etcd.put(`/app/${i % 50}/${i}`, VALUE))
@@ -96,7 +100,7 @@ function expand(page: Page, prefix: string): Promise<number> {
     const row = document.querySelector('[title="${prefix}"]')
     const start = performance.now()
     row.click()
-    while (!row.parentElement.querySelector('.branch a')) await new Promise(requestAnimationFrame)
+    while (!row.parentElement.querySelector(':scope > .branch a')) await new Promise(requestAnimationFrame)
     return performance.now() - start
   })()`)
 }

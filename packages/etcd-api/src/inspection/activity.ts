@@ -16,9 +16,20 @@ const MAX_SLOW_REQUESTS = 10
 const MAX_KEY_BYTES = 200
 
 /** Of each interval, this many requests are all attributed, of the next as many one in two, and so on. */
-const SAMPLE_STEP = 250
+const SAMPLE_STEP = 100
 /** Larger writes are always attributed: one of them can outweigh a thousand others. */
 const ALWAYS_SAMPLED_BYTES = 16_384
+
+type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
+
+interface Observed {
+  readonly method: string
+  readonly footprint: Footprint
+  readonly call: Call
+  /** How many requests it stands for by client and prefix, and in latencies and failures. */
+  readonly loadWeight: number
+  readonly timeWeight: number
+}
 
 interface Slow {
   readonly client: string
@@ -44,7 +55,6 @@ export class Activity implements Disposable {
   /** The newest first, like the minutes. */
   readonly #intervals: wire.ActivityInterval[] = []
   readonly #minutes: [Minute, ...Minute[]]
-  #requests = 0
   #failures = 0
   #ticks = 0
 
@@ -62,21 +72,13 @@ export class Activity implements Disposable {
     if (rpc.kind !== 'unary' || footprintOf === undefined) return rpc
     const recorded = (request: object, call: Call): object | Promise<object> => {
       if (call.peer === undefined || request instanceof EtcdError) return rpc.call(request, call)
-      const startedAt = this.#environment.now()
-      const end = (): void => this.#add(method, footprintOf(request as never), call, startedAt)
-      const fail = (): void => {
-        this.#failures += 1
-        end()
-      }
-      try {
-        const answer = rpc.call(request, call)
-        if (answer instanceof Promise) answer.then(end, fail)
-        else end()
-        return answer
-      } catch (error) {
-        fail()
-        throw error
-      }
+      const footprint = footprintOf(request as never)
+      const loadWeight = this.#count(footprint)
+      // Small puts are slow or fail together, so a sample tells enough. Any other request can be slow alone.
+      const timeWeight = method === 'Put' ? loadWeight : 1
+      return timeWeight === 0
+        ? rpc.call(request, call)
+        : this.#timed(rpc, request, { method, footprint, call, loadWeight, timeWeight })
     }
     return { ...rpc, call: recorded }
   }
@@ -109,32 +111,56 @@ export class Activity implements Disposable {
     this.#stop()
   }
 
-  #add(
-    method: string,
-    { key, isWrite, writtenBytes }: Footprint,
-    call: Call,
-    startedAt: number,
-  ): void {
+  /** Returns the number of requests that this one stands for in the sample: 0 if it is not part of it. */
+  #count({ isWrite, writtenBytes }: Footprint): number {
+    this.#latenciesOf(isWrite).count += 1
+    const requests = this.#reads.count + this.#writes.count
+    const weight = writtenBytes > ALWAYS_SAMPLED_BYTES ? 1 : Math.ceil(requests / SAMPLE_STEP)
+    return this.#environment.random() * weight < 1 ? weight : 0
+  }
+
+  #timed(rpc: UnaryRpc, request: object, observed: Observed): object | Promise<object> {
+    const startedAt = this.#environment.now()
+    const end = (): void => this.#add(observed, startedAt)
+    const fail = (): void => {
+      this.#failures += observed.timeWeight
+      end()
+    }
+    try {
+      const answer = rpc.call(request, observed.call)
+      if (answer instanceof Promise) answer.then(end, fail)
+      else end()
+      return answer
+    } catch (error) {
+      fail()
+      throw error
+    }
+  }
+
+  /** After the call, when its user is known. */
+  #add({ method, footprint, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
+    const { key, isWrite, writtenBytes } = footprint
     const endedAt = this.#environment.now()
     const ms = endedAt - startedAt
     const minute = this.#minutes[0]
-    const latencies = isWrite ? this.#writes : this.#reads
-    latencies.add(ms)
+    this.#latenciesOf(isWrite).add(ms, timeWeight)
     if (ms > (minute.slow[MAX_SLOW_REQUESTS - 1]?.ms ?? -1))
       minute.slow = slowest([
         ...minute.slow,
         { client: this.#clientOf(call), method, key: startOf(key), ms, endedAt },
       ])
-    this.#requests += 1
-    const weight = writtenBytes > ALWAYS_SAMPLED_BYTES ? 1 : Math.ceil(this.#requests / SAMPLE_STEP)
-    if (this.#environment.random() * weight >= 1) return
+    if (loadWeight === 0) return
     minute.loads.add({
       client: this.#clientOf(call),
       prefix: prefixOf(startOf(key)),
-      reads: isWrite ? 0 : weight,
-      writes: isWrite ? weight : 0,
-      writtenBytes: weight * writtenBytes,
+      reads: isWrite ? 0 : loadWeight,
+      writes: isWrite ? loadWeight : 0,
+      writtenBytes: loadWeight * writtenBytes,
     })
+  }
+
+  #latenciesOf(isWrite: boolean): Latencies {
+    return isWrite ? this.#writes : this.#reads
   }
 
   #endInterval(): void {
@@ -144,7 +170,6 @@ export class Activity implements Disposable {
       failures: this.#failures,
     })
     this.#intervals.splice(MAX_INTERVALS)
-    this.#requests = 0
     this.#failures = 0
     this.#ticks += 1
     if (this.#ticks % INTERVALS_PER_MINUTE === 0) this.#minutes.unshift(this.#newMinute())

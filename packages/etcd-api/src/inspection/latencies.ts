@@ -7,22 +7,26 @@ const BUCKETS = 27 * RESOLUTION
 
 /** A histogram of the durations of one interval. */
 export class Latencies {
+  /** All requests, also those that were not timed. */
+  count = 0
   readonly #counts = new Uint32Array(BUCKETS)
 
-  add(ms: number): void {
+  /** `weight` is the number of requests that this one stands for. */
+  add(ms: number, weight: number): void {
     const bucket = Math.min(Math.round(RESOLUTION * Math.log2(1 + 1_000 * ms)), BUCKETS - 1)
-    this.#counts[bucket] = (this.#counts[bucket] as number) + 1
+    this.#counts[bucket] = (this.#counts[bucket] as number) + weight
   }
 
   /** Ends the interval. */
   take(): RequestSummary {
-    const count = this.#counts.reduce((sum, each) => sum + each, 0)
+    const total = this.#counts.reduce((sum, each) => sum + each, 0)
     const summary = {
-      count,
-      median_micros: this.#micros(count / 2),
-      p99_micros: this.#micros(0.99 * count),
+      count: this.count,
+      median_micros: this.#micros(total / 2),
+      p99_micros: this.#micros(0.99 * total),
     }
     this.#counts.fill(0)
+    this.count = 0
     return summary
   }
 
