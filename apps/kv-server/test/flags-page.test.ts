@@ -1,11 +1,11 @@
-/** Generates apps/docs/flags.md from the flags: `vitest -u` updates it. */
+/** Generates apps/docs/reference/flags.md from the flags: `vitest -u` updates it. */
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { OLD_NAMES } from '../src/flags/old-names.ts'
 import { FLAGS } from '../src/flags/parse.ts'
 import { REFUSED, WITHOUT_MEANING } from '../src/flags/without-meaning.ts'
 
-const PAGE = fileURLToPath(new URL('../../docs/flags.md', import.meta.url))
+const PAGE = fileURLToPath(new URL('../../docs/reference/flags.md', import.meta.url))
 
 test('flags.md is up to date', async () => {
   await expect(page()).toMatchFileSnapshot(PAGE)

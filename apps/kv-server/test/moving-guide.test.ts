@@ -10,7 +10,7 @@ import { isInstalled } from './etcdctl.ts'
 import { builtProgram } from './members.ts'
 import { startEtcd } from './real-etcd.ts'
 
-const GUIDE = new URL('../../docs/moving.md', import.meta.url)
+const GUIDE = new URL('../../docs/operate/moving.md', import.meta.url)
 
 /** The commands in order, each on one line. */
 async function commandsOf(guide: URL): Promise<readonly string[]> {

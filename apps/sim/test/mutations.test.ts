@@ -24,9 +24,9 @@ describe('mutations', () => {
   })
 
   test('mutations.md lists all mutations, in order', async () => {
-    const page = await readFile(join(root, 'apps/docs/mutations.md'), 'utf8')
+    const page = await readFile(join(root, 'apps/sim/mutations.md'), 'utf8')
     const rows = page.split('\n').filter((line) => /^\| [A-Z]\d/.test(line))
-    expect(rows.map(nameIn), 'pnpm mutations NAME --table apps/docs/mutations.md').toEqual(
+    expect(rows.map(nameIn), 'pnpm mutations NAME --table apps/sim/mutations.md').toEqual(
       all.map(({ name }) => name),
     )
   })

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-const page = new URL('../../../apps/docs/etcd-rules.md', import.meta.url)
+const page = new URL('etcd-rules.md', import.meta.url)
 const links = [...readFileSync(page, 'utf8').matchAll(/\[([^\]]+)\]\(([^)]+)\)/g)].map(
   ([, title = '', to = '']) => ({ title, to }),
 )

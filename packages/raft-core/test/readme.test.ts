@@ -19,7 +19,7 @@ function valueOf(words: string): number | boolean | string {
 }
 
 test('options.md lists every option and its default', async () => {
-  const page = await textOf('../../apps/docs/options.md')
+  const page = await textOf('../../apps/docs/reference/options.md')
   const rows = [...page.matchAll(/^\| `(\w+)` \| ([^|]+) \|[^|]*\|[^|]*\|$/gm)]
   const table = Object.fromEntries(rows.map(([, name, words]) => [name, valueOf(words!.trim())]))
   expect(table).toEqual(resolveOptions({}))
@@ -34,7 +34,7 @@ test('README.md lists every error code', async () => {
 })
 
 test('architecture.md lists every file of the protocol, node and transport folders', async () => {
-  const page = await textOf('../../apps/docs/architecture.md')
+  const page = await textOf('../../apps/docs/internals/architecture.md')
   const files = Object.keys({
     ...import.meta.glob('../src/protocol/*.ts'),
     ...import.meta.glob('../src/node/**/*.ts'),

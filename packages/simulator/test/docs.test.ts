@@ -4,7 +4,7 @@ import { FAULTS } from '../src/index.ts'
 import { PROPERTIES } from '../src/properties/index.ts'
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
-const page = read('../../../apps/docs/simulation.md')
+const page = read('../../../apps/docs/internals/simulation.md')
 
 /** The first cells of the table under a heading. */
 function firstCells(heading: string): readonly string[] {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-const page = new URL('../../../apps/docs/scenarios.md', import.meta.url)
+const page = new URL('scenarios.md', import.meta.url)
 const links = [...readFileSync(page, 'utf8').matchAll(/\]\(([^)]+)\)/g)].map(([, to = '']) => to)
 
 test('every link of scenarios.md has a target', () => {

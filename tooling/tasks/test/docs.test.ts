@@ -27,7 +27,9 @@ test('every link of a page to a file leads somewhere', () => {
 
 test('the architecture page names the rule file of every message', () => {
   const rows = [
-    ...read('apps/docs/architecture.md').matchAll(/^\| `([a-z-]+)` .*`([a-z-]+\.ts)` \|$/gm),
+    ...read('apps/docs/internals/architecture.md').matchAll(
+      /^\| `([a-z-]+)` .*`([a-z-]+\.ts)` \|$/gm,
+    ),
   ]
   const types = [...read(`${core}/messages.ts`).matchAll(/extends Header<'([a-z-]+)'>/g)]
   expect(rows.map(([, type]) => type)).toEqual(types.map(([, type]) => type))

@@ -29,7 +29,7 @@ await page.goto(`http://${leader.address}/console`)
 await page.locator('canvas').waitFor()
 await page.getByRole('switch').check()
 await page.screenshot({
-  path: fileURLToPath(new URL('../../../docs/console.png', import.meta.url)),
+  path: fileURLToPath(new URL('../../../docs/operate/console.png', import.meta.url)),
   animations: 'disabled',
 })
 stop.abort()
