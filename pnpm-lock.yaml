@@ -220,9 +220,6 @@ importers:
 
   apps/bench:
     dependencies:
-      '@coracle/etcd-api':
-        specifier: workspace:*
-        version: link:../../packages/etcd-api
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client

@@ -43,7 +43,7 @@ async function clientOf(second: Behavior) {
     await etcd.close()
     // After its GOAWAY, Node's server reads no more, and so misses that the client has closed.
     for (const socket of sockets) socket.destroy()
-    await once(server.close(), 'close')
+    await new Promise((closed) => server.close(closed))
   })
   await etcd.get('k')
   return { etcd, seen }
