@@ -395,6 +395,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../../packages/transport-grpc
@@ -516,6 +519,9 @@ importers:
       '@coracle/tooling-ports':
         specifier: workspace:*
         version: link:../../tooling/ports
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -574,6 +580,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
@@ -604,6 +613,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
@@ -642,6 +654,9 @@ importers:
       '@coracle/tooling-ports':
         specifier: workspace:*
         version: link:../../tooling/ports
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -676,6 +691,10 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/storage-level:
     dependencies:
@@ -685,6 +704,10 @@ importers:
       classic-level:
         specifier: 'catalog:'
         version: 3.0.0
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/storage-memory:
     dependencies:
@@ -704,6 +727,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/transport-memory:
     dependencies:
@@ -720,6 +746,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   tooling/certificates:
     dependencies:
@@ -754,6 +783,9 @@ importers:
       '@changesets/cli':
         specifier: 'catalog:'
         version: 2.31.1(@types/node@20.19.43)
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@coracle/tooling-tsup':
         specifier: workspace:*
         version: link:../tsup
@@ -802,6 +834,8 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  tooling/test-support: {}
 
   tooling/tsup: {}
 

@@ -1,10 +1,7 @@
 import { patience, shared } from '@coracle/tooling-vitest'
-import { defaultExclude, defineProject } from 'vitest/config'
-
-/** They need Chromium. */
-const browserTests = process.env['BROWSER_TESTS'] ? [] : ['**/*.browser.test.ts']
+import { defineProject } from 'vitest/config'
 
 export default defineProject({
   ...shared,
-  test: { name: 'kv-server', ...patience, exclude: [...defaultExclude, ...browserTests] },
+  test: { name: 'kv-server', ...patience },
 })

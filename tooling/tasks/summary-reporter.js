@@ -28,6 +28,8 @@ function countModule(module, counts) {
     if (state === 'passed') counts.passed += 1
     else if (state === 'skipped') counts.skipped += 1
     else counts.failed += 1
+    if (state === 'skipped' && !module.project.config.testNamePattern)
+      console.log(`not run: ${module.project.name} ${module.relativeModuleId} > ${test.fullName}`)
   }
   if (module.state() === 'failed' && counts.failed === before) counts.failed += 1
 }

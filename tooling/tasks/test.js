@@ -1,13 +1,23 @@
 /**
  * Builds the workspace, runs its tests, and ends with the line `N passed, N failed` whatever
- * happened. Arguments go to vitest.
+ * happened. `--long` runs the long tests instead of the others; further arguments go to vitest.
  */
-import { summary } from './summary-reporter.js'
+import { LONG_TESTS } from './long-tests.js'
 import { buildAndTest, turbo, vitest } from './steps.js'
+import { summary } from './summary-reporter.js'
 
+const args = process.argv.slice(2)
+const selection = args.includes('--long')
+  ? LONG_TESTS
+  : LONG_TESTS.map((ending) => `--exclude=**/*${ending}`)
 const counts = await buildAndTest(
   () => turbo('build'),
-  () => vitest(process.argv.slice(2)),
+  () => vitest([...selection, ...args.filter((arg) => arg !== '--long')]),
 )
-process.exitCode = counts.failed === 0 ? 0 : 1
-console.log(summary(counts))
+// CI installs every program that a test needs, so there no test may be left out.
+const { passed, failed, skipped } = counts
+const judged = process.env.CORACLE_ALL_TESTS
+  ? { passed, failed: failed + skipped, skipped: 0 }
+  : counts
+process.exitCode = judged.failed === 0 ? 0 : 1
+console.log(summary(judged))

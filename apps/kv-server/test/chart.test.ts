@@ -2,23 +2,23 @@
  * The Helm chart. Its default rendering is committed as `deploy/kubernetes.yaml`. The tests start members
  * with exactly the environment of its pods.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { memberClient } from '../src/client.ts'
 import { freePorts, type MemberProcess, startMember } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
-import { builtProgram, until } from './members.ts'
+import { builtProgram } from './members.ts'
 
 const DEPLOY = join(import.meta.dirname, '../deploy')
 const CHART = join(DEPLOY, 'chart')
 const MANIFESTS = join(DEPLOY, 'kubernetes.yaml')
-const hasHelm = spawnSync('helm', ['version']).status === 0
 
 type Variables = Readonly<Record<string, string>>
 
@@ -104,12 +104,12 @@ function compareChecksum(): void {
   expect(readFileSync(MANIFESTS, 'utf8').slice(0, HEADER.length)).toBe(HEADER)
 }
 
-test(
-  hasHelm
-    ? 'helm renders the manifests from the chart, and rejects unknown values'
-    : 'the manifests have the checksum of the chart (helm is not installed)',
-  hasHelm ? renderAndCompare : compareChecksum,
+test.runIf(isInstalled('helm'))(
+  'helm renders the manifests from the chart, and rejects unknown values',
+  renderAndCompare,
 )
+
+test('the manifests have the checksum of the chart', compareChecksum)
 
 /** The environment of a pod. */
 function variablesOf({ env }: Container, place: number): Variables {

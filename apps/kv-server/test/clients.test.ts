@@ -1,7 +1,8 @@
 /** etcd's own clients, unmodified, at every member: at followers as well as at the leader. */
+import { isInstalled } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { etcdctlIsInstalled, etcdctlTests } from './etcdctl.ts'
+import { etcdctlTests } from './etcdctl.ts'
 import { startCluster, type TestCluster } from './members.ts'
 
 let cluster: TestCluster
@@ -10,7 +11,9 @@ beforeAll(async () => {
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
-if (etcdctlIsInstalled()) etcdctlTests(() => cluster)
+describe.runIf(isInstalled('etcdctl'))('with etcdctl', () => {
+  etcdctlTests(() => cluster)
+})
 
 describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
   let client: Etcd3

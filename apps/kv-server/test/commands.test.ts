@@ -2,10 +2,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3, type Watcher } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { etcdctl, etcdctlIsInstalled } from './etcdctl.ts'
-import { startCluster, type TestCluster, type TestMember, until } from './members.ts'
+import { etcdctl } from './etcdctl.ts'
+import { startCluster, type TestCluster, type TestMember } from './members.ts'
 
 let cluster: TestCluster
 beforeAll(async () => {
@@ -32,7 +33,7 @@ const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'snapshot status': 'reads files of etcd; coracle snapshot status reads ours',
 }
 
-test.runIf(etcdctlIsInstalled())('every command of etcdctl is driven by a test', async () => {
+test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test', async () => {
   const help = await etcdctl('', ['help'])
   const listed = /COMMANDS:\n([\s\S]*?)\n\n/.exec(help)?.[1] ?? ''
   const commands = listed.split('\n').map((line) => line.trim().split(/\t+/)[0] ?? '')
@@ -52,7 +53,7 @@ test.runIf(etcdctlIsInstalled())('every command of etcdctl is driven by a test',
   expect(missing).toEqual([])
 })
 
-describe.runIf(etcdctlIsInstalled())('etcdctl at a follower', () => {
+describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
   const run = async (...args: string[]): Promise<string> =>
     etcdctl((await followers())[0].address, args)
 

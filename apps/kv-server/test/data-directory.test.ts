@@ -2,6 +2,7 @@
 import { chmod, lstat, mkdir, readdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/config/config.ts'
 import { parseCommandLine } from '../src/flags/parse.ts'
@@ -9,7 +10,7 @@ import { createLog } from '../src/log/log.ts'
 import { flagsOf, freePorts } from '../src/processes/index.ts'
 import { startFirst } from '../src/start/first-start.ts'
 import { adminOf } from './admin.ts'
-import { createCluster, startCluster, type TestCluster, TestMember, until } from './members.ts'
+import { createCluster, startCluster, type TestCluster, TestMember } from './members.ts'
 
 /** A cluster of one, which has not started with these flags yet. */
 async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }> {

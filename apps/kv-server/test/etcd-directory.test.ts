@@ -4,10 +4,11 @@ import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } fro
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { entriesAfter } from '../src/migration/directory/etcd-log.ts'
 import { freePorts } from '../src/processes/index.ts'
-import { etcdctl, isInstalled } from './etcdctl.ts'
+import { etcdctl } from './etcdctl.ts'
 import { builtProgram, createCluster, type TestMember } from './members.ts'
 import { type EtcdMember, startEtcd } from './real-etcd.ts'
 
@@ -76,7 +77,8 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await again.stop('SIGTERM')
     const flags = [`--data-dir=${member.dataDir}`]
     await expect(own.restart({ flags })).rejects.toThrow('move member.json, raft, state out')
-    for (const name of ['member.json', 'raft', 'state']) await rm(join(member.dataDir, name), { recursive: true })
+    for (const name of ['member.json', 'raft', 'state'])
+      await rm(join(member.dataDir, name), { recursive: true })
     expect(migrate(member.dataDir)).toMatchObject({ status: 0 })
     await own.restart({ flags })
     expect(await etcdctl(own.address, ['get', 'key'])).toBe('key\n4\n')
@@ -86,9 +88,18 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     const member = await planned()
     await using etcd = await startEtcd([member])
     const [port] = await freePorts(1)
-    await etcdctl(etcd.endpoints, ['member', 'add', 'other', '--learner', `--peer-urls=http://127.0.0.1:${port}`])
+    await etcdctl(etcd.endpoints, [
+      'member',
+      'add',
+      'other',
+      '--learner',
+      `--peer-urls=http://127.0.0.1:${port}`,
+    ])
     await etcd.stop('SIGTERM')
-    expect(migrate(member.dataDir)).toMatchObject({ status: 1, stderr: expect.stringContaining('one of 2 members') })
+    expect(migrate(member.dataDir)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('one of 2 members'),
+    })
     expect(migrate(member.dataDir, '--force-new-cluster')).toMatchObject({ status: 0 })
   })
 

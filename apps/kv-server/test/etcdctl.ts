@@ -1,24 +1,7 @@
 /** Runs etcdctl, if it is installed. */
 import { spawn } from 'node:child_process'
-import { accessSync, constants } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { TestCluster } from './members.ts'
-
-export function etcdctlIsInstalled(): boolean {
-  return isInstalled('etcdctl')
-}
-
-export function isInstalled(program: string): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
-    try {
-      accessSync(join(folder, program), constants.X_OK)
-      return true
-    } catch {
-      return false
-    }
-  })
-}
 
 type Cluster = () => TestCluster
 

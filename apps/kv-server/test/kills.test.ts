@@ -1,5 +1,6 @@
 /** Members killed with SIGKILL during every kind of request. */
 import { setTimeout } from 'node:timers/promises'
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { KINDS, type Work } from './kills.ts'
 import {
@@ -8,7 +9,6 @@ import {
   startCluster,
   type TestCluster,
   type TestMember,
-  until,
 } from './members.ts'
 
 let cluster: TestCluster

@@ -1,8 +1,9 @@
 /** Operations of clients and operators that are interrupted by kills, with checks of their results. */
 import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
 import { freePorts } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
-import { type TestCluster, TestMember, until } from './members.ts'
+import { type TestCluster, TestMember } from './members.ts'
 
 /** An operation that is repeated while a member is killed. */
 export interface Work {

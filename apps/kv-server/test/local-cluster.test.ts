@@ -5,10 +5,11 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
 import { freePorts } from '../src/processes/index.ts'
-import { builtProgram, until } from './members.ts'
+import { builtProgram } from './members.ts'
 
 let directory: string
 let ports: readonly number[]

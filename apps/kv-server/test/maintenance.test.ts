@@ -4,11 +4,12 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { flagsOf, freePorts, planCluster } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
-import { etcdctl, etcdctlIsInstalled } from './etcdctl.ts'
+import { etcdctl } from './etcdctl.ts'
 import {
   builtProgram,
   concurrently,
@@ -16,7 +17,6 @@ import {
   startCluster,
   type TestCluster,
   TestMember,
-  until,
 } from './members.ts'
 
 let directory: string
@@ -199,7 +199,7 @@ describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
   })
 })
 
-describe.runIf(etcdctlIsInstalled())('etcdctl', () => {
+describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
   const at = (place: number, ...args: string[]) => etcdctl(member(place).address, args)
 
   test('member add, list, update, promote and remove', async () => {

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { until } from '@coracle/tooling-test-support'
 import { type ClientTls, type MemberClient, memberClient } from '../src/client.ts'
 import {
   addressOf,
@@ -145,17 +145,6 @@ export async function createCluster(options: ClusterOptions = {}): Promise<TestC
       await Promise.all(members.map((member) => member[Symbol.asyncDispose]()))
       await rm(directory, { recursive: true, force: true })
     },
-  }
-}
-
-/** Polls until the result is not null. After a timeout, the error names the expected condition. */
-export async function until<Value>(what: string, ask: () => Promise<Value | null>): Promise<Value> {
-  const giveUp = performance.now() + 20_000
-  for (;;) {
-    const answer = await ask()
-    if (answer !== null) return answer
-    if (performance.now() > giveUp) throw new Error(`timed out waiting until ${what}`)
-    await setTimeout(20)
   }
 }
 

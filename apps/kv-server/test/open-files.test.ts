@@ -1,10 +1,11 @@
 /** The limits of client and peer connections, derived from the limit of open files. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
 import { OpenFilesError, connectionLimits } from '../src/listen/connection-limits.ts'
-import { createCluster, type TestMember, until } from './members.ts'
+import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]
 

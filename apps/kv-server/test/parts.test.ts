@@ -10,6 +10,7 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { tcpTransport } from '@coracle/transport-tcp'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type MemberClient, memberClient } from '../src/client.ts'
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
@@ -17,7 +18,6 @@ import { parseCommandLine } from '../src/flags/parse.ts'
 import { createLog } from '../src/log/log.ts'
 import { addressOf, flagsOf, freePorts, planCluster } from '../src/processes/index.ts'
 import { type Server, startServer } from '../src/start/server.ts'
-import { until } from './members.ts'
 
 type OpenStorage = (config: ServerConfig) => Storage
 type OpenTransport = (config: ServerConfig) => Transport

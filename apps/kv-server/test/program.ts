@@ -1,8 +1,8 @@
 /** A program that ends with the test at the latest. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
-import { until } from './members.ts'
 
 export interface Ended {
   readonly code: number | null

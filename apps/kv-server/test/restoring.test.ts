@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startMember } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
@@ -12,7 +13,6 @@ import {
   startCluster,
   type TestCluster,
   type TestMember,
-  until,
 } from './members.ts'
 
 const DATA = new Map([

@@ -2,9 +2,10 @@
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { startMember } from '../src/processes/index.ts'
-import { builtProgram, createCluster, type TestMember, until } from './members.ts'
+import { builtProgram, createCluster, type TestMember } from './members.ts'
 import { type Notice, NotifySocket } from './notify-socket.ts'
 
 test.runIf(process.platform === 'linux').each(['in the file system', 'with an abstract name'])(
@@ -54,17 +55,18 @@ test('a failed notification is a warning, and the member serves clients', async 
   )
 })
 
-const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0
-
-test.runIf(hasSystemd)('systemd accepts the unit that comes with the server', async () => {
-  await using cluster = await createCluster({ size: 1 })
-  const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
-  // The check requires the program to exist.
-  const path = join(cluster.directory, 'coracle.service')
-  await writeFile(path, unit.replace(/^ExecStart=coracle$/m, `ExecStart=${process.execPath}`))
-  const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
-  expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-})
+test.runIf(isInstalled('systemd-analyze'))(
+  'systemd accepts the unit that comes with the server',
+  async () => {
+    await using cluster = await createCluster({ size: 1 })
+    const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
+    // The check requires the program to exist.
+    const path = join(cluster.directory, 'coracle.service')
+    await writeFile(path, unit.replace(/^ExecStart=coracle$/m, `ExecStart=${process.execPath}`))
+    const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
+    expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
+  },
+)
 
 test('the unit allows the protection keys of V8, and no system call kills the member', async () => {
   const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')

@@ -3,11 +3,12 @@ import { once } from 'node:events'
 import { get } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
 import { freePorts } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
-import { createCluster, TestMember, until } from './members.ts'
+import { createCluster, TestMember } from './members.ts'
 
 const url = (port: number | undefined): string => `http://127.0.0.1:${port}`
 

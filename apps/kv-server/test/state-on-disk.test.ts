@@ -13,6 +13,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import {
   builtProgram,
@@ -21,7 +22,6 @@ import {
   startCluster,
   type TestCluster,
   type TestMember,
-  until,
 } from './members.ts'
 
 const VALUE = 'v'.repeat(20_000)

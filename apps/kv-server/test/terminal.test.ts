@@ -1,8 +1,9 @@
 /** The output of members on a terminal. */
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasTerminals } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { freePorts } from '../src/processes/index.ts'
 import { builtProgram } from './members.ts'
@@ -35,11 +36,7 @@ function shownOf(args: readonly string[], awaited: string): Promise<string> {
   })
 }
 
-const hasTerminals = spawnSync('script', ['--version'], { encoding: 'utf8' }).stdout?.includes(
-  'util-linux',
-)
-
-describe.runIf(hasTerminals)('at a terminal', () => {
+describe.runIf(hasTerminals())('at a terminal', () => {
   test('a member logs readable text and prints the first commands', async () => {
     const [client, peer] = await freePorts(2)
     const flags = [

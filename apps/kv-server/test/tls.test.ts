@@ -10,13 +10,14 @@ import { createConnection } from 'node:net'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { promisify } from 'node:util'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { memberClient } from '../src/client.ts'
 import { freePorts } from '../src/processes/index.ts'
 import { adminOf } from './admin.ts'
 import { Authority, type Files } from './authority.ts'
-import { etcdctl, etcdctlIsInstalled } from './etcdctl.ts'
+import { etcdctl } from './etcdctl.ts'
 import {
   builtProgram,
   createCluster,
@@ -26,7 +27,6 @@ import {
   startCluster,
   type TestCluster,
   type TestMember,
-  until,
 } from './members.ts'
 
 let authority: Authority
@@ -103,22 +103,33 @@ describe.each(['tcp', 'grpc'])(
       const [a, b] = cluster.members
       await a?.client.put('key', 'value')
       expect(await b?.client.list('key')).toEqual(new Map([['key', 'value']]))
-      // Leases are a matter of the leader: at every member, the call finds its way.
-      if (!etcdctlIsInstalled()) return
-      for (const { address } of cluster.members) {
-        const run = (...args: string[]): Promise<string> =>
-          etcdctl(`https://${address}`, [...by(client), ...args])
-        const [, lease = ''] = (await run('lease', 'grant', '60')).split(' ')
-        expect(await run('lease', 'timetolive', lease)).toContain('granted with TTL(60s)')
-        expect(await run('get', 'key')).toBe('key\nvalue\n')
-      }
-      const health = await etcdctl(endpoints(), [...by(client), 'endpoint', 'health', '-w', 'json'])
-      expect(JSON.parse(health)).toMatchObject([
-        { health: true },
-        { health: true },
-        { health: true },
-      ])
     })
+
+    test.runIf(isInstalled('etcdctl'))(
+      'forward the lease calls of etcdctl to the leader',
+      async () => {
+        await cluster.members[0]?.client.put('key', 'value')
+        for (const { address } of cluster.members) {
+          const run = (...args: string[]): Promise<string> =>
+            etcdctl(`https://${address}`, [...by(client), ...args])
+          const [, lease = ''] = (await run('lease', 'grant', '60')).split(' ')
+          expect(await run('lease', 'timetolive', lease)).toContain('granted with TTL(60s)')
+          expect(await run('get', 'key')).toBe('key\nvalue\n')
+        }
+        const health = await etcdctl(endpoints(), [
+          ...by(client),
+          'endpoint',
+          'health',
+          '-w',
+          'json',
+        ])
+        expect(JSON.parse(health)).toMatchObject([
+          { health: true },
+          { health: true },
+          { health: true },
+        ])
+      },
+    )
 
     test('serve HTTPS on the same port', async () => {
       const [{ address } = { address: '' }] = cluster.members
@@ -144,7 +155,7 @@ describe.each(['tcp', 'grpc'])(
       await closed
     })
 
-    test.runIf(etcdctlIsInstalled())('refuse strangers, and are refused by them', async () => {
+    test.runIf(isInstalled('etcdctl'))('refuse strangers, and are refused by them', async () => {
       const other = stranger.issue({ commonName: 'root', hosts: [] })
       const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
       const ask = (flags: readonly string[]): Promise<string> =>
@@ -272,7 +283,7 @@ describe('clients over TLS', () => {
     ).rejects.toThrow()
   })
 
-  test.runIf(etcdctlIsInstalled())('are users by the names in their certificates', async () => {
+  test.runIf(isInstalled('etcdctl'))('are users by the names in their certificates', async () => {
     const server = authority.issue({ as: 'users' })
     const { cluster, member } = await startOne(clientFlags(server), {
       tls: { ca: authority.ca, cert: client.cert, key: client.key },

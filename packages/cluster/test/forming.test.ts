@@ -1,9 +1,10 @@
 import { recoverCluster } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
+import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, inProcessNetwork, type Member } from '../src/index.ts'
-import { COMMAND, eventually, start, waitsFor } from './support.ts'
+import { COMMAND, start, waitsFor } from './support.ts'
 
 const founders = ['a', 'b', 'c']
 

@@ -1,6 +1,6 @@
 import type { StateMachine } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { onTestFinished, vi } from 'vitest'
+import { onTestFinished } from 'vitest'
 import { type ClusterOptions, type Member, startMember } from '../src/index.ts'
 
 export const COMMAND: Uint8Array = Uint8Array.of(1)
@@ -46,8 +46,4 @@ export function waitsFor(reason: RegExp, options: ClusterOptions): Promise<void>
     }
     start({ ...options, log }).then(() => reject(new Error('the member has started')), reject)
   })
-}
-
-export function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
-  return vi.waitFor(check, { timeout: 50_000, interval: 10 })
 }

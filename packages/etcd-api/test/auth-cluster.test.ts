@@ -1,10 +1,11 @@
 import { generateKeyPairSync } from 'node:crypto'
+import { until } from '@coracle/tooling-test-support'
 import { Etcd3, EtcdPermissionDeniedError, EtcdAuthenticationFailedError } from 'etcd3'
 import { afterEach, describe, expect, test } from 'vitest'
 import { enable, FAST, outcomeOf, tokenOf } from './guarded.ts'
 import { type RawClient, text } from './harness.ts'
 import type { EtcdServerOptions } from '../src/index.ts'
-import { type Founding, type RealCluster, startRealCluster, until } from './real-cluster.ts'
+import { type Founding, type RealCluster, startRealCluster } from './real-cluster.ts'
 
 const BAD_TOKEN = { code: 16, details: 'etcdserver: invalid auth token' }
 const DENIED = { code: 7, details: 'etcdserver: permission denied' }

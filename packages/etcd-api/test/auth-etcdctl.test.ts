@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { FAST } from './guarded.ts'
-import { isInstalled } from './real-etcd.ts'
 import { type RealCluster, startRealCluster } from './real-cluster.ts'
 
 /** Each command goes to a different member than the previous one. */
@@ -99,4 +99,6 @@ function etcdctlTests(): void {
   })
 }
 
-if (isInstalled('etcdctl')) etcdctlTests()
+describe.runIf(isInstalled('etcdctl'))('with etcdctl', () => {
+  etcdctlTests()
+})

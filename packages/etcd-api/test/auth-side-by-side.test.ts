@@ -1,7 +1,8 @@
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { FAST, type Outcome, refusalIn } from './guarded.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
-import { isInstalled, type RealEtcd, startRealEtcd } from './real-etcd.ts'
+import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
 /** A user and a request. All users but `nobody` have the token of their last login. */
 type Step = readonly [who: string, method: string, request?: object]

@@ -1,3 +1,4 @@
+import { isInstalled } from '@coracle/tooling-test-support'
 import {
   Etcd3,
   EtcdLeaseInvalidError,
@@ -8,11 +9,13 @@ import {
 } from 'etcd3'
 import { RaftError } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { etcdctlIsInstalled, etcdctlTests } from './etcdctl.ts'
+import { etcdctlTests } from './etcdctl.ts'
 import { etcdServer } from '../src/index.ts'
 import { CLUSTER_ID, type Harness, MEMBER_ID, startHarness } from './harness.ts'
 
-if (etcdctlIsInstalled()) etcdctlTests()
+describe.runIf(isInstalled('etcdctl'))('with etcdctl', () => {
+  etcdctlTests()
+})
 
 let harness: Harness
 let client: Etcd3

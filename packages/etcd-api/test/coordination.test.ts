@@ -1,7 +1,9 @@
 /** v3lockpb and v3electionpb: the order of owners, waiting, and cancellation. */
+import { until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClientUnaryCall } from '@grpc/grpc-js'
 import { type Harness, startHarness, text } from './harness.ts'
+import { valuesAt } from './scrape.ts'
 
 let harness: Harness
 beforeEach(async () => {
@@ -28,21 +30,20 @@ const leaderOf = (answer: Answer): object => {
 }
 
 /** Resolves with the keys when there are that many. */
-async function keys(count: number): Promise<readonly string[]> {
-  for (;;) {
-    const { kvs = [] } = await harness.client.call('KV/Range', {
-      key: text('\0'),
-      range_end: text('\0'),
-    })
+function keys(count: number): Promise<readonly string[]> {
+  return until(`there are ${count} keys`, async () => {
+    const all = { key: text('\0'), range_end: text('\0') }
+    const { kvs = [] } = await harness.client.call('KV/Range', all)
     const found = (kvs as { key: string }[]).map(({ key }) => key)
-    if (found.length === count) return found
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
+    return found.length === count && found
+  })
 }
 
-function settled(promise: Promise<unknown>): Promise<boolean> {
-  const later = new Promise<boolean>((resolve) => setTimeout(() => resolve(false), 30))
-  return Promise.race([promise.then(() => true), later])
+/** Waits until so many calls watch their predecessor, and expects this one to be unanswered. */
+async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<void> {
+  const watchers = () => valuesAt(harness.address, 'etcd_debugging_mvcc_watcher_total')
+  const waiting = until(`${waiters} calls wait`, async () => (await watchers())[0] === waiters)
+  expect(await Promise.race([call, waiting.then(() => 'waiting')])).toBe('waiting')
 }
 
 describe('a lock', () => {
@@ -67,10 +68,10 @@ describe('a lock', () => {
     await keys(2)
     const third = lock(c)
     await keys(3)
-    expect(await settled(second)).toBe(false)
+    await expectWaiting(second, 2)
     await unlock('l/1')
     expect(await second).toMatchObject({ key: 'l/2' })
-    expect(await settled(third)).toBe(false)
+    await expectWaiting(third, 1)
     // The expiry of a lease does the same.
     await harness.client.call('Lease/LeaseRevoke', { ID: b })
     expect(await third).toMatchObject({ key: 'l/3' })
@@ -119,7 +120,7 @@ describe('a lock', () => {
     await unlock('l/1')
     expect(await next).toMatchObject({ key: 'l/3' })
     await lost
-    expect(await settled(again)).toBe(false)
+    await expectWaiting(again, 1)
     await unlock('l/3')
     expect(await again).toMatchObject({ key: 'l/2' })
   })
@@ -164,7 +165,7 @@ describe('an election', () => {
     expect(first).toMatchObject({ leader: { name: 'e', key: 'e/1', rev: 2, lease: 1 } })
     const second = campaign(await grant(2), 'two')
     await keys(2)
-    expect(await settled(second)).toBe(false)
+    await expectWaiting(second, 1)
     const leader = () => harness.client.call('Election/Leader', { name: text('e') })
     expect(await leader()).toMatchObject({ kv: { key: 'e/1', value: 'one' } })
     await harness.client.call('Election/Proclaim', { leader: leaderOf(first), value: text('uno') })

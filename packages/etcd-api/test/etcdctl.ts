@@ -1,21 +1,8 @@
 /** Runs etcd's command-line client against a live server, if it is installed. */
 import { execFile, spawn } from 'node:child_process'
-import { accessSync, constants } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Harness, startHarness } from './harness.ts'
-
-export function etcdctlIsInstalled(): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
-    try {
-      accessSync(join(folder, 'etcdctl'), constants.X_OK)
-      return true
-    } catch {
-      return false
-    }
-  })
-}
 
 export function etcdctlTests(): void {
   let harness: Harness

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { METHODS } from '@coracle/etcd-protocol'
+import { eventually, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Exchange, HttpDuplexCall } from '../src/gateway/http-call.ts'
 import { messageTooLarge } from '../src/gateway/http-errors.ts'
@@ -11,7 +12,7 @@ import { gatewayPaths } from '../src/gateway/paths.ts'
 import { etcdTests } from './etcd.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post, stream } from './http-client.ts'
-import { isInstalled } from './real-etcd.ts'
+import { valuesAt } from './scrape.ts'
 
 const FOO = base64('foo')
 const BAR = base64('bar')
@@ -258,11 +259,13 @@ describe('streams have one message per line', () => {
   })
 
   test('a client that disconnects leaves no watchers', async () => {
-    const watch = await stream(harness.address, '/v3/watch', `{"create_request":{"key":"${FOO}"}}`)
+    await using own = await startHarness()
+    const watchers = () => valuesAt(own.address, 'etcd_debugging_mvcc_watcher_total')
+    const watch = await stream(own.address, '/v3/watch', `{"create_request":{"key":"${FOO}"}}`)
     await watch.next()
+    expect(await watchers()).toEqual([1])
     watch[Symbol.dispose]()
-    await harness.server[Symbol.asyncDispose]()
-    harness = await startHarness()
+    await eventually(async () => expect(await watchers()).toEqual([0]))
   })
 })
 
@@ -369,4 +372,6 @@ describe('every method of etcd has a path', () => {
   )
 })
 
-if (isInstalled('etcd')) etcdTests()
+describe.runIf(isInstalled('etcd'))('with etcd', () => {
+  etcdTests()
+})

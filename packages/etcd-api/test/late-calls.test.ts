@@ -1,8 +1,9 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2'
 import { codecNamed, METHODS, type MethodSchema } from '@coracle/etcd-protocol'
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { CLUSTER_ID, type Harness, startHarness, text } from './harness.ts'
-import { type RealMember, startRealCluster, until } from './real-cluster.ts'
+import { type RealMember, startRealCluster } from './real-cluster.ts'
 import { stagedTime } from './staged-time.ts'
 
 /** The statuses after which etcd's own client retries any call before its deadline. */

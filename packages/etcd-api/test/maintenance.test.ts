@@ -95,7 +95,8 @@ describe('defragmentation', () => {
     let asked = 0
     const defragment = async (): Promise<void> => {
       asked += 1
-      await new Promise((resolve) => setTimeout(resolve, 20))
+      // A connection keeps the order of calls, so the second request has arrived before this one.
+      await both.client.call('Maintenance/Status')
     }
     await using both = await startHarness({ defragment })
     const answers = await Promise.all([

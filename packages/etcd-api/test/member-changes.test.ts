@@ -1,8 +1,9 @@
 /** Membership changes never cause quorum loss. */
 import { encodeCommand } from '@coracle/kv-state-machine'
+import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { text, wireId } from './harness.ts'
-import { type RealCluster, type RealMember, startRealCluster, until } from './real-cluster.ts'
+import { type RealCluster, type RealMember, startRealCluster } from './real-cluster.ts'
 
 const UNHEALTHY = 'etcdserver: unhealthy cluster'
 const ALL = ['a', 'b', 'c', 'd', 'e']
@@ -139,7 +140,7 @@ describe('a learner', () => {
 })
 
 /** And the leader knows that. */
-function caughtUp({ node }: RealMember, learner: RealMember): Promise<void> {
+function caughtUp({ node }: RealMember, learner: RealMember): Promise<unknown> {
   return until(() => {
     const { peers, lastIndex } = node.status()
     return peers.some(({ id, matchIndex }) => id === learner.id && matchIndex >= lastIndex)

@@ -1,8 +1,9 @@
 /** The same requests change the same counters by the same amounts in etcd and in this server. */
+import { isInstalled } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { startHarness, text } from './harness.ts'
 import { post } from './http-client.ts'
-import { isInstalled, startRealEtcd } from './real-etcd.ts'
+import { startRealEtcd } from './real-etcd.ts'
 import { type Samples, samplesAt } from './scrape.ts'
 
 /** The metrics that count requests, without durations and sizes. */

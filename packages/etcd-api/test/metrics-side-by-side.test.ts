@@ -1,8 +1,9 @@
 /** Metrics with etcd's names have etcd's types, labels and buckets, if etcd is installed. */
+import { isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { startHarness } from './harness.ts'
 import { http, post } from './http-client.ts'
-import { isInstalled, startRealEtcd } from './real-etcd.ts'
+import { startRealEtcd } from './real-etcd.ts'
 
 interface Metric {
   readonly type: string

@@ -1,7 +1,8 @@
 /** A member above its quota raises an alarm, whichever member accepted the writes. */
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type RawClient, startHarness, text } from './harness.ts'
-import { startRealCluster, until } from './real-cluster.ts'
+import { startRealCluster } from './real-cluster.ts'
 import { valuesAt } from './scrape.ts'
 
 const MEGABYTE = 2 ** 20

@@ -12,7 +12,7 @@ import {
 } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork, type MemoryNetwork } from '@coracle/transport-memory'
-import { setTimeout } from 'node:timers/promises'
+import { until } from '@coracle/tooling-test-support'
 import { type EtcdServer, type EtcdServerOptions, etcdServer } from '../src/index.ts'
 import { CLUSTER_ID, type RawClient, rawClient } from './harness.ts'
 
@@ -132,13 +132,4 @@ export async function startRealCluster(
   await until(() => cluster.members.some(leads))
   for (const { node } of cluster.members) await node.read()
   return cluster
-}
-
-/** Polls until the condition is true; fails after a timeout. */
-export async function until(holds: () => boolean): Promise<void> {
-  const giveUp = performance.now() + 10_000
-  while (!holds()) {
-    if (performance.now() > giveUp) throw new Error('waited in vain')
-    await setTimeout(5)
-  }
 }

@@ -1,10 +1,10 @@
 /** Starts a real etcd, if it is installed, for comparison. */
 import { spawn } from 'node:child_process'
-import { accessSync, constants, existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { type RawClient, rawClient } from './harness.ts'
 
@@ -16,17 +16,6 @@ export interface RealEtcd extends AsyncDisposable {
 
 /** A RAM disk, if there is one, to avoid the cost of etcd's fsync. */
 const FOLDER = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
-
-export function isInstalled(program: string): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
-    try {
-      accessSync(join(folder, program), constants.X_OK)
-      return true
-    } catch {
-      return false
-    }
-  })
-}
 
 /** A single member on free ports, with a temporary data directory. */
 export async function startRealEtcd(flags: readonly string[] = []): Promise<RealEtcd> {

@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { encodeCommand } from '@coracle/kv-state-machine'
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { describeEtcdDatabase, etcdSnapshotPieces } from '../src/index.ts'
 import { fillWithEverything, inMemory, put } from './databases.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
-import { isInstalled, type RealEtcd, startRealEtcd } from './real-etcd.ts'
+import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
 const EVERYTHING = { key: text('\0'), range_end: text('\0') }
 

@@ -1,11 +1,12 @@
 import { setTimeout } from 'node:timers/promises'
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer } from '../src/index.ts'
 import { rawClient, text, wireId } from './harness.ts'
 import { intended } from './intended-differences.ts'
 import { random } from './random.ts'
 import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.ts'
-import { isInstalled, startRealEtcd } from './real-etcd.ts'
+import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
 
 const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 200)

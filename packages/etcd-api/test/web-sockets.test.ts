@@ -1,10 +1,11 @@
 /** The JSON gateway over WebSockets, as browsers use it. */
 import { connect } from 'node:net'
+import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startGuarded } from './guarded.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post } from './http-client.ts'
-import { isInstalled, startRealEtcd } from './real-etcd.ts'
+import { startRealEtcd } from './real-etcd.ts'
 import { webSocket, type WebSocketClient, type WebSocketOptions } from './web-socket-client.ts'
 
 const NORMAL_CLOSURE = 1_000

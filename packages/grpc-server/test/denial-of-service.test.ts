@@ -1,6 +1,7 @@
 /** Known denial-of-service attacks on HTTP/2 servers, each against a server of this test. */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ErrorCode, Flag, FrameType } from '../src/http2/frames.ts'
 import { type GrpcServer, grpcServer } from '../src/index.ts'
@@ -20,7 +21,6 @@ import {
   SETTINGS,
   uint32,
 } from './raw-client.ts'
-import { until } from './until.ts'
 
 const { DATA, HEADERS, PRIORITY, RST_STREAM, PING, WINDOW_UPDATE, CONTINUATION } = FrameType
 const { ENHANCE_YOUR_CALM } = ErrorCode

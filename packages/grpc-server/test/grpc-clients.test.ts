@@ -1,3 +1,4 @@
+import { until } from '@coracle/tooling-test-support'
 import {
   Client,
   type ClientDuplexStream,
@@ -7,7 +8,6 @@ import {
 } from '@grpc/grpc-js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Code, type DuplexCall, GrpcError, type GrpcServer, grpcServer } from '../src/index.ts'
-import { until } from './until.ts'
 
 const identity = (bytes: Uint8Array): Buffer => Buffer.from(bytes)
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,13 +1,13 @@
 import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Flag, FrameReader, FrameType } from '../src/http2/frames.ts'
 import { HpackDecoder } from '../src/hpack/hpack-decoder.ts'
 import { HpackEncoder } from '../src/hpack/hpack-encoder.ts'
 import { PREFACE, SETTINGS } from './raw-client.ts'
-import { until } from './until.ts'
 
 /**
  * RFC 7541, appendix C: requests and responses, with and without Huffman coding, with one table

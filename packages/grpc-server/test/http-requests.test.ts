@@ -9,6 +9,7 @@ import {
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
 } from 'node:http2'
+import { until } from '@coracle/tooling-test-support'
 import { afterEach, describe, expect, test } from 'vitest'
 import { ErrorCode, Flag, FrameType } from '../src/http2/frames.ts'
 import {
@@ -21,7 +22,6 @@ import {
 } from '../src/index.ts'
 import { certify } from '@coracle/tooling-certificates'
 import { bytes, data, headers, message, rawClient, requestWith } from './raw-client.ts'
-import { until } from './until.ts'
 
 const servers: GrpcServer[] = []
 const sessions: ClientHttp2Session[] = []

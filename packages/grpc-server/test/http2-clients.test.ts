@@ -14,12 +14,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect as connectSecure } from 'node:tls'
 import { gzipSync } from 'node:zlib'
+import { until } from '@coracle/tooling-test-support'
 import { afterEach, describe, expect, test } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { type Call, type GrpcLimits, type GrpcServer, grpcServer } from '../src/index.ts'
 import { certify } from '@coracle/tooling-certificates'
 import { bytes, data, frame, headers, message, rawClient } from './raw-client.ts'
-import { until } from './until.ts'
 
 const servers: GrpcServer[] = []
 const sessions: ClientHttp2Session[] = []

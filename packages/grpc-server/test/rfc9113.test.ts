@@ -1,3 +1,4 @@
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type DuplexCall, type GrpcServer, grpcServer } from '../src/index.ts'
 import { ErrorCode, Flag, FrameType, uint32At } from '../src/http2/frames.ts'
@@ -17,7 +18,6 @@ import {
   setting,
   uint32,
 } from './raw-client.ts'
-import { until } from './until.ts'
 
 const { DATA, HEADERS, PRIORITY, RST_STREAM, PUSH_PROMISE, PING, GOAWAY } = FrameType
 const { WINDOW_UPDATE, CONTINUATION } = FrameType

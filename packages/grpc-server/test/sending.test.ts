@@ -1,9 +1,9 @@
+import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ErrorCode, FrameType } from '../src/http2/frames.ts'
 import { type DuplexCall, type GrpcServer, grpcServer, type LongMessage } from '../src/index.ts'
 import { SendQueue } from '../src/http2/send-queue.ts'
-import { until } from './until.ts'
 import {
   bytes,
   frame,

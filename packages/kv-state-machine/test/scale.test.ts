@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { Segment } from '../src/engine/log/segment.ts'
 import { kvStateMachine } from '../src/index.ts'
 import { applyCompact, applyDelete, applyPut, pairs, read } from './requests.ts'
 
@@ -74,12 +75,18 @@ test(
   },
 )
 
-test('old versions of a frequently changed key are found as fast as new ones', () => {
+test('old versions of a frequently changed key are found in a logarithmic number of steps', () => {
   const machine = kvStateMachine()
   for (let at = 0; at < 20_000; at++) applyPut(machine, 'hot', `${at}`)
+  using steps = vi.spyOn(Segment.prototype, 'jump')
+  let mostSteps = 0
   for (let revision = 2; revision <= 20_001; revision += 7) {
+    steps.mockClear()
     expect(pairs(read(machine, 'hot', '', { revision }))).toEqual([`hot=${revision - 2}`])
+    mostSteps = Math.max(mostSteps, steps.mock.calls.length)
   }
+  expect(mostSteps).toBeGreaterThan(0)
+  expect(mostSteps).toBeLessThan(6 * Math.log2(20_000))
 })
 
 test('compaction frees memory', () => {

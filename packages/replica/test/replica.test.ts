@@ -1,6 +1,7 @@
 import { inProcessNetwork } from '@coracle/cluster'
 import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
+import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import {
   defineMachine,
@@ -9,7 +10,7 @@ import {
   type ReplicaOptions,
   startReplica,
 } from '../src/index.ts'
-import { counter, directory, eventually, start } from './support.ts'
+import { counter, directory, start } from './support.ts'
 
 const box = defineMachine({
   initial: () => ({ value: null as unknown }),

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { onTestFinished, vi } from 'vitest'
+import { onTestFinished } from 'vitest'
 import {
   type Context,
   defineMachine,
@@ -35,8 +35,4 @@ export async function directory(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'coracle-replica-'))
   onTestFinished(() => rm(path, { recursive: true }))
   return path
-}
-
-export function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
-  return vi.waitFor(check, { timeout: 50_000, interval: 10 })
 }

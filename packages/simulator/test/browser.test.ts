@@ -107,12 +107,12 @@ async function fingerprintsHere(): Promise<readonly string[]> {
   return reports.map(({ fingerprint }) => fingerprint)
 }
 
-const browser = findBrowser()
-const places: readonly (readonly [string, () => Promise<unknown>])[] = [
-  ['a context without Node', runInBareContext],
-  ...(browser === null ? [] : [[browser, () => runInBrowser(browser)] as const]),
-]
+test('a simulation in a context without Node has the same fingerprint', async () => {
+  expect(await runInBareContext()).toEqual(await fingerprintsHere())
+})
 
-test.each(places)('a simulation in %s has the same fingerprint', async (_, runThere) => {
-  expect(await runThere()).toEqual(await fingerprintsHere())
+const browser = findBrowser()
+
+test.runIf(browser)('a simulation in Chromium has the same fingerprint', async () => {
+  expect(await runInBrowser(browser!)).toEqual(await fingerprintsHere())
 })

@@ -1,15 +1,12 @@
 import { existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { fileStorage } from '../src/index.ts'
 import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((soon) => setImmediate(soon))
-}
 
 test('the next segment is prepared while records go into this one', async () => {
   await using storage = smallStorage(directory.data)

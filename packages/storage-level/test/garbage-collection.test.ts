@@ -2,8 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AppendBatch } from '@coracle/raft-core'
+import { eventually } from '@coracle/tooling-test-support'
 import { ClassicLevel } from 'classic-level'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Engine } from '../src/database.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
@@ -49,11 +50,6 @@ async function lastIndexes(): Promise<number[]> {
 async function generations(): Promise<number[]> {
   const keys = await engine.keys(CHUNK_KEYS).all()
   return [...new Set(keys.map(numberIn))]
-}
-
-/** Waits until `check` passes. */
-function eventually(check: () => Promise<void>): Promise<void> {
-  return vi.waitFor(check, { timeout: 30_000, interval: 10 })
 }
 
 async function writeSnapshot(storage: LevelStorage, index: number, length: number): Promise<void> {

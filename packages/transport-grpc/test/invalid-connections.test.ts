@@ -1,4 +1,5 @@
 import { encodeMessage } from '@coracle/raft-core/codec'
+import { until } from '@coracle/tooling-test-support'
 import { Metadata, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
@@ -7,7 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { FRAME_HEADER_BYTES, seal } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
 import { type Bytes, SERVICE } from '../src/service.ts'
-import { call, framed, hello, refusals, startNode, stillServes, until } from './nodes.ts'
+import { call, framed, hello, refusals, startNode, stillServes } from './nodes.ts'
 
 const PURPOSES = ['messages', 'snapshot'] as const
 

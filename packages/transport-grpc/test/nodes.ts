@@ -1,5 +1,6 @@
 /** What the tests of a live server share: nodes that remember, and callers that do as they like. */
 import type { Message, Transport } from '@coracle/raft-core'
+import { until } from '@coracle/tooling-test-support'
 import {
   Client,
   type ClientWritableStream,
@@ -12,7 +13,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished } from 'vitest'
+import { onTestFinished } from 'vitest'
 import { FRAME_HEADER_BYTES, seal } from '../src/frame.ts'
 import { type Hello, helloMetadata } from '../src/handshake.ts'
 import {
@@ -77,11 +78,6 @@ export async function vacantPath(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
-}
-
-/** Waits for it, with a deadline. */
-export async function until(condition: () => boolean): Promise<void> {
-  await expect.poll(condition, { timeout: 10_000, interval: 5 }).toBe(true)
 }
 
 /** Reasons for which callers were turned away. */

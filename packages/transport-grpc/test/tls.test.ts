@@ -1,10 +1,11 @@
 import { createServer } from 'node:http'
 import { get } from 'node:https'
 import { connect } from 'node:net'
+import { until } from '@coracle/tooling-test-support'
 import { status } from '@grpc/grpc-js'
 import { expect, test } from 'vitest'
 import { certify } from '@coracle/tooling-certificates'
-import { call, hello, refusals, startNode, until } from './nodes.ts'
+import { call, hello, refusals, startNode } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')
 const tls = { ...identity, ca: identity.cert }

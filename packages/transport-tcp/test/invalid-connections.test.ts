@@ -1,10 +1,11 @@
+import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
-import { call, framed, hello, refusals, startNode, stillServes, until } from './nodes.ts'
+import { call, framed, hello, refusals, startNode, stillServes } from './nodes.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 

@@ -5,7 +5,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished } from 'vitest'
+import { until } from '@coracle/tooling-test-support'
+import { onTestFinished } from 'vitest'
 import { FRAME_HEADER_BYTES, MAGIC, seal } from '../src/frame.ts'
 import { encodeHello, type Purpose } from '../src/handshake.ts'
 import {
@@ -69,11 +70,6 @@ export async function vacantPath(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
-}
-
-/** Waits for it, with a deadline. */
-export async function until(condition: () => boolean): Promise<void> {
-  await expect.poll(condition, { timeout: 10_000, interval: 5 }).toBe(true)
 }
 
 /** Reasons for which callers were turned away. */

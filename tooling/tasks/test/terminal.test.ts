@@ -1,8 +1,9 @@
 /** What somebody sees who runs the workspace's scripts at a terminal. */
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasTerminals, isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
 const root = new URL('../../..', import.meta.url).pathname
@@ -53,9 +54,7 @@ function interrupted(command: string, awaited: string): Promise<string> {
   })
 }
 
-const canTry =
-  spawnSync('script', ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux') &&
-  spawnSync('pnpm', ['--version']).status === 0
+const canTry = hasTerminals() && isInstalled('pnpm')
 
 test.runIf(canTry)('pnpm says that it installs, and Ctrl-C ends it after its script', async () => {
   const shown = await interrupted('pnpm slow', 'is running')

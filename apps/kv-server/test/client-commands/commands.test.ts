@@ -1,14 +1,13 @@
 /** The built program as a client. */
-import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { etcdClient } from '@coracle/etcd-client'
+import { hasTerminals, isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { freePorts } from '../../src/processes/index.ts'
 import { Authority } from '../authority.ts'
-import { etcdctlIsInstalled } from '../etcdctl.ts'
-import { builtProgram, startCluster, until } from '../members.ts'
+import { builtProgram, startCluster } from '../members.ts'
 import { type Ended, type Program, startProgram } from '../program.ts'
 
 let server: EmbeddedServer
@@ -17,8 +16,6 @@ beforeAll(async () => {
 })
 beforeEach(() => server.reset())
 afterAll(() => server.close())
-
-const hasTerminals = spawnSync('script', ['--version']).stdout?.includes('util-linux')
 
 function variables(): NodeJS.ProcessEnv {
   return {
@@ -72,7 +69,7 @@ test('a megabyte of any bytes passes through pipes; a reader may leave early', a
   expect(await ended).toMatchObject({ code: 0, stderr: '' })
 })
 
-test.runIf(hasTerminals)('a terminal gets no control characters', async () => {
+test.runIf(hasTerminals())('a terminal gets no control characters', async () => {
   await server.client.put('a\x07', '\x1b[1m')
   const line = `${process.execPath} ${builtProgram('main')} get a --prefix`
   const { stdout } = await startProgram('script', ['-qec', line, '/dev/null'], variables()).ended
@@ -80,7 +77,7 @@ test.runIf(hasTerminals)('a terminal gets no control characters', async () => {
 })
 
 test
-  .runIf(etcdctlIsInstalled())
+  .runIf(isInstalled('etcdctl'))
   .each([
     '-w=json get a z',
     'get a --prefix --limit 1 -w fields',

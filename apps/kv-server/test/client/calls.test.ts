@@ -1,11 +1,12 @@
 /** All that the client offers, against a single member of each target. */
 import { setTimeout } from 'node:timers/promises'
 import { Code, type EtcdClient, etcdClient, type Pair, type WatchBatch } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { freePorts } from '../../src/processes/index.ts'
-import { concurrently, until } from '../members.ts'
+import { concurrently } from '../members.ts'
 import { startProxy } from './proxy.ts'
-import { type Cluster, TARGETS } from './targets.ts'
+import { type Cluster, type Target, TARGETS } from './targets.ts'
 
 const keysOf = (pairs: readonly Pair[]): string[] => pairs.map(({ keyText }) => keyText)
 
@@ -15,7 +16,12 @@ async function take<Item>(items: AsyncIterable<Item>, count = Infinity): Promise
   return taken
 }
 
-describe.each(TARGETS)('$name', (target) => {
+for (const target of TARGETS)
+  describe.runIf(target.canRun)(`${target.name}`, () => {
+    callTests(target)
+  })
+
+function callTests(target: Target): void {
   let cluster: Cluster
   let etcd: EtcdClient
   beforeAll(async () => {
@@ -311,4 +317,4 @@ describe.each(TARGETS)('$name', (target) => {
     await admin.auth.disable()
     expect([await admin.users.list(), await etcd.roles.list()]).toEqual([['root'], ['root']])
   })
-})
+}

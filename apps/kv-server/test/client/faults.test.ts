@@ -6,8 +6,8 @@ import {
   type KeyValueInput,
   type Operation,
 } from '@coracle/linearizability'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { until } from '../members.ts'
 import { TARGETS } from './targets.ts'
 
 const KEYS = { prefix: 'register/' }
@@ -74,10 +74,11 @@ class Load {
   }
 }
 
-test.each(TARGETS)(
+test.for(TARGETS)(
   '$name: calls, watches, mirrors and leases keep their promises under faults',
   { timeout: 180_000 },
-  async (target) => {
+  async (target, { skip }) => {
+    skip(!target.canRun)
     await using cluster = await target.start(3)
     let hiddenFailures = 0
     const etcd = cluster.connect({ trace: () => (hiddenFailures += 1) })

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 import { flagsOf, freePorts, planCluster } from '../../src/processes/index.ts'
-import { isInstalled } from '../etcdctl.ts'
-import { type ClusterOptions, startCluster, until } from '../members.ts'
+import { type ClusterOptions, startCluster } from '../members.ts'
 import { spawnEtcd } from '../real-etcd.ts'
 import { startNginx } from './nginx.ts'
 import { type Proxy, startProxy } from './proxy.ts'
@@ -31,6 +31,7 @@ export interface Cluster extends AsyncDisposable {
 
 export interface Target {
   readonly name: string
+  readonly canRun: boolean
   /** Tokens expire after a second without use. */
   start(size?: number): Promise<Cluster>
 }
@@ -46,23 +47,27 @@ interface Processes extends AsyncDisposable {
 
 export interface Product {
   readonly name: string
+  readonly canRun: boolean
   start(options: ClusterOptions): Promise<Processes>
 }
 
-const CORACLE: Product = { name: 'Coracle', start: startCluster }
-const ETCD: Product = { name: 'etcd', start: startEtcdProcesses }
+const CORACLE: Product = { name: 'Coracle', canRun: true, start: startCluster }
+const ETCD: Product = { name: 'etcd', canRun: isInstalled('etcd'), start: startEtcdProcesses }
 
-export const PRODUCTS: readonly Product[] = isInstalled('etcd') ? [CORACLE, ETCD] : [CORACLE]
+export const PRODUCTS: readonly Product[] = [CORACLE, ETCD]
 
 export const TARGETS: readonly Target[] = [
-  { name: 'in-process', start: inProcess },
+  { name: 'in-process', canRun: true, start: inProcess },
   ...PRODUCTS.map((product) => ({
     name: product.name,
+    canRun: product.canRun,
     start: (size = 3) => overNetwork(product, size, false),
   })),
-  ...(isInstalled('nginx')
-    ? [{ name: 'nginx', start: (size = 3) => overNetwork(CORACLE, size, true) }]
-    : []),
+  {
+    name: 'nginx',
+    canRun: isInstalled('nginx'),
+    start: (size = 3) => overNetwork(CORACLE, size, true),
+  },
 ]
 
 /** Long enough for a machine under load. */

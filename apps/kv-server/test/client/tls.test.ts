@@ -4,9 +4,10 @@ import { expect, test } from 'vitest'
 import { Authority } from '../authority.ts'
 import { PRODUCTS } from './targets.ts'
 
-test.each(PRODUCTS)(
+test.for(PRODUCTS)(
   '$name: both sides check certificates, before any write is sent',
-  async (product) => {
+  async (product, { skip }) => {
+    skip(!product.canRun)
     using authority = new Authority()
     const { certFile, keyFile } = authority.issue()
     const { cert, key } = authority.issue({ commonName: 'app' })

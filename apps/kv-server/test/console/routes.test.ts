@@ -5,11 +5,12 @@ import { get, type IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import type { Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { keyOfText, textOfKey } from '../../src/console/key-text.ts'
 import { Authority } from '../authority.ts'
-import { builtProgram, concurrently, startCluster, type TestCluster, until } from '../members.ts'
+import { builtProgram, concurrently, startCluster, type TestCluster } from '../members.ts'
 import { startLocalConsole } from './local-console.ts'
 
 const FLAGS = [

@@ -1,9 +1,9 @@
 /** Locks while members and the network fail, the history is compacted and logins are voided. */
 import { coordination, type Grant, LockLostError } from '@coracle/coordination'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type Fault, TARGETS } from '../client/targets.ts'
-import { until } from '../members.ts'
 
 const ROOT = { name: 'root', password: 'secret' }
 
@@ -25,10 +25,11 @@ function voidLogins(admin: EtcdClient): Fault {
   }
 }
 
-test.each(TARGETS)(
+test.for(TARGETS)(
   '$name: the tokens of lock holders only grow',
   { timeout: 180_000 },
-  async (target) => {
+  async (target, { skip }) => {
+    skip(!target.canRun)
     await using cluster = await target.start(3)
     const writes: { readonly token: number; readonly before: number }[] = []
     /** When the callbacks began and ended whose calls resolved. */

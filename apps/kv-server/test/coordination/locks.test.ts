@@ -9,9 +9,8 @@ import {
 } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
-import { etcdctlIsInstalled } from '../etcdctl.ts'
-import { until } from '../members.ts'
 import { startProgram } from '../program.ts'
 
 let server: EmbeddedServer
@@ -163,7 +162,7 @@ describe('lock', () => {
     expect((await etcd.get('data'))?.text).toBe('new')
   })
 
-  test.runIf(etcdctlIsInstalled()).each(['lock a', 'elect a go'])(
+  test.runIf(isInstalled('etcdctl')).each(['lock a', 'elect a go'])(
     'and etcdctl %s exclude each other',
     async (line) => {
       const release = await take()

@@ -1,5 +1,6 @@
 /** A move between two servers in this process, with a failure at each of its steps. */
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Access } from '../../src/migration/access.ts'
 import { connect } from '../../src/migration/live/cluster.ts'
@@ -9,7 +10,6 @@ import { abort, finish, release } from '../../src/migration/live/endings.ts'
 import { moveClients } from '../../src/migration/live/move.ts'
 import { follow, standingOf } from '../../src/migration/live/standing.ts'
 import type { Clusters, Target } from '../../src/migration/live/target.ts'
-import { until } from '../members.ts'
 import { contentOf, putMany } from './data.ts'
 
 vi.mock('../../src/migration/say.ts')
