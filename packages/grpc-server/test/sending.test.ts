@@ -230,7 +230,7 @@ describe('a message in parts', () => {
         }
         for (let turn = 0; queue.bytes > 0; turn += 1) {
           const size = Math.min(queue.bytes, takes[turn % takes.length]!)
-          queue.prepare(size)
+          expect(queue.prepare(size)).toBeUndefined()
           for (const tell of queue.take(size, sink)) tell()
           expect(queue.bytes).toBe(whole.length - sunk.length)
           expect(sent).toBe(ends.filter((end) => end <= sunk.length).length)
