@@ -47,7 +47,16 @@ export function hasAmpleSpace(location: string): Promise<boolean> {
 }
 
 export function isFull(error: unknown): boolean {
+  return hasCode(error, ['ENOSPC', 'EDQUOT'])
+}
+
+/** Whether space or file descriptors have run out, which may pass. */
+export function isShortage(error: unknown): boolean {
+  return isFull(error) || hasCode(error, ['EMFILE', 'ENFILE'])
+}
+
+function hasCode(error: unknown, codes: readonly unknown[]): boolean {
   if (!(error instanceof Error)) return false
   const { code, cause } = error as NodeJS.ErrnoException
-  return code === 'ENOSPC' || code === 'EDQUOT' || isFull(cause)
+  return codes.includes(code) || hasCode(cause, codes)
 }

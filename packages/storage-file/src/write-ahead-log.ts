@@ -5,7 +5,13 @@ import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { attempt, corruption, ioFailed } from './errors.ts'
 import { readFully, syncDirectory, syncFile } from './files.ts'
-import { hasAmpleSpace, isFull, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
+import {
+  hasAmpleSpace,
+  isFull,
+  isShortage,
+  type WaitForSpace,
+  whenThereIsSpace,
+} from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { Place } from './places.ts'
 import {
@@ -226,14 +232,14 @@ export class WriteAheadLog {
   }
 
   /**
-   * If the disk is full, the work is repeated when a write or a compaction needs it. Any other
+   * After a shortage, the work is repeated when a write or a compaction needs it. Any other
    * failure may be that of an fsync, after which the content of the disk is unknown.
    */
   #inBackground(work: Promise<unknown>): void {
     work.catch((cause: unknown) => {
       if (cause instanceof RaftError && cause.code === 'STOPPED') return
       const error = ioFailed(this.#parts.location, cause)
-      if (!isFull(error)) this.#failure ??= error
+      if (!isShortage(error)) this.#failure ??= error
       this.#parts.onError(error)
     })
   }

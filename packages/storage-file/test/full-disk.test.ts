@@ -1,5 +1,5 @@
 import type { StatsFs } from 'node:fs'
-import { statfs } from 'node:fs/promises'
+import { open, statfs } from 'node:fs/promises'
 import { afterEach, expect, test, vi } from 'vitest'
 import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
@@ -80,3 +80,14 @@ test.each([
     expect(await reopened.load()).toMatchObject({ lastIndex: 9 })
   },
 )
+
+test.each(['EMFILE', 'ENFILE'])('%s in the background does not end the log', async (code) => {
+  const onError = vi.fn()
+  await using storage = smallStorage(directory.data, { onError })
+  await storage.load()
+  vi.mocked(open).mockRejectedValueOnce(Object.assign(new Error('too many open files'), { code }))
+  await storage.append(batchOf(1, 2, 1, 3_000))
+  await vi.waitFor(() => expect(onError).toHaveBeenCalled(), 20_000)
+  await storage.append(batchOf(2, 3, 1, 3_000))
+  expect(await storage.entries(1, 3, ALL)).toHaveLength(2)
+})
