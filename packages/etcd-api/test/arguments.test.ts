@@ -1,7 +1,19 @@
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test, vi } from 'vitest'
-import { clusterId, etcdServer, memberId, memberIdOf, nodeIdOf } from '../src/index.ts'
+import {
+  appliedIndexOf,
+  clusterId,
+  decodeSnapshotInfo,
+  describeEtcdDatabase,
+  etcdServer,
+  etcdSnapshotPieces,
+  memberId,
+  memberIdOf,
+  nodeIdOf,
+  readEtcdDatabase,
+  snapshotPieces,
+} from '../src/index.ts'
 
 test.each<[string, object]>([
   ['listen must be an array', { listen: '127.0.0.1:0' }],
@@ -41,4 +53,16 @@ test('a wrong type gives no id, instead of another one', () => {
   expect(() => clusterId(['10'] as never)).toThrow(TypeError)
   expect(() => nodeIdOf('10' as never)).toThrow(TypeError)
   expect(() => memberIdOf(10n as never)).toThrow(TypeError)
+})
+
+test('the functions for snapshots name a malformed argument', async () => {
+  expect(() => decodeSnapshotInfo(new ArrayBuffer(512) as never)).toThrow(
+    'block must be a Uint8Array',
+  )
+  for (const read of [readEtcdDatabase, describeEtcdDatabase, appliedIndexOf])
+    await expect(read('backup.db' as never)).rejects.toThrow('file must be an object, not string')
+  for (const write of [etcdSnapshotPieces, snapshotPieces]) {
+    await expect(write({} as never, async () => {}).next()).rejects.toThrow('must be a function')
+    await expect(write(kvStateMachine(), null as never).next()).rejects.toThrow('turn must be')
+  }
 })

@@ -1,6 +1,7 @@
 /** Reads the database of etcd, of a member or from a snapshot. */
 import { type BoltBucket, type BoltSource, checkBolt, openBolt } from '@coracle/bolt-file'
 import { crc32c, type KvChange, type KvContents } from '@coracle/kv-state-machine'
+import { checkObject } from '@coracle/raft-core/checks'
 import { LiveKeys } from './live-keys.ts'
 import { decodeAlarm, decodeChange, decodeLease, decodeRole, decodeUser } from './records.ts'
 import { type BucketName, decodeChangeKey, decodeNumber } from './schema.ts'
@@ -66,6 +67,7 @@ export async function appliedIndexOf(file: EtcdDatabaseFile): Promise<number> {
 
 /** Reads and checks the whole file. Rejects as {@link readEtcdDatabase} does. */
 export async function describeEtcdDatabase(file: EtcdDatabaseFile): Promise<EtcdDatabaseStatus> {
+  checkObject('file', file)
   await checkBolt(file.source, file)
   const { buckets, sizeBytes } = await openDatabase(file)
   bucketOf(buckets, 'key')
@@ -97,6 +99,7 @@ type Entry = readonly [key: Uint8Array, value: Uint8Array]
 async function openDatabase(
   file: EtcdDatabaseFile,
 ): Promise<{ readonly buckets: Buckets; readonly sizeBytes: number }> {
+  checkObject('file', file)
   const { root, sizeBytes } = await openBolt(file.source, file)
   const buckets = new Map<string, BoltBucket>()
   for await (const entries of root.entries())

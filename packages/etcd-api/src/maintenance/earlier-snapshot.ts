@@ -3,6 +3,7 @@
  * padding to the next multiple of 512, and the SHA-256 checksum of all of it.
  */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
+import { checkBytes, checkFunction, checkMethods } from '@coracle/raft-core/checks'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { ETCD_STORAGE_VERSION } from '../protocol/version.ts'
 import { piecesWithDigest, type SnapshotPiece } from './snapshot-file.ts'
@@ -24,6 +25,7 @@ export interface SnapshotInfo {
 
 /** Decodes the first 512 bytes. Throws a CodecError if they are not such a header. */
 export function decodeSnapshotInfo(block: Uint8Array): SnapshotInfo {
+  checkBytes('block', block)
   const magic = new TextEncoder().encode(MAGIC)
   if (!magic.every((byte, at) => block[at] === byte)) throw new CodecError('not a snapshot')
   const reader = new Reader(block.subarray(magic.length))
@@ -62,6 +64,8 @@ export async function* snapshotPieces(
   stateMachine: KvStateMachine,
   turn: () => Promise<void>,
 ): AsyncGenerator<SnapshotPiece> {
+  checkMethods('stateMachine', stateMachine, ['snapshot'])
+  checkFunction('turn', turn)
   const [measured, payload] = [stateMachine.snapshot(), stateMachine.snapshot()]
   const { revision, keyCount } = stateMachine
   let payloadBytes = 0

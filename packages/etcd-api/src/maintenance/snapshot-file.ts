@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { KvContents } from '@coracle/kv-state-machine'
+import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
 import { etcdDatabase } from '../backend/write-database.ts'
 
 export const SNAPSHOT_DIGEST_BYTES = 32
@@ -30,6 +31,8 @@ export async function* etcdSnapshotPieces(
   source: SnapshotSource,
   turn: () => Promise<void>,
 ): AsyncGenerator<SnapshotPiece> {
+  checkMethods('source', source, ['contents'])
+  checkFunction('turn', turn)
   const contents = source.contents()
   try {
     const database = await etcdDatabase(contents, turn)
