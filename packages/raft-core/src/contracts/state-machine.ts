@@ -36,7 +36,8 @@ export interface StateMachine<Result = unknown> {
    *
    * An `async *snapshot()` may read the current state instead: the node applies nothing until its
    * last chunk, so proposals and reads wait meanwhile. An ordinary function must capture the state
-   * before it returns, even if it returns a generator.
+   * before it returns, even if it returns a generator: that runs up to its first `await` or `yield`
+   * at once, and the rest of it sees later commands.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

@@ -54,6 +54,24 @@ test('commands do not wait for a snapshot that has captured the state', async ()
   expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
 })
 
+test('a returned generator reads the state before a slow storage asks for it', async () => {
+  await using world = await worldWith(function () {
+    return (async function* (machine) {
+      yield encoded(machine)
+    })(this)
+  })
+  const { storage } = world.at('a')
+  const write = storage.writeSnapshot.bind(storage)
+  storage.writeSnapshot = async (...args) => {
+    await gate.pass()
+    await write(...args)
+  }
+  expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
+  const { machine } = await world.restart('a')
+  await world.elect('a')
+  expect(machine.state).toEqual(['x', 'y'])
+})
+
 test.each([[['text']], [{ count: 1 }]])('%j is not stored as a snapshot', async (result) => {
   await using world = await worldWith(() => result)
   const { node, storage } = world.at('a')

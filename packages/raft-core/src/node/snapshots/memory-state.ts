@@ -4,7 +4,7 @@ import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import type { SnapshotMeta } from '../../types.ts'
 import type { Turns } from '../turns.ts'
-import { measured, untilAborted } from './snapshot-stream.ts'
+import { measured, started, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
@@ -38,7 +38,7 @@ export class MemoryState implements StateSnapshots {
     this.#isReadingState = isLive
     return this.write(
       meta,
-      untilAborted(isLive ? this.#thenResume(chunks) : chunks, this.#signal),
+      untilAborted(isLive ? this.#thenResume(chunks) : started(chunks), this.#signal),
       0,
     )
   }

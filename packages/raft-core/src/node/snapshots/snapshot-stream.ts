@@ -62,6 +62,22 @@ async function* continued(
   }
 }
 
+/** The same chunks, of which the first is requested now: a generator runs only from then on. */
+export function started(chunks: AsyncIterable<Uint8Array>): AsyncIterableIterator<Uint8Array> {
+  const source = chunks[Symbol.asyncIterator]()
+  const first = Promise.resolve(source.next())
+  // The reader gets the rejection, but may come later.
+  first.catch(() => {})
+  const requested = [first]
+  return {
+    next: () => requested.pop() ?? source.next(),
+    return: async () => source.return?.() ?? { done: true, value: undefined },
+    [Symbol.asyncIterator]() {
+      return this
+    },
+  }
+}
+
 /** Passes the chunks on and adds their length to `size`. */
 export async function* measured(
   chunks: AsyncIterable<Uint8Array>,
