@@ -1,5 +1,6 @@
 /** `snapshot status` and `restore` of packed and damaged files, and of the directories of stopped members. */
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import {
   mkdir,
@@ -15,7 +16,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { adminOf } from './admin.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
@@ -83,6 +84,39 @@ describe('a file', () => {
     await writeFile(join(directory, 'backup'), PLAIN)
     expect(restore('backup')).toMatchObject({ status: 0 })
     expect(await readlink(join(target, 'raft'))).toBe(disk)
+  })
+})
+
+describe('a restore in progress', () => {
+  /** Waits for its file, which the result sends. That resolves with the exit code. */
+  async function begin(dataDir: string): Promise<(file: Uint8Array) => Promise<unknown>> {
+    await writeFile(join(directory, 'backup'), PLAIN)
+    const args = ['snapshot', 'restore', '/dev/stdin', `--data-dir=${dataDir}`]
+    const child = spawn(process.execPath, [builtProgram('main'), ...args])
+    onTestFinished(() => void child.kill())
+    const exited = once(child, 'exit')
+    await vi.waitFor(
+      async () => expect(String(await readdir(dataDir))).toContain('scratch'),
+      60_000,
+    )
+    return async (file) => {
+      child.stdin.end(file)
+      return (await exited)[0]
+    }
+  }
+
+  test('keeps a second one out of its directory', async () => {
+    const finish = await begin(target)
+    const second = restore('backup')
+    expect([await finish(PLAIN), await readdir(target)]).toEqual([0, ['raft', 'restored.json']])
+    expect(second).toMatchObject({ status: 1, stderr: expect.stringContaining('another process') })
+  })
+
+  test('fails without removing a member that was restored beside it', async () => {
+    const finish = await begin(join(target, 'a'))
+    expect(snapshot(['restore', 'backup', '--data-dir=target/b'])).toMatchObject({ status: 0 })
+    expect(await finish(GZIP.subarray(0, -100))).toBe(1)
+    expect(await readdir(target)).toEqual(['b'])
   })
 })
 

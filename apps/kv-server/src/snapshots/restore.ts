@@ -4,9 +4,8 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
-import { isDirectoryInUse } from '@coracle/storage-file'
 import { type BeginningSettings, beginningOf } from '../config/initial-cluster.ts'
-import { durableDirectory, newNameOf } from '../data-dir/durable.ts'
+import { newNameOf } from '../data-dir/durable.ts'
 import { contentOf, filesIn, partsOf, storageLocation } from '../data-dir/identity.ts'
 import { forgetRestored, readRestored, RESTORED_FILE, writeRestored } from '../data-dir/restored.ts'
 import type { StorageSettings } from '../flags/storage.ts'
@@ -15,6 +14,7 @@ import { originOf } from '../peers/origin.ts'
 import { storageOf } from '../start/storage.ts'
 import { SnapshotError } from './error.ts'
 import { type SnapshotFile, withSnapshot } from './open.ts'
+import { reserveDirectory } from './reservation.ts'
 import { SCRATCH_PREFIX } from './scratch.ts'
 
 export interface RestoreOptions {
@@ -49,7 +49,9 @@ const BEGINNING: Position = { term: 1, index: 1 }
 export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<number> {
   const { dataDir } = options
   await checkFree(options)
-  const created = await durableDirectory(dataDir)
+  await using _ = await reserveDirectory(dataDir)
+  // Another restore may have ended meanwhile.
+  await checkFree(options)
   // Of a restore that was killed.
   for (const name of await readdir(dataDir))
     if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
@@ -65,7 +67,7 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
     return await withSnapshot(path, restore, { temporaryDir: dataDir })
   } catch (error) {
     if (hadLog) for (const name of await filesIn(log)) await remove(join(log, name))
-    else await remove(created ?? log)
+    else await remove(log)
     await forgetRestored(dataDir)
     throw error
   }
@@ -92,8 +94,6 @@ async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<voi
     readRestored(dataDir)?.isWhole !== false
   )
     throw new SnapshotError(`data-dir "${dataDir}" not empty or could not be read`)
-  if (await isDirectoryInUse(storageLocation({ dataDir })))
-    throw new SnapshotError(`data-dir "${dataDir}" is being restored by another process`)
 }
 
 async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {
