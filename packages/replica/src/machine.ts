@@ -44,7 +44,10 @@ export interface Machine<State extends object = object, Own = unknown> {
 export interface Upgrade<Previous extends object, State> {
   /** Runs until all members have this version. */
   readonly previous?: Machine<Previous>
-  /** Turns the state of `previous` into that of this version, deterministically. */
+  /**
+   * Turns the state of `previous` into that of this version, deterministically. Omit it if the state
+   * stays as it is: then reads need no migrated copy during the rollout.
+   */
   readonly migrate?: (state: Previous) => State
 }
 
@@ -64,9 +67,11 @@ export type AnyMachine = Machine<object, Commands<object>> & Upgrade<object, obj
 export function defineMachine<
   State extends object,
   Own extends Commands<State>,
-  Previous extends object = object,
+  Previous extends object = never,
 >(
-  machine: Machine<State, Own & Commands<State>> & Upgrade<Previous, NoInfer<State>>,
+  machine: Machine<State, Own & Commands<State>> &
+    Upgrade<Previous, NoInfer<State>> &
+    NoInfer<[Previous] extends [State] ? unknown : { readonly migrate: unknown }>,
 ): Machine<State, Own> {
   check(machine as unknown as AnyMachine)
   return machine
@@ -119,7 +124,7 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
     throw new RangeError(`version must be a whole number from 1, not ${version}`)
   if (previous === undefined && migrate === undefined) return
   if (previous === undefined) throw new TypeError('migrate requires previous')
-  checkFunction('migrate', migrate)
+  if (migrate !== undefined) checkFunction('migrate', migrate)
   if (version !== versionOf(previous) + 1)
     throw new RangeError(
       `version must be ${versionOf(previous) + 1}, one more than that of previous`,

@@ -20,7 +20,7 @@ export interface ReplicaLimits {
   readonly maxIdempotencyBytes: number
   /** The interval at which replicas compare a state that changes. Default 1 min. */
   readonly checkIntervalMs: number
-  /** An encoded state of this size raises the alarm `state-large`. Default 8 MiB, half the limit. */
+  /** An encoded state of this size raises the alarm `state-large`. Default 4 MiB, half the limit. */
   readonly warnStateBytes: number
 }
 
@@ -46,7 +46,7 @@ export const DEFAULT_LIMITS: ReplicaLimits = {
   idempotencyMs: 300_000,
   maxIdempotencyBytes: 8 << 20,
   checkIntervalMs: 60_000,
-  warnStateBytes: 8 << 20,
+  warnStateBytes: 4 << 20,
 }
 
 /** A start repeats every check since the last snapshot, and each encodes the state. */

@@ -62,8 +62,11 @@ test('any value survives', () => {
 
 test('depth and the realm do not matter', () => {
   let list = {}
+  const end = list
   for (let length = 0; length < 30_000; length++) list = { list }
-  expect(hex(copy(list, 'list'))).toBe(hex(list))
+  const copied = copy([end, list, end], 'value')
+  expect(copied[0]).toBe(copied[2])
+  expect(hex(copied[1])).toBe(hex(list))
   const foreign = runInNewContext(
     '[{}, new Map([[1, 2]]), new Set([3]), new Date(0), Uint8Array.of(4)]',
   )

@@ -7,7 +7,7 @@ const v1 = defineMachine({
   initial: () => ({ count: 0 }),
   commands: { add: ({ state }) => ++state.count, roll: ({ random }) => random() },
 })
-const v2 = defineMachine({ ...v1, version: 2, previous: v1, migrate: (state) => state })
+const v2 = defineMachine({ ...v1, version: 2, previous: v1 })
 
 const register = (member: string, replaces: number, version: number): Entry => ({
   type: 'register',

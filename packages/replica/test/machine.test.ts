@@ -31,6 +31,8 @@ test('types are inferred', async () => {
   const selected = await read((state) => state.running)
   expectTypeOf(selected).toEqualTypeOf<Set<string>>()
   expect(selected).toEqual(new Set())
+  // @ts-expect-error -- another type of state requires migrate
+  defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
 test('timers fire at their time, unless they are canceled or set anew', async () => {
@@ -130,7 +132,7 @@ test.each<[string, object]>([
   ['several arguments', { commands: { a: (_: unknown, b: number, c: number) => b + c } }],
   ['no field ontimer', { ontimer() {} }],
   ['version must be 2', { previous: jobs, migrate() {} }],
-  ['migrate must be', { version: 2, previous: jobs }],
+  ['migrate must be', { version: 2, previous: jobs, migrate: 1 }],
   ['must return an object', { initial: () => 0 }],
 ])('an invalid machine is refused: %s', (message, fields) => {
   expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)

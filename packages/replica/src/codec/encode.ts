@@ -17,6 +17,8 @@ const OPTIONS: EncodeOptions = {
   float64: true,
   typeEncoders: { Array: (tokens: Token[]) => tokens },
 }
+/** Few enough for the tokens to die young: keeping all would cost more than the encoding. */
+const TOKENS_PER_CHUNK = 1_024
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 /**
@@ -24,41 +26,54 @@ const LONE_SURROGATE = /\p{Surrogate}/u
  * its path below `root`.
  */
 export function encode(value: unknown, root: string): Uint8Array {
-  return encodeCbor(new Encoder(root).tokensOf(value), OPTIONS)
+  const shared = new Set<object>()
+  const bytes = new Encoder(root, shared).encode(value)
+  // A shared object is marked where it occurs first, which only a second pass knows.
+  return shared.size === 0 ? bytes : new Encoder(root, shared).encode(value)
 }
 
 /** Not recursive: whether a deep value overflows the stack would differ between replicas. */
 class Encoder {
   readonly #root: string
-  readonly #tokens: (Token | Token[])[] = []
+  /** The objects that occur more than once, as far as they are known. */
+  readonly #shared: Set<object>
+  readonly #seen = new Set<object>()
+  readonly #numbers = new Map<object, number>()
   readonly #frames: Frame[] = []
-  /** The position of the first token of every object. */
-  readonly #positions = new Map<object, number>()
-  /** Until the end, each holds the position of its object instead of its number. */
-  readonly #references: Token[] = []
+  readonly #chunks: Uint8Array[] = []
+  #tokens: Token[] = []
+  /** A token keeps its bytes, and the keys of objects recur. */
+  readonly #strings = new Map<string, Token>()
 
-  constructor(root: string) {
+  constructor(root: string, shared: Set<object>) {
     this.#root = root
+    this.#shared = shared
   }
 
-  tokensOf(value: unknown): readonly (Token | Token[])[] {
+  encode(value: unknown): Uint8Array {
     const frames = this.#frames
     this.#value(value)
     for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
+      if (this.#tokens.length >= TOKENS_PER_CHUNK) this.#flush()
       const at = frame.next++
       if (at === frame.children.length) frames.pop()
       else if (at in frame.children) this.#value(frame.children[at])
       else this.#refuse('a hole in an array')
     }
-    if (this.#references.length > 0) this.#numberShared()
-    return this.#tokens
+    this.#flush()
+    return Buffer.concat(this.#chunks)
+  }
+
+  #flush(): void {
+    this.#chunks.push(encodeCbor(this.#tokens, OPTIONS))
+    this.#tokens = []
+    this.#strings.clear()
   }
 
   #value(value: unknown): void {
     switch (typeof value) {
       case 'string':
-        if (!LONE_SURROGATE.test(value)) return this.#add(Type.string, value)
-        return this.#tagged(TAGS.utf16, Type.bytes, Buffer.from(value, 'utf16le'))
+        return this.#string(value)
       case 'number':
         return this.#number(value)
       case 'bigint':
@@ -76,6 +91,17 @@ class Encoder {
     }
   }
 
+  #string(value: string): void {
+    let token = this.#strings.get(value)
+    if (token === undefined) {
+      if (LONE_SURROGATE.test(value))
+        return this.#tagged(TAGS.utf16, Type.bytes, Buffer.from(value, 'utf16le'))
+      token = new Token(Type.string, value)
+      this.#strings.set(value, token)
+    }
+    this.#tokens.push(token)
+  }
+
   #number(value: number): void {
     if (Number.isSafeInteger(value) && !Object.is(value, -0))
       this.#add(value < 0 ? Type.negint : Type.uint, value)
@@ -84,9 +110,15 @@ class Encoder {
   }
 
   #object(value: object): void {
-    const position = this.#positions.get(value)
-    if (position !== undefined) return this.#reference(position)
-    this.#positions.set(value, this.#tokens.length)
+    if (this.#seen.has(value)) {
+      this.#shared.add(value)
+      return this.#tagged(TAGS.reference, Type.uint, this.#numbers.get(value) ?? 0)
+    }
+    this.#seen.add(value)
+    if (this.#shared.has(value)) {
+      this.#numbers.set(value, this.#numbers.size)
+      this.#add(Type.tag, TAGS.shared)
+    }
     switch (builtInOf(value)) {
       case 'Object':
         if (Object.getOwnPropertySymbols(value).length > 0)
@@ -116,22 +148,6 @@ class Encoder {
     const children = childrenOf(container)
     this.#frames.push({ container, children, next: 0 })
     return children.length
-  }
-
-  #reference(position: number): void {
-    const reference = new Token(Type.uint, position)
-    this.#references.push(reference)
-    this.#tokens.push(new Token(Type.tag, TAGS.reference), reference)
-  }
-
-  #numberShared(): void {
-    const positions = new Set(this.#references.map(({ value }) => value as number))
-    const numbers = new Map(
-      [...positions].sort((a, b) => a - b).map((position, number) => [position, number]),
-    )
-    for (const position of positions)
-      this.#tokens[position] = [new Token(Type.tag, TAGS.shared), this.#tokens[position] as Token]
-    for (const reference of this.#references) reference.value = numbers.get(reference.value)
   }
 
   #tagged(tag: number, type: Type, value: unknown): void {

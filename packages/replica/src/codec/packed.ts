@@ -12,7 +12,7 @@ export function pack(value: unknown, root: string): Packed {
   if (value === undefined || value === null) return value
   if (typeof value === 'number' || typeof value === 'string' || typeof value === 'boolean')
     return value
-  // A plain copy: the encoder may return a Buffer, or a view of a larger one.
+  // A plain copy: a small Buffer would keep its whole pool alive.
   return new Uint8Array(encode(value, root))
 }
 

@@ -142,8 +142,8 @@ export class LocalState implements StateMachine<Result> {
     if (bytes < this.#settings.warnStateBytes) return this.alarms.clear('state-large')
     this.alarms.raise(
       'state-large',
-      `the state has reached ${Math.floor(bytes / MIB)} MiB: encoding it blocks the event loop, ` +
-        'and above 16 MiB that may cause elections',
+      `the state and its idempotency keys have reached ${Math.floor(bytes / MIB)} MiB: ` +
+        'encoding them blocks the event loop, and above 8 MiB that may cause elections',
     )
   }
 }

@@ -37,7 +37,7 @@ export class Session {
   /** By sequence number. */
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
-  /** The calls since the last microtask: they share one entry. */
+  /** The calls of this turn of the event loop: they share one entry. */
   #open: { readonly calls: Call[]; readonly callers: Caller[]; bytes: number } | null = null
   #callCount = 0
   #nextSequence = 0
@@ -61,7 +61,7 @@ export class Session {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
     this.#checkRoom()
-    if (this.#open === null) queueMicrotask(() => this.#flush())
+    if (this.#open === null) this.#settings.environment.schedule(() => this.#flush())
     const open = (this.#open ??= { calls: [], callers: [], bytes: 0 })
     open.calls.push(call)
     open.bytes += bytes

@@ -54,7 +54,7 @@ export function initialState({ initial }: AnyMachine): object {
 
 /** Throws if the migration fails, and leaves `state` as it is. */
 export function migratedState({ migrate }: AnyMachine, state: object): object {
-  return ownedState(migrate?.(copy(state, 'state')), 'migrate()')
+  return migrate === undefined ? state : ownedState(migrate(copy(state, 'state')), 'migrate()')
 }
 
 export function timersOf(machine: AnyMachine, deadlines: Deadlines, index: LogIndex): Timers {
