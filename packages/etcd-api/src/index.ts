@@ -14,6 +14,11 @@ export {
   startServer,
   type StartServerOptions,
 } from './embedded/start-server.ts'
+export type {
+  ClusteredServer,
+  ClusteredServerOptions,
+  StartedMember,
+} from './embedded/clustered-server.ts'
 export {
   type ClusterMember,
   type EmbeddedCluster,

@@ -1,4 +1,4 @@
-/** A single-member cluster in the process, for tests and tools. */
+/** A server in the process: alone, for tests and tools, or as a member of a cluster. */
 import { bootstrapMembership, type Storage, systemEnvironment } from '@coracle/raft-core'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { memoryStorage } from '@coracle/storage-memory'
@@ -6,6 +6,12 @@ import { memoryNetwork } from '@coracle/transport-memory'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import type { RunningEtcdServer } from '../server.ts'
 import { Clients } from './clients.ts'
+import {
+  type ClusteredServer,
+  type ClusteredServerOptions,
+  type StartedMember,
+  startClusteredServer,
+} from './clustered-server.ts'
 import { type Controls, controls } from './controls.ts'
 import {
   checkEmbedded,
@@ -32,6 +38,19 @@ const PEER_URL = 'http://localhost:2380'
 const TICK_MS = 10
 
 /**
+ * Starts one member of a cluster among a service's own replicas, and resolves when it has caught up.
+ * The keys are in memory; the member's storage has the log and the snapshots.
+ *
+ * @example
+ * const server = await startServer({
+ *   cluster: (parts) => startMember({ ...parts, address, founders, secret, location: './data' }),
+ * })
+ * const { lock } = coordination(server.client)
+ */
+export function startServer<Started extends StartedMember>(
+  options: ClusteredServerOptions<Started>,
+): Promise<ClusteredServer<Started>>
+/**
  * Starts a single-member cluster and resolves when it has a leader. `server.client` calls it
  * directly; other etcd clients connect to `listen`. Rejects with a TypeError or RangeError that names a
  * wrong option.
@@ -41,8 +60,17 @@ const TICK_MS = 10
  * await server.client.put('greeting', 'hello')
  * console.log((await server.client.get('greeting'))?.text)
  */
-export async function startServer(options: StartServerOptions = {}): Promise<EmbeddedServer> {
+export function startServer(options?: StartServerOptions): Promise<EmbeddedServer>
+export async function startServer(
+  options: StartServerOptions | ClusteredServerOptions<StartedMember> = {},
+): Promise<RunningEtcdServer> {
   checkOptions(options)
+  return await ('cluster' in options && options.cluster !== undefined
+    ? startClusteredServer(options)
+    : startAlone(options))
+}
+
+async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> {
   const { storage: givenStorage, listen = [], ...others } = options
   const id = memberId([PEER_URL], CLUSTER_TOKEN)
   const storage = givenStorage ?? memoryStorage()

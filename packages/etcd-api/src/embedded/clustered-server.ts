@@ -1,0 +1,97 @@
+/** A server in each replica of a service. The cluster is handed in, so this package needs no sockets for peers. */
+import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
+import { RaftError, type RaftNode, type StartOptions, systemEnvironment } from '@coracle/raft-core'
+import { checkFunction } from '@coracle/raft-core/checks'
+import { etcdMetrics } from '../metrics/etcd-metrics.ts'
+import { clusterId, memberIdOf } from '../protocol/ids.ts'
+import { type RunningEtcdServer, serveEtcd } from '../server.ts'
+import { Clients } from './clients.ts'
+import type { Controls } from './controls.ts'
+import { type EmbeddedOptions, type Member, publish } from './member.ts'
+
+/** What a server needs of the result of `startMember` in `@coracle/cluster`. */
+export interface StartedMember extends AsyncDisposable {
+  readonly node: RaftNode<KvResult>
+}
+
+export interface ClusteredServerOptions<Started extends StartedMember> extends EmbeddedOptions {
+  /** Starts the member with these parts: `(parts) => startMember({ ...parts, address, … })`. */
+  readonly cluster: (
+    parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
+  ) => Promise<Started>
+}
+
+/** Without `reset` and `advanceTime`, which would end the locks of other processes. */
+export interface ClusteredServer<Started extends StartedMember>
+  extends RunningEtcdServer, Pick<Controls, 'client' | 'connect'> {
+  /** The result of `cluster`, for `leave` and `stopped`. The server closes it. */
+  readonly member: Started
+}
+
+export async function startClusteredServer<Started extends StartedMember>(
+  options: ClusteredServerOptions<Started>,
+): Promise<ClusteredServer<Started>> {
+  const { cluster, listen = [], ...others } = options
+  checkFunction('cluster', cluster)
+  if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
+  const { environment = systemEnvironment() } = options
+  const metrics = etcdMetrics(others)
+  const stateMachine = kvStateMachine()
+  const started = await cluster({
+    stateMachine: stateMachine.cooperative(environment),
+    trace: metrics.trace,
+    copyCommands: false,
+  })
+  const { node } = started
+  const clients = new Clients(environment)
+  let server: RunningEtcdServer | undefined
+  let stopped: Promise<void> | undefined
+  const stop = async (): Promise<void> => {
+    await using _ = started
+    clients.end()
+    await server?.close()
+  }
+  const close = (): Promise<void> => (stopped ??= stop())
+  try {
+    const { electionTicks, tickMs } = await node.reconfigure({})
+    server = await serveEtcd({
+      ...others,
+      node,
+      stateMachine,
+      metrics,
+      listen,
+      // A constant, since a member that joins later does not know the founders.
+      cluster: { id: clusterId([]) },
+      member: { id: memberIdOf(node.id) },
+      electionTimeoutMs: electionTicks * tickMs,
+    })
+    const member = { node, stateMachine, server, close }
+    await publishUntilKnown(member)
+    const connect: Controls['connect'] = (how) =>
+      clients.connect([{ name: 'in-process', member }], how)
+    return {
+      ...server,
+      member: started,
+      client: connect(),
+      connect,
+      close,
+      [Symbol.asyncDispose]: close,
+    }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/** Publishing is idempotent, and a change of the leader must not fail a start. */
+async function publishUntilKnown(member: Member): Promise<void> {
+  try {
+    await publish(member, member.node.id)
+  } catch (error) {
+    const code = error instanceof RaftError ? error.code : null
+    if (code !== 'OUTCOME_UNKNOWN' && code !== 'PROPOSAL_DROPPED') throw error
+    // Rejects if the majority is gone.
+    await member.node.read()
+    await publishUntilKnown(member)
+  }
+}
