@@ -220,6 +220,9 @@ importers:
 
   apps/bench:
     dependencies:
+      '@coracle/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client
@@ -229,6 +232,9 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
+      '@coracle/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
@@ -247,6 +253,10 @@ importers:
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
+    devDependencies:
+      '@coracle/tooling-ports':
+        specifier: workspace:*
+        version: link:../../tooling/ports
 
   apps/chaos:
     dependencies:
@@ -362,6 +372,9 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:*
         version: link:../../packages/bolt-file
+      '@coracle/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@coracle/console':
         specifier: workspace:*
         version: link:../console
@@ -395,6 +408,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tooling-ports':
+        specifier: workspace:*
+        version: link:../../tooling/ports
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support

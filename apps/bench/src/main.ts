@@ -3,6 +3,7 @@ import { benchCapacity, benchEtcd, benchObjects, benchScale } from './etcd/bench
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchProtocol } from './protocol.ts'
+import { benchReplica } from './replica/bench.ts'
 import { benchSimulation } from './simulation.ts'
 import { type Bench, line, machine, type Row, table } from './report.ts'
 
@@ -10,6 +11,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   protocol: benchProtocol,
   log: benchGrowingLog,
   node: benchInProcess,
+  replica: benchReplica,
   simulation: benchSimulation,
   client: benchClient,
   etcd: benchEtcd,

@@ -1,0 +1,61 @@
+import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { freeAddresses } from '@coracle/tooling-ports'
+
+export interface Load {
+  readonly inFlight: number
+  /** Whether calls are made in the same task of the event loop, or each in its own. */
+  readonly pace: 'together' | 'apart'
+}
+
+/** Three processes that speak the lines of member.ts. */
+export interface Trio extends AsyncDisposable {
+  /** The calls per second at the leader, over one second. */
+  rate(load: Load): Promise<number>
+}
+
+export async function startTrio(program: string, args: readonly string[]): Promise<Trio> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
+  const addresses = await freeAddresses(3)
+  const env = { ...process.env, SECRET: randomBytes(32).toString('hex') }
+  const members = addresses.map((address, at) => {
+    const own = [join(directory, `${at}`), address, ...addresses.toSpliced(at, 1)]
+    const child = spawn(program, [...args, ...own], { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    return {
+      child,
+      exited: once(child, 'exit'),
+      lines: createInterface(child.stdout)[Symbol.asyncIterator](),
+    }
+  })
+  const nextLines = (): Promise<string[]> =>
+    Promise.all(
+      members.map(async ({ lines }) => {
+        const line = await lines.next()
+        if (line.done === true) throw new Error(`a process of ${args.join(' ')} has ended`)
+        return line.value
+      }),
+    )
+  const dispose = async (): Promise<void> => {
+    for (const { child } of members) child.kill()
+    await Promise.all(members.map(({ exited }) => exited))
+    await rm(directory, { recursive: true, maxRetries: 5 })
+  }
+  await nextLines().catch(async (error: unknown) => {
+    await dispose()
+    throw error
+  })
+  return {
+    async rate({ inFlight, pace }) {
+      for (const { child } of members) child.stdin.write(`${inFlight} 1 ${pace}\n`)
+      const rate = Math.max(...(await nextLines()).map(Number))
+      if (rate === 0) throw new Error(`${args.join(' ')} has lost its leader: is the machine busy?`)
+      return rate
+    },
+    [Symbol.asyncDispose]: dispose,
+  }
+}
