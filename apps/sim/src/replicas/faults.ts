@@ -35,15 +35,12 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
       clock.after(duration(), () => network.heal())
     },
     'disk lost'(host) {
-      if (!mayLose(host)) return
       host.loseDisk()
       host.start()
     },
     leave(host) {
-      // A removal with an unknown outcome may still happen, and disturb the scenario that follows.
-      if (plan.scenario !== 'recovery' || host.replica === null || !mayLose(host)) return
       fleet.minVoters = plan.founders.length - 1
-      world.spawn(host.replica.leave().catch(unlessOperational))
+      if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
   }
   while (clock.now < plan.faultsMs) {
@@ -51,6 +48,9 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
     if (plan.upgrades) host.release = random.chance(0.8) ? 'v2' : 'v1'
+    // A removal with an unknown outcome may still happen, and would disturb the other scenarios.
+    if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
+    if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
     world.record(`fault: ${name}`, host.address)
     inject(host)
   }

@@ -1,0 +1,46 @@
+/** Races that need several lost disks or crashes within one request, with the other founder scripted. */
+import { memoryDisk } from '@coracle/storage-memory'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, test } from 'vitest'
+import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
+import type { Reply } from '../src/protocol/messages.ts'
+import { eventually, start } from './support.ts'
+
+const founders = ['a', 'b']
+
+/** Starts a, while b replies that it is empty. Returns a function that asks a for its state. */
+function startFirstFounder(
+  nextId: () => string,
+  options: ClusterOptions = {},
+): () => Promise<Reply> {
+  const network = inProcessNetwork(memoryNetwork())
+  const peer = { id: 'b', address: 'b' }
+  const reply = async () => JSON.stringify({ state: 'empty', id: nextId(), founders })
+  const port = network.attach({ ...peer, timeoutMs: 0, reply })
+  // It waits for the vote of b until the test aborts it.
+  start({ ...options, network, address: 'a', founders }).catch(() => {})
+  return async () =>
+    JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
+}
+
+test('founding starts over if a founder has another id in the second round', async () => {
+  const ids = ['first', 'second']
+  const ask = startFirstFounder(() => ids.shift() ?? 'third')
+  await eventually(async () => expect((await ask()).state).toBe('member'))
+  expect(await ask()).toMatchObject({ membership: { voters: expect.arrayContaining(['third']) } })
+})
+
+test('a founder tells of the founding only when it is durable', async () => {
+  const states: string[] = []
+  let isAsked = false
+  const sync = async (): Promise<void> => {
+    if (isAsked) states.push((await ask()).state)
+  }
+  const nextId = () => {
+    isAsked = true
+    return 'b'
+  }
+  const ask = startFirstFounder(nextId, { storage: memoryDisk({ sync }).open() })
+  await eventually(async () => expect((await ask()).state).toBe('member'))
+  expect(states[0]).toBe('starting')
+})
