@@ -4,7 +4,7 @@ import { RaftError, type RaftNode, type StartOptions, systemEnvironment } from '
 import { checkFunction } from '@coracle/raft-core/checks'
 import { etcdMetrics } from '../metrics/etcd-metrics.ts'
 import { clusterId, memberIdOf } from '../protocol/ids.ts'
-import { type RunningEtcdServer, serveEtcd } from '../server.ts'
+import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { type EmbeddedOptions, type Member, publish } from './member.ts'
@@ -14,7 +14,8 @@ export interface StartedMember extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
 }
 
-export interface ClusteredServerOptions<Started extends StartedMember> extends EmbeddedOptions {
+export interface ClusteredServerOptions<Started extends StartedMember>
+  extends EmbeddedOptions, Pick<EtcdServerOptions, 'autoCompaction'> {
   /** Starts the member with these parts: `(parts) => startMember({ ...parts, address, … })`. */
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
