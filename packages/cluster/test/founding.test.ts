@@ -1,10 +1,11 @@
 /** Races that need several lost disks or crashes within one request, with the other founder scripted. */
 import { memoryDisk } from '@coracle/storage-memory'
+import { eventually } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
 import type { Reply } from '../src/protocol/messages.ts'
-import { eventually, start } from './support.ts'
+import { start } from './support.ts'
 
 const founders = ['a', 'b']
 
