@@ -45,10 +45,12 @@ beforeAll(async () => {
   )
   const read = files.readNow.bind(files)
   files.readNow = () => expect.unreachable('a read blocks the event loop')
-  files.read = async (...args) => {
+  files.read = async (name, offset, length, into) => {
     await setImmediate()
     if (isBroken) throw new Error('EIO')
-    return read(...args)
+    const bytes = read(name, offset, length)
+    into?.set(bytes)
+    return into ?? bytes
   }
   harness = await startHarness({ stateMachine })
 })
@@ -88,6 +90,12 @@ test('lists are complete, as protobuf and as JSON', async () => {
   expect(
     JSON.parse(await http('/v3/kv/range', { key: btoa('1'), range_end: btoa('13') })),
   ).toHaveProperty('kvs.length', 3_000)
+})
+
+test('a list in another order than the history is complete', async () => {
+  const byValue = { ...interval('20', '27'), sort_target: 4, sort_order: 2, limit: 200 }
+  const sorted = PAIRS.slice(10_000).toSorted((a, b) => b.value.length - a.value.length)
+  expect(shown((await call('Range', byValue)).kvs)).toEqual(sorted.slice(0, 200))
 })
 
 test('keys only needs no disk, and has the numbers of the whole pairs', async () => {

@@ -115,9 +115,9 @@ describe('the durable store', { timeout: 60_000 }, () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const readNow = files.readNow.bind(files)
-    vi.spyOn(files, 'read').mockImplementation(async (...args) => {
+    vi.spyOn(files, 'read').mockImplementation(async (name, offset, length) => {
       await rounds(2)
-      return readNow(...args)
+      return readNow(name, offset, length)
     })
     vi.spyOn(files, 'readNow').mockImplementation(() => {
       throw new Error('a read blocks')

@@ -23,8 +23,14 @@ export class Latency {
   #poolUntil = -Infinity
   #callsInPool = 0
   readonly #quickMs: number
+  readonly #maxCountedMs: number
 
-  constructor(quickMs: number = QUICK_MS) {
+  /** A call counts as at most `maxCountedMs`: a single slow one may only have waited for a processor. */
+  constructor({
+    quickMs = QUICK_MS,
+    maxCountedMs = Infinity,
+  }: { readonly quickMs?: number; readonly maxCountedMs?: number } = {}) {
+    this.#maxCountedMs = maxCountedMs
     this.#quickMs = quickMs
   }
 
@@ -40,7 +46,7 @@ export class Latency {
   add(startedMs: number, endedMs: number): void {
     const tookMs = endedMs - startedMs
     const weight = tookMs < this.#averageMs ? FASTER_WEIGHT : SLOWER_WEIGHT
-    this.#averageMs += (tookMs - this.#averageMs) * weight
+    this.#averageMs += (Math.min(tookMs, this.#maxCountedMs) - this.#averageMs) * weight
     if (tookMs > STALL_MS) this.#poolUntil = endedMs + STALL_PAUSE_MS
   }
 }

@@ -14,16 +14,16 @@ export class OpenFile {
   }
 
   /** Reads on the event loop. */
-  readNow(offset: number, length: number): Uint8Array {
-    const bytes = this.#allocate(offset, length)
+  readNow(offset: number, length: number, into?: Uint8Array): Uint8Array {
+    const bytes = this.#allocate(offset, length, into)
     for (let at = 0; at < bytes.byteLength;)
       at += checkRead(readSync(this.#descriptor, bytes, at, bytes.byteLength - at, offset + at))
     return bytes
   }
 
   /** Reads in the thread pool. */
-  async read(offset: number, length: number): Promise<Uint8Array> {
-    const bytes = this.#allocate(offset, length)
+  async read(offset: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    const bytes = this.#allocate(offset, length, into)
     this.#reads += 1
     try {
       for (let at = 0; at < bytes.byteLength;) at += await this.#readPart(bytes, at, offset + at)
@@ -43,8 +43,9 @@ export class OpenFile {
     if (this.#isClosed && this.#reads === 0) closeSync(this.#descriptor)
   }
 
-  #allocate(offset: number, length: number): Uint8Array {
-    return allocate(Math.max(0, Math.min(length, this.#bytes - offset)))
+  #allocate(offset: number, length: number, into?: Uint8Array): Uint8Array {
+    const available = Math.max(0, Math.min(length, this.#bytes - offset))
+    return into?.byteLength === available ? into : allocate(available)
   }
 
   #readPart(bytes: Uint8Array, at: number, position: number): Promise<number> {

@@ -37,7 +37,7 @@ const MAX_SYNC_BYTES = 1 << 20
 /** A read of this size goes to the thread pool: it rarely is all in the page cache. */
 const MIN_POOL_BYTES = 128 << 10
 /** A request may need thousands of reads, so only those of the page cache count as quick. */
-const QUICK_READ_MS = 0.1
+const READ_LATENCY = { quickMs: 0.1, maxCountedMs: 1 }
 /** The maximum number of open files: a server reserves few descriptors for its storage. */
 const MAX_OPEN = 32
 
@@ -45,7 +45,7 @@ class DirectoryFiles implements StateFiles {
   readonly location: string
   readonly #fsync: boolean
   readonly #waitForSpace: WaitForSpace | undefined
-  readonly #latency = new Latency(QUICK_READ_MS)
+  readonly #latency = new Latency(READ_LATENCY)
   /** Settles when the directory is locked. */
   #lock: Promise<AsyncDisposable> | null = null
   #isDisposed = false
@@ -79,21 +79,32 @@ class DirectoryFiles implements StateFiles {
     }
   }
 
-  read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array> {
+  read(
+    name: string,
+    offset: number,
+    length: number,
+    into?: Uint8Array,
+  ): Uint8Array | Promise<Uint8Array> {
     this.#checkOpen()
     const nowMs = performance.now()
     if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
-      return this.#readTimed(name, offset, length, nowMs)
-    return attempt(this.location, () => this.#file(name).read(offset, length), name)
+      return this.#readTimed(name, offset, length, nowMs, into)
+    return attempt(this.location, () => this.#file(name).read(offset, length, into), name)
   }
 
   readNow(name: string, offset: number, length: number): Uint8Array {
     return this.#readTimed(name, offset, length, performance.now())
   }
 
-  #readTimed(name: string, offset: number, length: number, startedMs: number): Uint8Array {
+  #readTimed(
+    name: string,
+    offset: number,
+    length: number,
+    startedMs: number,
+    into?: Uint8Array,
+  ): Uint8Array {
     try {
-      const bytes = this.#file(name).readNow(offset, length)
+      const bytes = this.#file(name).readNow(offset, length, into)
       this.#latency.add(startedMs, performance.now())
       return bytes
     } catch (error) {
@@ -189,7 +200,10 @@ class DirectoryFiles implements StateFiles {
 
   #file(name: string): OpenFile {
     this.#checkOpen()
-    const file = this.#open.get(name) ?? new OpenFile(this.#path(name))
+    // The order of use matters only when files have to be closed.
+    const known = this.#open.get(name)
+    if (known !== undefined && this.#open.size < MAX_OPEN) return known
+    const file = known ?? new OpenFile(this.#path(name))
     this.#open.delete(name)
     this.#open.set(name, file)
     if (this.#open.size > MAX_OPEN)

@@ -88,7 +88,7 @@ function* storedElements(pairs: PlannedPairs, field: number): Pieces<Uint8Array>
   for (const batch of pairs.batches()) {
     const fetching = batch.fetch()
     if (fetching instanceof Promise) yield fetching
-    yield* batch.encode(field)
+    yield batch.encode(field)
   }
 }
 

@@ -37,7 +37,7 @@ export interface PairBatch {
   fetch(): MaybePromise<void>
   pairs(): readonly KeyValue[]
   /** The pairs as the repeated protobuf field of `mvccpb.KeyValue` with this number, from 1 to 15. */
-  encode(field: number): readonly Uint8Array[]
+  encode(field: number): Uint8Array
 }
 
 /** Whether pairs are {@link PlannedPairs}, and not an array. */

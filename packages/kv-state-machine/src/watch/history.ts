@@ -39,9 +39,12 @@ export class HistoryWindow extends RecordList {
   /** Adds the next change, and returns whether there was room for it. */
   offer(segment: Segment, slot: number): boolean {
     const { length, span } = this
-    if (length === 0 || segment.main(slot) !== this.main(length - 1)) this.#revisions += 1
+    const isNewRevision = length === 0 || segment.main(slot) !== this.main(length - 1)
+    if (isNewRevision) this.#revisions += 1
+    // The rest of a revision is needed anyway, and would take another read.
+    const maxBytes = isNewRevision ? span.maxBytes : 2 * span.maxBytes
     this.isCut =
-      length >= span.maxChanges || this.bytes >= span.maxBytes || this.#revisions > MAX_REVISIONS
+      length >= span.maxChanges || this.bytes >= maxBytes || this.#revisions > MAX_REVISIONS
     if (!this.isCut) this.add(segment, slot)
     return !this.isCut
   }

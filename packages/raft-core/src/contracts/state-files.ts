@@ -26,8 +26,15 @@ export interface StateFiles extends AsyncDisposable {
    * The `length` bytes from `offset` on, or as many as the file has. Returns them at once as long as
    * the disk answers quickly, else a promise. Throws or rejects if the file does not exist. The bytes
    * must not be changed.
+   *
+   * `into` has room for `length` bytes. To save a copy, an implementation may fill and return it.
    */
-  read(name: string, offset: number, length: number): Uint8Array | Promise<Uint8Array>
+  read(
+    name: string,
+    offset: number,
+    length: number,
+    into?: Uint8Array,
+  ): Uint8Array | Promise<Uint8Array>
 
   /**
    * As `read`, but always at once: for a caller that cannot wait for a promise. A slow disk

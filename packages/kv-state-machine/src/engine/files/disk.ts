@@ -59,9 +59,9 @@ export class Disk implements DiskHealth {
   }
 
   /** Returns a promise if the disk is slow. */
-  read(name: string, offset: number, length: number): MaybePromise<Uint8Array> {
+  read(name: string, offset: number, length: number, into?: Uint8Array): MaybePromise<Uint8Array> {
     try {
-      const bytes = this.#files.read(name, offset, length)
+      const bytes = this.#files.read(name, offset, length, into)
       return bytes instanceof Promise
         ? bytes.catch((error: unknown) => this.#readFailed(error, name, offset, length))
         : bytes

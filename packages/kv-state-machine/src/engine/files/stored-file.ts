@@ -32,8 +32,8 @@ export class StoredFile implements FileInfo {
   }
 
   /** Returns a promise if the disk is slow. */
-  read(offset: number, length: number): Uint8Array | Promise<Uint8Array> {
-    return this.#disk.read(this.name, offset, length)
+  read(offset: number, length: number, into?: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    return this.#disk.read(this.name, offset, length, into)
   }
 
   readNow(offset: number, length: number): Uint8Array {

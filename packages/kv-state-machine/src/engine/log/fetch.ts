@@ -18,6 +18,8 @@ interface Stored {
   readonly file: StoredFile
   readonly offset: number
   readonly end: number
+  /** Its offset among all records of the list. */
+  readonly position: number
 }
 
 /** One read. */
@@ -31,27 +33,13 @@ interface Extent {
 
 const NOT_FETCHED = new Uint8Array(0)
 
-/** The records of a list in its order, each verified. The caller bounds their size. */
-export function* fetchRecords(list: RecordList): IoTask<Uint8Array[]> {
+/**
+ * The records of a list in its order, each verified. The caller bounds their size. `into` has room for
+ * all, one after another: one that is read alone may be returned as a view of its place there.
+ */
+export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8Array[]> {
   const records: Uint8Array[] = []
-  const stored: Stored[] = []
-  for (let at = 0; at < list.length; at++) {
-    const segment = list.segment(at)
-    const slot = list.slot(at)
-    if (segment.records.isInMemory) {
-      records.push(segment.record(slot))
-      continue
-    }
-    const { columns } = segment
-    const { file, offset } = segment.records.place
-    stored.push({
-      at,
-      file,
-      offset: offset + columns.offset(slot),
-      end: offset + columns.offset(slot + 1),
-    })
-    records.push(NOT_FETCHED)
-  }
+  const stored = takeFromMemory(list, records)
   if (stored.length === 0) return records
   const extents = extentsOf(stored)
   for (const { file } of extents) file.pin()
@@ -59,13 +47,32 @@ export function* fetchRecords(list: RecordList): IoTask<Uint8Array[]> {
     for (let from = 0; from < extents.length; from += READS_PER_BATCH) {
       if (from > 0) yield
       const some = extents.slice(from, from + READS_PER_BATCH)
-      yield* waitFor(() => readAll(some))
+      yield* waitFor(() => readAll(some, into))
       for (const extent of some) takeRecords(extent, list, records)
     }
     return records
   } finally {
     for (const { file } of extents) file.unpin()
   }
+}
+
+/** Adds all records to `records`, and returns those that are only in files. */
+function takeFromMemory(list: RecordList, records: Uint8Array[]): Stored[] {
+  const stored: Stored[] = []
+  for (let at = 0, position = 0; at < list.length; at++) {
+    const segment = list.segment(at)
+    const slot = list.slot(at)
+    const bytes = segment.recordBytes(slot)
+    if (segment.records.isInMemory) records.push(segment.record(slot))
+    else {
+      const { place } = segment.records
+      const offset = place.offset + segment.columns.offset(slot)
+      stored.push({ at, file: place.file, offset, end: offset + bytes, position })
+      records.push(NOT_FETCHED)
+    }
+    position += bytes
+  }
+  return stored
 }
 
 function extentsOf(stored: Stored[]): Extent[] {
@@ -83,9 +90,9 @@ function extentsOf(stored: Stored[]): Extent[] {
 }
 
 /** Returns a promise if the disk is slow. It settles when no read is in flight any more. */
-function readAll(extents: readonly Extent[]): MaybePromise<void> {
+function readAll(extents: readonly Extent[], into?: Uint8Array): MaybePromise<void> {
   for (let at = 0; at < extents.length; at++) {
-    const reading = read(extents[at] as Extent)
+    const reading = read(extents[at] as Extent, into)
     if (reading !== undefined) return readSlowly(reading, extents.slice(at + 1).reverse())
   }
 }
@@ -101,8 +108,14 @@ async function readSlowly(first: Promise<void>, stack: Extent[]): Promise<void> 
   for (const end of await Promise.allSettled(lanes)) if (end.status === 'rejected') throw end.reason
 }
 
-function read(extent: Extent): Promise<void> | undefined {
-  const bytes = extent.file.read(extent.offset, extent.end - extent.offset)
+function read(extent: Extent, into?: Uint8Array): Promise<void> | undefined {
+  const { file, offset, end, records } = extent
+  const alone = records.length === 1 ? records[0] : undefined
+  const bytes = file.read(
+    offset,
+    end - offset,
+    into && alone && view(into, alone.position, end - offset),
+  )
   if (bytes instanceof Promise) return fill(extent, bytes)
   extent.bytes = bytes
   return undefined

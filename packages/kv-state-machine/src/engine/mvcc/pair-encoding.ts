@@ -14,35 +14,28 @@ import type { Head, Selection } from './selection.ts'
 const DELIMITED = 2
 /** Parsers read a length of at most this many bytes. */
 const MAX_LENGTH_BYTES = 5
-/** A larger record is passed on as it was read, and not copied. */
-const MAX_COPIED_BYTES = 8192
 
 /**
  * A record is an encoded pair after a header. Tag and length take the place of that header, as varints
  * padded to its size, which protobuf allows. So the size of an answer is known from the columns.
+ * `target` has the size of all records, and may hold some at their places already.
  */
-export function encodeRecords(records: readonly Uint8Array[], field: number): Uint8Array[] {
-  let copied = 0
-  for (const record of records)
-    copied += record.length > MAX_COPIED_BYTES ? pairOffset(record) : record.length
-  const bytes = new Uint8Array(copied)
-  const pieces: Uint8Array[] = []
-  let start = 0
+export function encodeRecords(
+  records: readonly Uint8Array[],
+  target: Uint8Array,
+  field: number,
+): Uint8Array {
+  const { buffer } = target
   let at = 0
   for (const record of records) {
-    const isCopied = record.length <= MAX_COPIED_BYTES
-    if (isCopied) bytes.set(record, at)
+    if (record.buffer !== buffer) target.set(record, at)
     const header = pairOffset(record)
     const lengthAt = at + Math.max(1, header - MAX_LENGTH_BYTES)
-    writePadded(bytes, at, lengthAt, (field << 3) | DELIMITED)
-    writePadded(bytes, lengthAt, at + header, record.length - header)
-    at += isCopied ? record.length : header
-    if (isCopied) continue
-    pieces.push(view(bytes, start, at - start), view(record, header))
-    start = at
+    writePadded(target, at, lengthAt, (field << 3) | DELIMITED)
+    writePadded(target, lengthAt, at + header, record.length - header)
+    at += record.length
   }
-  if (start < at) pieces.push(view(bytes, start))
-  return pieces
+  return target
 }
 
 function writePadded(target: Uint8Array, start: number, end: number, value: number): void {

@@ -119,13 +119,15 @@ export class ReadView implements PlannedPairs {
       length,
       fetch() {},
       pairs: () => Array.from({ length }, (_, at) => this.#valid.pairWithoutValue(from + at)),
-      encode: (field) => [encodeKeys(this.#valid, run, field)],
+      encode: (field) => encodeKeys(this.#valid, run, field),
     }
   }
 
   #recordsFrom(from: number): PairBatch & { readonly length: number } {
     const list = this.#valid.batchFrom(from)
-    const fetch = (): IoTask<Uint8Array[]> => fetchRecords(this.#relocated(list))
+    const target = new Uint8Array(list.bytes)
+    const fetch = (into?: Uint8Array): IoTask<Uint8Array[]> =>
+      fetchRecords(this.#relocated(list), into)
     let fetched: Uint8Array[] | null = null
     const keep = (records: Uint8Array[]): void => {
       fetched = records
@@ -133,11 +135,16 @@ export class ReadView implements PlannedPairs {
     return {
       length: list.length,
       fetch: () => {
-        const records = this.#source.scheduler.run(fetch())
+        if (fetched !== null) return undefined
+        const records = this.#source.scheduler.run(fetch(target))
         return records instanceof Promise ? records.then(keep) : keep(records)
       },
       pairs: () => (fetched ?? finish(fetch())).map((record) => readPair(record)),
-      encode: (field) => encodeRecords(fetched ?? finish(fetch()), field),
+      encode: (field) =>
+        fetched === null
+          ? // A fetch that nobody has waited for may still write to `target`.
+            encodeRecords(finish(fetch()), new Uint8Array(list.bytes), field)
+          : encodeRecords(fetched, target, field),
     }
   }
 

@@ -1,0 +1,251 @@
+import type { Command } from '@coracle/raft-core'
+import { CodecError } from '@coracle/raft-core/codec'
+import { accessOf } from '../auth/auth-access.ts'
+import { type AuthObservers, changeAuth } from '../auth/auth-commands.ts'
+import type { AuthStore } from '../auth/auth-store.ts'
+import {
+  changeAlarm,
+  type ClusterState,
+  EMPTY_CLUSTER,
+  errorByAlarm,
+  forgetMembers,
+  publishMember,
+  setDowngrade,
+} from '../cluster/cluster-state.ts'
+import type { AuthRequest } from '../commands/auth-types.ts'
+import { decodeCommand, identityOf, MIGRATION } from '../commands/command-codec.ts'
+import { failure } from '../commands/failure.ts'
+import type {
+  AlarmRequest,
+  CompactRequest,
+  KvCommand,
+  KvFailure,
+  KvResult,
+  NewClusterRequest,
+} from '../commands/types.ts'
+import type { Counts } from '../engine/mvcc/counts.ts'
+import type { Store } from '../engine/mvcc/store.ts'
+import { needsIsolation } from '../kv/isolation.ts'
+import type { ReturnedPairs } from '../kv/returned-pairs.ts'
+import { executeTxn } from '../kv/txn.ts'
+import { deleteRange, executePut } from '../kv/writes.ts'
+import {
+  checkpointLeases,
+  grantLease,
+  type LeaseObservers,
+  renewLeases,
+  revokeLease,
+} from '../lease/lease-commands.ts'
+import { applyMigration, type MigratingMachine } from '../migration/migration-commands.ts'
+import { type IoTask, withoutPauses } from '../tasks/task.ts'
+import type { WatchHub } from '../watch/watch-hub.ts'
+import type { Reads } from './reads.ts'
+import type { WorkObservers } from './work-observers.ts'
+
+/** Files hold the successor of the compacted revision, which must be a safe integer, too. */
+const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
+const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
+  'put',
+  'delete-range',
+  'txn',
+  'lease-revoke',
+])
+
+/** What commands change. A snapshot replaces it between two of them. */
+interface State {
+  readonly store: Store
+  readonly auth: AuthStore
+  readonly counts: Counts
+  cluster: ClusterState
+}
+
+/** Who learns of a command. */
+interface Parts {
+  readonly watches: WatchHub
+  readonly reads: Reads
+  readonly returned: ReturnedPairs
+  readonly leaseObservers: LeaseObservers
+  readonly authObservers: AuthObservers
+  readonly workObservers: WorkObservers
+}
+
+/** Applies one command at a time: authorizes it, executes it, and makes it visible as a whole. */
+export class Applier {
+  /** While a command is partly applied, nothing else may change the store. Resolves at its end. */
+  commandInProgress: Promise<void> | null = null
+  readonly #state: State
+  readonly #parts: Parts
+  /** Notifies the observers when the current command has been applied. */
+  #notifyApplied: (succeeded: boolean) => void = () => {}
+
+  constructor(state: State, parts: Parts) {
+    this.#state = state
+    this.#parts = parts
+  }
+
+  /** Applies the command, or returns the task that does. */
+  apply(command: Command): KvResult | IoTask<KvResult> {
+    if (command.data[0] === MIGRATION) return applyMigration(this.#migrating(command), command.data)
+    const decoded = tryDecode(command.data)
+    if (decoded === null) return failure('UNKNOWN_COMMAND')
+    this.#notifyApplied = this.#parts.workObservers.begin(decoded)
+    // Without authentication there is no permission check: this is the fast path of every plain
+    // put.
+    const error =
+      (this.#state.auth.enabled ? this.#authorize(decoded, command.data) : null) ??
+      errorByAlarm(this.#state.cluster, decoded) ??
+      (this.#state.store.revision >= MAX_REVISION && MAKES_REVISION.has(decoded.type)
+        ? 'NO_SPACE'
+        : null)
+    if (error !== null) return this.#complete(failure(error))
+    const outcome = this.#execute(decoded, command.index)
+    if ('type' in outcome && !this.#parts.returned.areMissing) return this.#complete(outcome)
+    // Compaction needs no isolation, since readable data does not change.
+    if ('type' in outcome || decoded.type === 'compact') return this.#completeTask(outcome)
+    return needsIsolation(this.#state.store, decoded)
+      ? this.#completeTask(this.#isolate(outcome))
+      : withoutPauses(this.#completeTask(outcome))
+  }
+
+  #migrating(command: Command): MigratingMachine {
+    return {
+      store: this.#state.store,
+      leaseObserver: this.#parts.leaseObservers,
+      cluster: () => this.#state.cluster,
+      setCluster: (cluster) => {
+        this.#state.cluster = cluster
+      },
+      apply: (data) => this.apply({ ...command, data }),
+    }
+  }
+
+  *#completeTask(outcome: KvResult | IoTask<KvResult>): IoTask<KvResult> {
+    const result = this.#complete('type' in outcome ? outcome : yield* outcome)
+    if (this.#parts.returned.areMissing) yield* this.#parts.returned.fetch()
+    return result
+  }
+
+  /**
+   * Isolation: readers see the state before the command until it is complete, and for good if it
+   * fails, which stops the node.
+   */
+  *#isolate(task: IoTask<KvResult>): IoTask<KvResult> {
+    const endIsolation = this.#parts.reads.isolate()
+    this.#state.store.leases.hide()
+    let end = (): void => {}
+    this.commandInProgress = new Promise((resolve) => (end = resolve))
+    try {
+      const result = yield* task
+      yield* this.#parts.returned.fetch()
+      const { store } = this.#state
+      const hasChanges = store.readRevision > store.revision
+      store.commit()
+      if (hasChanges) yield* this.#parts.watches.publishInBatches()
+      endIsolation()
+      this.#state.store.leases.show()
+      return result
+    } finally {
+      this.commandInProgress = null
+      end()
+    }
+  }
+
+  /** Makes the changes of a command visible, and notifies watchers and observers. */
+  #complete(result: KvResult): KvResult {
+    this.#state.counts.endTxn()
+    this.#state.store.commit()
+    this.#parts.watches.publish()
+    this.#state.store.sweepSome()
+    this.#parts.reads.expireOldest()
+    this.#notifyApplied(result.type !== 'failure')
+    return result
+  }
+
+  #authorize(command: KvCommand, data: Uint8Array): KvFailure['code'] | null {
+    const identity = identityOf(data)
+    if (identity === 'member') return null
+    return accessOf(this.#state.auth, this.#state.store.leases, identity).command(command)
+  }
+
+  #execute(command: KvCommand, index: number): KvResult | IoTask<KvResult> {
+    switch (command.type) {
+      case 'put':
+        return executePut(this.#state.store, command.request, this.#parts.returned)
+      case 'delete-range':
+        return deleteRange(this.#state.store, command.request, this.#parts.returned)
+      case 'txn':
+        return executeTxn(this.#state.store, command.request, this.#parts.returned)
+      case 'compact':
+        return this.#compact(command.request)
+      case 'publish-member':
+        this.#state.cluster = publishMember(this.#state.cluster, command.request)
+        return { type: 'publish-member', revision: this.#state.store.revision }
+      case 'forget-members':
+        this.#state.cluster = forgetMembers(this.#state.cluster, command.request)
+        return { type: 'forget-members', revision: this.#state.store.revision }
+      case 'alarm':
+        return this.#changeAlarm(command.request)
+      case 'downgrade':
+        this.#state.cluster = setDowngrade(this.#state.cluster, command.request)
+        return { type: 'downgrade', revision: this.#state.store.revision }
+      case 'new-cluster':
+        return this.#startNewCluster(command.request)
+      case 'lease-grant':
+        return grantLease(this.#state.store, command.request, this.#parts.leaseObservers)
+      case 'lease-revoke':
+        return revokeLease(this.#state.store, command.request, this.#parts.leaseObservers)
+      case 'lease-renew':
+        return renewLeases(this.#state.store, command.request, this.#parts.leaseObservers)
+      case 'lease-checkpoint':
+        return checkpointLeases(this.#state.store, command.request, this.#parts.leaseObservers)
+      case 'auth':
+        return this.#changeAuth(command.request, index)
+    }
+  }
+
+  #changeAuth(request: AuthRequest, index: number): KvResult {
+    const outcome = changeAuth(this.#state.auth, request, {
+      index,
+      observer: this.#parts.authObservers,
+    })
+    if (outcome.code !== null) return failure(outcome.code)
+    return { type: 'auth', token: outcome.token, revision: this.#state.store.revision }
+  }
+
+  #changeAlarm(request: AlarmRequest): KvResult {
+    const { cluster, changed } = changeAlarm(this.#state.cluster, request)
+    this.#state.cluster = cluster
+    return { type: 'alarm', changed, revision: this.#state.store.revision }
+  }
+
+  *#startNewCluster({ bumpRevision }: NewClusterRequest): IoTask<KvResult> {
+    yield* this.#parts.watches.publishDelayed(this.#state.store.revision)
+    if (this.#state.store.revision + bumpRevision > MAX_REVISION) return failure('FUTURE_REVISION')
+    this.#state.cluster = EMPTY_CLUSTER
+    this.#state.auth.tokens.clear()
+    if (bumpRevision > 0) this.#state.store.skipAhead(bumpRevision)
+    return { type: 'new-cluster', revision: this.#state.store.revision }
+  }
+
+  *#compact({ revision }: CompactRequest): IoTask<KvResult> {
+    const store = this.#state.store
+    if (revision <= store.compactRevision) return failure('COMPACTED')
+    if (revision > store.revision) return failure('FUTURE_REVISION')
+    yield* this.#parts.watches.publishDelayed(revision)
+    yield* store.finishSweep()
+    this.#parts.reads.beginCompaction(revision)
+    yield* store.sweepAtOnce()
+    // etcd counts a range here: it reads a key to get the revision of its response.
+    this.#state.counts.ranges += 1
+    return { type: 'compact', revision: store.revision }
+  }
+}
+
+function tryDecode(bytes: Uint8Array): KvCommand | null {
+  try {
+    return decodeCommand(bytes)
+  } catch (error) {
+    if (error instanceof CodecError) return null
+    throw error
+  }
+}
