@@ -30,6 +30,7 @@ function cluster(...statuses: readonly (Partial<StatusFacts> | null)[]): Cluster
 
 const well = cluster({}, {}, {})
 const lost = { leaderId: null, errors: ['etcdserver: no leader'] }
+const moving = { errors: ['unfinished migration: it follows'] }
 const learner = { id: 'f', name: '', isLearner: true, status: null }
 
 test.each<[string, string, ClusterFacts]>([
@@ -47,6 +48,12 @@ test.each<[string, string, ClusterFacts]>([
   ['critical', 'has no leader', cluster(null, lost, lost)],
   ['critical', 'm2 ran out of space', { ...well, alarms: [{ memberId: '2', type: 'NOSPACE' }] }],
   ['critical', 'data of m3 differs', { ...well, alarms: [{ memberId: '3', type: 'CORRUPT' }] }],
+  [
+    'critical',
+    'has stopped the writes',
+    { ...well, alarms: [{ memberId: 'c0ac123456780003', type: 'CORRUPT' }] },
+  ],
+  ['warning', 'an unfinished migration', cluster(moving, moving, moving)],
   ['critical', 'm1 reports: disk full', cluster({ errors: ['disk full'] })],
   [
     'warning',

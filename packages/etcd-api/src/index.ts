@@ -63,4 +63,3 @@ export {
 } from './backend/read-database.ts'
 export { ETCD_STORAGE_VERSION, ETCD_VERSION } from './protocol/version.ts'
 export { describeMigration } from './call/following.ts'
-export { type Freeze, freezeId, freezeOf } from './protocol/freeze.ts'

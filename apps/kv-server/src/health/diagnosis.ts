@@ -1,4 +1,5 @@
 /** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
+import { freezeOf } from '@coracle/etcd-protocol'
 import { formatBytes, formatCount, formatDuration } from '../text/units.ts'
 
 export interface ClusterFacts {
@@ -56,7 +57,7 @@ const SEVERITIES = ['critical', 'warning', 'ok']
 
 /** The findings, worst first. A healthy cluster has exactly one, of severity `ok`. */
 export function diagnose(facts: ClusterFacts): readonly Finding[] {
-  const findings = [availability, alarms, space, replication, disks, elections, versions]
+  const findings = [availability, alarms, migration, space, replication, disks, elections, versions]
     .flatMap((check) => Array.from(check(facts)))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return findings.length > 0 ? findings : [healthy(facts)]
@@ -120,10 +121,25 @@ function silence(member: MemberFacts): string {
   return `${name} has not answered for ${formatDuration(silentMs)}.`
 }
 
+function* migration(facts: ClusterFacts): Iterable<Finding> {
+  if (facts.alarms.some(isFreeze))
+    yield critical(
+      '`coracle migrate` has stopped the writes of this cluster (alarm CORRUPT). Its data is sound, but may be stale.',
+      'Repeat that command to see where the move stands. If you disarm the alarm after the switch, both clusters accept writes.',
+    )
+  const errors = new Set(facts.members.flatMap(({ status }) => status?.errors ?? []))
+  for (const error of errors)
+    if (error.startsWith('unfinished migration:')) yield warning(`There is an ${error}.`, '')
+}
+
+function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
+  return type === 'CORRUPT' && freezeOf(BigInt(`0x${memberId}`)) !== null
+}
+
 function* alarms(facts: ClusterFacts): Iterable<Finding> {
   const names = (type: string): string =>
     facts.alarms
-      .filter((alarm) => alarm.type === type)
+      .filter((alarm) => alarm.type === type && !isFreeze(alarm))
       .map(({ memberId }) => facts.members.find(({ id }) => id === memberId)?.name || memberId)
       .join(', ')
   if (names('CORRUPT') !== '')
@@ -169,8 +185,8 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
   for (const member of members.filter(isAnswering)) {
     const { fsyncMs = 0, errors } = member.status
-    // Alarms and a missing leader have findings of their own.
-    for (const error of errors.filter((each) => !/alarm:|no leader/.test(each)))
+    // Alarms, a migration and a missing leader have findings of their own.
+    for (const error of errors.filter((each) => !/alarm:|migration:|no leader/.test(each)))
       yield critical(`${nameOf(member)} reports: ${error}.`, 'See its log.')
     if (fsyncMs > SLOW_FSYNC_MS)
       yield warning(

@@ -1,7 +1,7 @@
 /** What a migration forbids: at the cluster that follows another one, and at the one that clients leave. */
+import { freezeOf } from '@coracle/etcd-protocol'
 import { type KvStateMachine, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
-import { freezeOf } from '../protocol/freeze.ts'
 import type { Call } from './call.ts'
 
 /** The metadata by which `coracle migrate` identifies itself. */

@@ -1,6 +1,5 @@
 /** Stops the writes at the source. Under a CORRUPT alarm, etcd rejects every write and serves reads. */
-import { type Freeze, freezeId, freezeOf } from '@coracle/etcd-api'
-import { fromBigInt } from '@coracle/etcd-protocol'
+import { type Freeze, freezeId, freezeOf, fromBigInt } from '@coracle/etcd-protocol'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'

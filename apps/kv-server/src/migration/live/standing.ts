@@ -1,6 +1,6 @@
 /** Where a move stands. The command keeps no state: it reads both clusters before it changes either. */
-import type { Freeze } from '@coracle/etcd-api'
 import { Code } from '@coracle/etcd-client'
+import type { Freeze } from '@coracle/etcd-protocol'
 import { MigrationError, START_AGAIN } from '../error.ts'
 import { nullIf, revisionOf } from './cluster.ts'
 import { migrationStateOf } from './coracle-target.ts'
