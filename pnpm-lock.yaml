@@ -254,9 +254,9 @@ importers:
         specifier: 'catalog:'
         version: 1.1.2
     devDependencies:
-      '@coracle/tooling-ports':
+      '@coracle/tooling-test-support':
         specifier: workspace:*
-        version: link:../../tooling/ports
+        version: link:../../tooling/test-support
 
   apps/chaos:
     dependencies:
@@ -309,9 +309,9 @@ importers:
         specifier: workspace:*
         version: link:../../packages/transport-grpc
     devDependencies:
-      '@coracle/tooling-ports':
+      '@coracle/tooling-test-support':
         specifier: workspace:*
-        version: link:../../tooling/ports
+        version: link:../../tooling/test-support
 
   apps/demo-counter:
     dependencies:
@@ -408,9 +408,6 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
-      '@coracle/tooling-ports':
-        specifier: workspace:*
-        version: link:../../tooling/ports
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -532,9 +529,6 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
-      '@coracle/tooling-ports':
-        specifier: workspace:*
-        version: link:../../tooling/ports
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -667,9 +661,6 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
-      '@coracle/tooling-ports':
-        specifier: workspace:*
-        version: link:../../tooling/ports
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -776,8 +767,6 @@ importers:
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
 
   tooling/generators: {}
-
-  tooling/ports: {}
 
   tooling/schema:
     devDependencies:

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { freeAddresses } from '@coracle/tooling-ports'
+import { freeAddresses } from '@coracle/tooling-test-support'
 import { Customers } from './customers.ts'
 import { Instance } from './instance.ts'
 

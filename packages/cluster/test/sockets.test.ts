@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { certify } from '@coracle/tooling-certificates'
-import { freeAddresses } from '@coracle/tooling-ports'
+import { freeAddresses } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, test } from 'vitest'

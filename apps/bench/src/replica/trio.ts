@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { freeAddresses } from '@coracle/tooling-ports'
+import { freeAddresses } from '@coracle/tooling-test-support'
 
 export interface Load {
   readonly inFlight: number

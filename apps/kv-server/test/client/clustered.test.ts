@@ -2,7 +2,7 @@ import { startMember } from '@coracle/cluster'
 import { coordination } from '@coracle/coordination'
 import { startServer } from '@coracle/etcd-api'
 import { memoryStorage } from '@coracle/storage-memory'
-import { freeAddresses } from '@coracle/tooling-ports'
+import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 
 test("a lock among a service's own replicas outlives the leader and its disk", async () => {
