@@ -7,6 +7,7 @@ import {
   type Storage,
   systemEnvironment,
 } from '@coracle/raft-core'
+import { checkFunction } from '@coracle/raft-core/checks'
 import { resolveNumbers } from '@coracle/raft-core/transport'
 import { consoleLog, type Log } from './log.ts'
 import type { SocketOptions } from './network/sockets.ts'
@@ -78,6 +79,7 @@ export const NO_ADDRESS = ''
 /** Throws a TypeError or a RangeError that names the invalid option. */
 export function resolveSettings(options: ClusterOptions): Settings {
   const { name = 'coracle', address = NO_ADDRESS, log = consoleLog } = options
+  checkFunction('log', log)
   if ((options.location === undefined) === (options.storage === undefined))
     throw new TypeError('exactly one of location and storage is required')
   const founders = addressList('founders', options.founders ?? [])

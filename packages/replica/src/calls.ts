@@ -1,4 +1,5 @@
 /** The commands of a machine as their callers see them. */
+import { checkSignal } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
 import type { AnyMachine } from './machine.ts'
@@ -61,5 +62,6 @@ function checkOptions(name: string, options: CallOptions): void {
   const { idempotencyKey: key, signal } = options
   if (key !== undefined && (typeof key !== 'string' || key === '' || key.length > MAX_KEY_LENGTH))
     throw new TypeError(`idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`)
+  checkSignal('signal', signal)
   signal?.throwIfAborted()
 }

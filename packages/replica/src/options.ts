@@ -6,6 +6,7 @@ import {
   resolveOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
+import { checkFunction } from '@coracle/raft-core/checks'
 import { resolveNumbers } from '@coracle/raft-core/transport'
 import type { Stamp } from './state/entries.ts'
 
@@ -60,6 +61,7 @@ export function resolveSettings(options: ReplicaOptions): {
   // eslint-disable-next-line no-restricted-globals -- the default of an injected clock
   const { onDivergence = 'stop', wallClock = Date.now, ...others } = options
   const { environment = systemEnvironment(), log = consoleLog } = options
+  checkFunction('wallClock', wallClock)
   if (onDivergence !== 'stop' && onDivergence !== 'alarm')
     throw new RangeError("onDivergence must be 'stop' or 'alarm'")
   const limits = resolveNumbers(options, DEFAULT_LIMITS)

@@ -198,3 +198,20 @@ test('replicas that differ without a majority raise an alarm, and run on', async
   await replicas[1].commands.set(0)
   await eventually(() => expect(replicas.flatMap((replica) => replica.status().alarms)).toEqual([]))
 })
+
+test('a signal that is null or invalid leaves the other calls of its turn their own results', async () => {
+  const { commands } = await start(counter, { storage: memoryStorage() })
+  const signals = [null, { throwIfAborted() {} }, undefined] as never[]
+  const calls = signals.map((signal, at) => commands.add(10 ** at, { signal }))
+  expect(await Promise.allSettled(calls)).toMatchObject([
+    { value: 1 },
+    { reason: expect.any(TypeError) },
+    { value: 101 },
+  ])
+})
+
+test.each(['wallClock', 'log'])('a %s that is no function fails the start', async (name) => {
+  await expect(start(counter, { storage: memoryStorage(), [name]: 1 })).rejects.toThrow(
+    `${name} must be a function`,
+  )
+})

@@ -67,9 +67,7 @@ export class Session {
     open.bytes += bytes
     this.#callCount += 1
     return new Promise((resolve, reject) => {
-      open.callers.push(
-        signal === undefined ? { resolve, reject } : abortable({ resolve, reject }, signal),
-      )
+      open.callers.push(signal ? abortable({ resolve, reject }, signal) : { resolve, reject })
     })
   }
 
