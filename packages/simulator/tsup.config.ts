@@ -1,3 +1,7 @@
 import { library } from '@coracle/tooling-tsup'
 
-export default library({ index: 'src/index.ts', world: 'src/world.ts' })
+export default library({
+  index: 'src/index.ts',
+  'scenario/index': 'src/scenario/index.ts',
+  world: 'src/world.ts',
+})

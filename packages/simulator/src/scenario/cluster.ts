@@ -19,6 +19,7 @@ export interface ClusterSettings {
   /** The options of a node: they may differ within a cluster, as during an upgrade. */
   readonly optionsOf: (id: NodeId) => Options
   readonly onEvent: (event: RaftEvent) => void
+  readonly onMessage: (message: Message, fate: 'delivered' | 'lost') => void
   readonly tell: (line: string) => void
 }
 
@@ -38,7 +39,7 @@ export class ScenarioCluster {
     this.#settle()
   }
 
-  /** Starts an empty node, filter waits to be added. */
+  /** Starts an empty node, which waits to be added. */
   addEmptyNode(id: NodeId): void {
     if (this.nodes.has(id)) throw new Error(`node ${id} exists already`)
     this.#add(id, null)
@@ -118,7 +119,8 @@ export class ScenarioCluster {
   #hand(envelope: Envelope): void {
     const { from, to, type } = envelope.message
     const node = this.node(to)
-    const arrives = node.isUp && !this.#cuts.has(`${from}>${to}`)
+    const arrives = node.isUp && !this.isCut(from, to)
+    this.#settings.onMessage(envelope.message, arrives ? 'delivered' : 'lost')
     if (arrives) this.guard(node, () => node.receive(envelope))
     if (type === 'install-snapshot') this.#snapshotSent(envelope.message, arrives)
   }
@@ -155,6 +157,12 @@ export class ScenarioCluster {
     this.#settle()
   }
 
+  /** One tick for the whole cluster, which is also the time that a message takes. */
+  advance(): void {
+    this.deliver(ALL)
+    for (const id of this.nodes.keys()) this.tick(id)
+  }
+
   partition(groups: readonly (readonly NodeId[])[]): void {
     for (const [at, group] of groups.entries())
       for (const other of groups.filter((_, where) => where !== at).flat())
@@ -163,6 +171,10 @@ export class ScenarioCluster {
 
   cut(from: NodeId, to: NodeId): void {
     this.#cuts.add(`${from}>${to}`)
+  }
+
+  isCut(from: NodeId, to: NodeId): boolean {
+    return this.#cuts.has(`${from}>${to}`)
   }
 
   heal(): void {
@@ -198,8 +210,10 @@ export class ScenarioCluster {
       ...this.#heldBack.filter(({ message }) => matches(filter, message)),
     ]
     this.#heldBack = this.#heldBack.filter(({ message }) => !matches(filter, message))
-    for (const { message } of lost)
+    for (const { message } of lost) {
+      this.#settings.onMessage(message, 'lost')
       if (message.type === 'install-snapshot') this.#snapshotSent(message, false)
+    }
     return lost.length
   }
 

@@ -2,6 +2,7 @@ import {
   bootstrapMembership,
   type LogIndex,
   type MembershipChange,
+  type Message,
   type MessageType,
   describeEvent,
   type RaftEvent,
@@ -12,11 +13,22 @@ import { ScenarioCluster } from './cluster.ts'
 import { ALL, describe, type MessageFilter } from './messages.ts'
 import type { NodeSettings, Part } from './node.ts'
 
+/** An event of a node, the end of a message, or a request that a node refused. */
+export type ScenarioEvent =
+  | RaftEvent
+  | { readonly type: 'message-delivered' | 'message-lost'; readonly message: Message }
+  | { readonly type: 'request-refused'; readonly why: string }
+
 /** A run of a scenario: its cluster, and its output. */
 export class Run {
   #lines: string[] = []
   #cluster: ScenarioCluster | null = null
   #isQuiet = false
+  readonly #onEvent: (event: ScenarioEvent) => void
+
+  constructor(onEvent: (event: ScenarioEvent) => void = () => {}) {
+    this.#onEvent = onEvent
+  }
 
   get cluster(): ScenarioCluster {
     if (this.#cluster === null) throw new Error('a scenario starts with its nodes')
@@ -30,8 +42,10 @@ export class Run {
         founders,
         optionsOf: (id) => optionsOf(id, options),
         onEvent: (event) => {
+          this.#onEvent(event)
           if (isShown(event)) this.tell(describeEvent(event))
         },
+        onMessage: (message, fate) => this.#onEvent({ type: `message-${fate}`, message }),
         tell: (line) => this.tell(line),
       })
     })
@@ -39,6 +53,11 @@ export class Run {
 
   tell(line: string): void {
     if (!this.#isQuiet) this.#lines.push(line)
+  }
+
+  refuse(why: string): void {
+    this.#onEvent({ type: 'request-refused', why })
+    this.tell(why)
   }
 
   quietly(action: () => void): void {
@@ -85,32 +104,41 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   campaign: (run, [id = '']) => run.cluster.node(id).raft.campaign(),
 
   propose(run, [id = '', ...commands]) {
-    const data = commands.map((command) => new TextEncoder().encode(command))
+    const data = commands.map(bytes)
     const { accepted, why } = run.cluster.node(id).raft.propose(data)
-    if (why !== null) run.tell(`${id} accepted ${accepted} of ${data.length} proposals: ${why}`)
+    if (why !== null) run.refuse(`${id} accepted ${accepted} of ${data.length} proposals: ${why}`)
+  },
+
+  forward(run, [id = '', ...commands]) {
+    if (!run.cluster.node(id).forward(commands.map(bytes)))
+      run.refuse(`${id} has no leader to forward to`)
   },
 
   read: (run, [id = '', read = '']) => run.cluster.node(id).raft.readIndex(number(read)),
 
   transfer(run, [from = '', to = '']) {
     const target = run.cluster.node(from).raft.transferLeadership(to)
-    if (target === null) run.tell(`${from} refused to transfer its leadership to ${to}`)
+    if (target === null) run.refuse(`${from} refused to transfer its leadership to ${to}`)
   },
 
   change(run, [id = '', ...words]) {
     const { expected, changes } = parseChanges(words)
     const outcome = run.cluster.node(id).raft.changeMembership(changes, expected)
-    if ('refused' in outcome) run.tell(`${id} refused the change: ${outcome.why}`)
+    if ('refused' in outcome) run.refuse(`${id} refused the change: ${outcome.why}`)
   },
 
   forget(run, [id = '']) {
-    if (!run.cluster.node(id).raft.forgetLeader()) run.tell(`${id} has no leader to forget`)
+    if (!run.cluster.node(id).raft.forgetLeader()) run.refuse(`${id} has no leader to forget`)
   },
 
   // Time and messages.
 
   tick(run, [id = '', count = '1']) {
     for (let tick = 0; tick < number(count); tick += 1) run.cluster.tick(id)
+  },
+
+  advance(run, [count = '1']) {
+    for (let tick = 0; tick < number(count); tick += 1) run.cluster.advance()
   },
 
   pause: (run, [id = '', count = '']) => run.cluster.node(id).pass(number(count)),
@@ -217,7 +245,13 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   },
 }
 
-export function commandNamed(name: string): Command {
+/** Runs one line of a scenario, which may be empty or a comment. */
+export function execute(run: Run, line: string): void {
+  const [name = '', ...words] = line.replace(/#.*/, '').trim().split(/\s+/)
+  if (name !== '') commandNamed(name)(run, words)
+}
+
+function commandNamed(name: string): Command {
   const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined
   if (command === undefined) throw new Error(`there is no command ${name}`)
   return command
@@ -281,6 +315,10 @@ function optionsOf(
     return owner === id ? [[of, value] as const] : []
   })
   return Object.fromEntries(own)
+}
+
+function bytes(text: string): Uint8Array {
+  return new TextEncoder().encode(text)
 }
 
 function number(text: string): number {

@@ -25,7 +25,7 @@ export class ScenarioDisk {
   #hardState: HardState = INITIAL_HARD_STATE
   #owner: Owner | null = null
   #compacted: Position = ORIGIN
-  #entries: Entry[] = []
+  #entries: readonly Entry[] = []
   #snapshot: StoredState | null = null
 
   append({ reset, entries, hardState, owner }: AppendBatch): void {
@@ -38,6 +38,10 @@ export class ScenarioDisk {
       this.#entries = [...this.#entries.filter((kept) => kept.index < first.index), ...entries]
     if (hardState !== null) this.#hardState = hardState
     if (owner !== undefined) this.#owner = owner
+  }
+
+  get log(): readonly Entry[] {
+    return this.#entries
   }
 
   entries(from: LogIndex, to: LogIndex): readonly Entry[] | null {

@@ -6,15 +6,11 @@ import {
   type Membership,
   type Message,
   type NodeId,
+  type Propose,
   type RaftEvent,
   resolveOptions,
 } from '@coracle/raft-core'
-import {
-  CheckedRaft,
-  type FetchWork,
-  type ProtocolMessage,
-  type Raft,
-} from '@coracle/raft-core/protocol'
+import { CheckedRaft, type FetchWork, type Raft } from '@coracle/raft-core/protocol'
 import { ScenarioDisk, type StoredState } from './disk.ts'
 
 /** A message in flight, with the state if it is a snapshot. */
@@ -30,7 +26,7 @@ export interface NodeSettings {
   readonly id: NodeId
   /** The founding membership; null for a node that waits to be added. */
   readonly founders: Membership | null
-  /** The position in the cluster, from filter each node gets its own election timeout. */
+  /** The position in the cluster, from which each node gets its own election timeout. */
   readonly place: number
   readonly options: Parameters<typeof resolveOptions>[0]
   readonly onEvent: (event: RaftEvent) => void
@@ -47,15 +43,19 @@ export class ScenarioNode {
   readonly disk: ScenarioDisk = new ScenarioDisk()
   readonly #settings: NodeSettings
   #raft: Raft | null = null
-  /** The clock of the machine, filter runs on while the process is stalled. */
+  #crashed: Raft | null = null
+  /** The clock of the machine, which runs on while the process is stalled. */
   #now = 0
   #state: string[] = []
   /** Stalled parts: writes do not finish, nothing is applied, or reads of old entries do not finish. */
   readonly stalled: Set<Part> = new Set()
   #unfinishedWrite: AppendBatch | null = null
   readonly #unfinishedReads: FetchWork[] = []
-  /** The index of a restored snapshot, filter replaced the state. */
+  /** The index of a restored snapshot, which replaced the state. */
   #restored: LogIndex | null = null
+  /** Forwarded proposals and their replies, which the driver sends, not the protocol. */
+  readonly #outbox: Envelope[] = []
+  #forwarded = 0
 
   constructor(settings: NodeSettings) {
     this.#settings = settings
@@ -68,6 +68,11 @@ export class ScenarioNode {
   get raft(): Raft {
     if (this.#raft === null) throw new Error(`${this.id} is down`)
     return this.#raft
+  }
+
+  /** The protocol that runs, or else the one that crashed. */
+  get latestRaft(): Raft {
+    return this.isUp || this.#crashed === null ? this.raft : this.#crashed
   }
 
   get isUp(): boolean {
@@ -113,15 +118,17 @@ export class ScenarioNode {
    */
   crash({ isWritten = false }: { readonly isWritten?: boolean } = {}): void {
     if (isWritten && this.#unfinishedWrite !== null) this.disk.append(this.#unfinishedWrite)
+    this.#crashed = this.latestRaft
     this.#raft = null
     this.#unfinishedWrite = null
     this.#unfinishedReads.length = 0
+    this.#outbox.length = 0
     this.#restored = null
   }
 
   /** Carries out the protocol's effects until there are none. Returns the messages sent. */
   work(): readonly Envelope[] {
-    const envelopes: Envelope[] = []
+    const envelopes = this.#outbox.splice(0)
     for (let busy = this.isUp; busy;) {
       const { messages, append, fetches, snapshots, reads, more } = this.raft.effects()
       for (const message of messages) envelopes.push({ message })
@@ -139,7 +146,26 @@ export class ScenarioNode {
 
   receive({ message, state }: Envelope): void {
     if (message.type === 'install-snapshot') this.#receiveSnapshot(message, state)
-    else this.raft.step(message as ProtocolMessage)
+    else if (message.type === 'propose') this.#answerForwarded(message)
+    // No client of a scenario waits for the position of its command.
+    else if (message.type !== 'propose-reply') this.raft.step(message)
+  }
+
+  /** Sends commands to the leader (§8). Returns whether this node follows one. */
+  forward(commands: readonly Uint8Array[]): boolean {
+    const { id: from, leader: to, term } = this.raft
+    if (to === null || to === from) return false
+    this.#forwarded += 1
+    this.#outbox.push({
+      message: { type: 'propose', from, to, term, id: this.#forwarded, commands },
+    })
+    return true
+  }
+
+  #answerForwarded({ from: to, id, commands }: Propose): void {
+    const { accepted, first } = this.raft.propose(commands)
+    const { id: from, term } = this.raft
+    this.#outbox.push({ message: { type: 'propose-reply', from, to, term, id, accepted, first } })
   }
 
   /** Takes a snapshot of the applied state and compacts the log, except for `keep` entries. */

@@ -1,5 +1,5 @@
 import { checkString } from '@coracle/raft-core/checks'
-import { commandNamed, Run } from './commands.ts'
+import { execute, Run } from './commands.ts'
 
 /** A scenario that cannot run as written. The message names the line. */
 export class ScenarioError extends Error {
@@ -17,12 +17,14 @@ export class ScenarioError extends Error {
  * | command | what it does |
  * |---|---|
  * | `nodes a b c [option=value …]` | starts a cluster of these founders; `a.option=value` for `a` alone |
- * | `stranger d` | starts an empty node, filter waits to be added |
+ * | `stranger d` | starts an empty node, which waits to be added |
  * | `quietly …` | runs a command without output |
  * | `elect a` | makes `a` the leader, without output |
  * | `campaign a` | `a` starts an election now |
  * | `tick a [n]` | lets `n` ticks pass on `a` |
+ * | `advance [n]` | `n` times: delivers the messages in flight, then lets a tick pass on every node |
  * | `propose a x=1 …` | the leader `a` appends commands |
+ * | `forward a x=1 …` | the follower `a` sends commands to its leader |
  * | `read a n` | `a` requests a read index for the read numbered `n` |
  * | `transfer a b` | the leader `a` transfers its leadership to `b` |
  * | `forget a` | the follower `a` forgets its leader |
@@ -68,18 +70,16 @@ export function runScenario(text: string): string {
       output.push(line)
       isCommand = true
     } else if (isCommand) {
-      execute(run, line, at)
+      executeAt(run, line, at)
       output.push(line)
     }
   }
   return output.join('\n')
 }
 
-function execute(run: Run, line: string, at: number): void {
-  const [command, ...words] = line.replace(/#.*/, '').trim().split(/\s+/)
-  if (command === undefined || command === '') return
+function executeAt(run: Run, line: string, at: number): void {
   try {
-    commandNamed(command)(run, words)
+    execute(run, line)
   } catch (error) {
     throw new ScenarioError(`line ${at + 1}: ${(error as Error).message}`, { cause: error })
   }

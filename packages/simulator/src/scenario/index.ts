@@ -1,0 +1,6 @@
+/** Scenarios one command at a time, for programs that show them. */
+export type { ScenarioEvent } from './commands.ts'
+export { describe as describeMessage } from './messages.ts'
+export { type ScenarioSection, sectionsOf } from './sections.ts'
+export { type ScenarioStep, type ScenarioStepper, scenarioStepper } from './stepper.ts'
+export type { NodeView } from './view.ts'

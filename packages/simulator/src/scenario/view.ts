@@ -1,0 +1,46 @@
+import type { Entry, LogIndex, Membership, NodeId, Role, Term } from '@coracle/raft-core'
+import { stateOf } from '@coracle/raft-core/protocol'
+import type { ScenarioCluster } from './cluster.ts'
+import type { ScenarioNode } from './node.ts'
+
+/** A node at one moment. Of a node that is down: its disk, and what it knew when it crashed. */
+export interface NodeView {
+  readonly id: NodeId
+  readonly role: Role | 'down' | 'removed'
+  readonly term: Term
+  readonly votedFor: NodeId | null
+  /** The voters that granted the node's latest vote or pre-vote. */
+  readonly votes: readonly NodeId[]
+  /** The ticks since the election timer was reset. */
+  readonly electionElapsed: number
+  /** The ticks after which the election timer runs out. */
+  readonly electionTimeout: number
+  /** The entries on the disk. */
+  readonly log: readonly Entry[]
+  readonly commitIndex: LogIndex
+  readonly membership: Membership
+  /** The applied commands, in order. */
+  readonly applied: readonly string[]
+  /** The nodes to which its link is cut. */
+  readonly cutFrom: readonly NodeId[]
+}
+
+export function viewOf(node: ScenarioNode, cluster: ScenarioCluster): NodeView {
+  const { id, latestRaft: raft } = node
+  const { term, votedFor, votes, electionElapsed, electionTimeout, commitIndex } = stateOf(raft)
+  const role = raft.isRemoved ? 'removed' : raft.role
+  return {
+    id,
+    role: node.isUp ? role : 'down',
+    term,
+    votedFor,
+    votes: [...votes].filter(([, granted]) => granted).map(([voter]) => voter),
+    electionElapsed,
+    electionTimeout,
+    log: node.disk.log,
+    commitIndex,
+    membership: raft.membership,
+    applied: [...node.state],
+    cutFrom: [...cluster.nodes.keys()].filter((to) => cluster.isCut(id, to)),
+  }
+}
