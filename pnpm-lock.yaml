@@ -408,6 +408,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tooling-browser':
+        specifier: workspace:*
+        version: link:../../tooling/browser
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -472,6 +475,36 @@ importers:
       koffi:
         specifier: 'catalog:'
         version: 3.3.4
+
+  apps/playground:
+    devDependencies:
+      '@coracle/console':
+        specifier: workspace:*
+        version: link:../console
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../../packages/simulator
+      '@coracle/tooling-browser':
+        specifier: workspace:*
+        version: link:../../tooling/browser
+      '@preact/signals':
+        specifier: 'catalog:'
+        version: 2.12.0(preact@11.3.0)
+      axe-core:
+        specifier: 'catalog:'
+        version: 4.14.1
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.27.7
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.0
 
   apps/sim:
     dependencies:
@@ -756,6 +789,12 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+
+  tooling/browser:
+    dependencies:
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
 
   tooling/certificates:
     dependencies:

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { freePorts } from '../../src/processes/index.ts'
 import { startCluster, type TestCluster } from '../members.ts'
 import { startEtcd } from '../real-etcd.ts'
-import { launchChromium } from './browser.ts'
+import { launchChromium } from '@coracle/tooling-browser'
 import { startLocalConsole } from './local-console.ts'
 import { writeSample } from './sample.ts'
 

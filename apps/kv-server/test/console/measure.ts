@@ -2,7 +2,7 @@
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Page } from 'playwright-core'
 import { concurrently, startCluster, type TestMember } from '../members.ts'
-import { launchChromium } from './browser.ts'
+import { launchChromium } from '@coracle/tooling-browser'
 
 const VALUE = Buffer.alloc(100)
 

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { setTimeout } from 'node:timers/promises'
 import { etcdClient } from '@coracle/etcd-client'
 import { startCluster } from '../members.ts'
-import { launchChromium } from './browser.ts'
+import { launchChromium } from '@coracle/tooling-browser'
 import { sendRequests, writeSample } from './sample.ts'
 
 /** Enough for a chart. */

@@ -1,0 +1,29 @@
+/** Bundles the page into dist, or into the folder that is the argument. */
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build } from 'esbuild'
+
+const outdir = resolve(process.argv[2] ?? resolve(import.meta.dirname, 'dist'))
+const read = (path) => readFileSync(resolve(import.meta.dirname, path), 'utf8')
+const stories = Object.entries(JSON.parse(read('src/stories.json'))).map(([name, title]) => ({
+  name,
+  title,
+  text: read(`../../packages/simulator/scenarios/${name}.txt`),
+}))
+
+await build({
+  absWorkingDir: import.meta.dirname,
+  entryPoints: ['src/index.html', 'src/main.tsx', 'src/main.css', '@coracle/console/icon.svg'],
+  entryNames: '[name]',
+  loader: { '.html': 'copy', '.svg': 'copy' },
+  define: { STORY_FILES: JSON.stringify(stories) },
+  conditions: ['@coracle/source'],
+  outdir,
+  bundle: true,
+  minify: true,
+  // Browsers load no module from file://.
+  format: 'iife',
+  target: 'es2023',
+})
+console.log(`Open ${pathToFileURL(resolve(outdir, 'index.html')).href}`)

@@ -1,0 +1,37 @@
+/** Messages and entries in a word or two. */
+import { type Entry, type Message, ORIGIN, type Term } from '@coracle/raft-core'
+import { decodeMembership } from '@coracle/raft-core/codec'
+
+/** Sets `--term` to the colour of a term. The founding term is grey. */
+export function colourOf(term: Term): Record<string, string> {
+  return { '--term': term <= 1 ? 'var(--line-strong)' : `var(--series-${(term % 6) + 1})` }
+}
+
+export function labelOfEntry({ type, data, index }: Entry): string {
+  if (type === 'command') return new TextDecoder().decode(data)
+  if (type === 'no-op') return type
+  if (index === ORIGIN.index + 1) return 'start'
+  return decodeMembership(data).outgoing.length > 0 ? 'joint' : 'new'
+}
+
+export function labelOfMessage(message: Message): string {
+  const { type } = message
+  if (type === 'pre-vote') return 'pre-vote?'
+  if (type === 'request-vote') return 'vote?'
+  if (type === 'pre-vote-reply' || type === 'request-vote-reply')
+    return message.granted ? 'yes' : 'no'
+  if (type === 'append-entries-reply')
+    return `${message.accepted ? 'has' : 'lacks'} #${message.index}`
+  if (type === 'commit') return `commit #${message.commitIndex}`
+  if (type === 'heartbeat') return '♥'
+  if (type === 'heartbeat-reply') return '♡'
+  if (type === 'propose-reply')
+    return message.accepted > 0 ? `at #${message.first.index}` : 'refused'
+  if (type !== 'append-entries') return type
+  const {
+    entries: { length },
+    prevLog: { index },
+  } = message
+  if (length === 0) return `has #${index}?`
+  return length === 1 ? `entry #${index + 1}` : `#${index + 1}–${index + length}`
+}

@@ -1,0 +1,144 @@
+/** Names the rule behind each event of a step. The protocol has decided; this file only reads. */
+import { describeEvent, type Message, type NodeId, type RaftEvent } from '@coracle/raft-core'
+import type { NodeView, ScenarioEvent } from '@coracle/simulator/scenario'
+import type { Frame } from '../run/story.ts'
+import { type Rule, RULES } from './rules.ts'
+
+/** A rule and what it did in a step. Faults and refused requests have no rule. */
+export interface Note {
+  readonly rule: Rule | null
+  readonly facts: readonly string[]
+}
+
+type Fact = readonly [rule: Rule | null, text: string]
+
+/** By the reason that the protocol gives for ignoring a message. */
+const IGNORED_BY: Readonly<Record<string, Rule>> = {
+  'its term is over': RULES.term,
+  'the leader is alive': RULES.liveLeader,
+  'no election is in progress': RULES.majority,
+}
+
+export function notesOf(frame: Frame, before: Frame): readonly Note[] {
+  const facts = [
+    factOfMove(frame),
+    ...frame.events.map((event) => factOf(event, frame, before)),
+  ].filter((fact) => fact !== null)
+  if (facts.length === 0) return [{ rule: RULES.timer, facts: ['no timer runs out'] }]
+  // Rules come first, in the order in which they fired.
+  const rules = [...new Set(facts.map(([rule]) => rule))].toSorted(
+    (a, b) => Number(a === null) - Number(b === null),
+  )
+  return rules.map((rule) => ({
+    rule,
+    facts: [...new Set(facts.filter(([of]) => of === rule).map(([, text]) => text))],
+  }))
+}
+
+function factOfMove({ move, events }: Frame): Fact | null {
+  const [name, ...words] = (move.split('\n').at(-1) ?? '').split(' ')
+  const [id, command] = words
+  if (name === 'crash') return [RULES.restart, `${id} crashed`]
+  if (name === 'restart') return [RULES.restart, `${id} restarted from its disk`]
+  if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
+  if (name === 'partition') return [null, `the network split into ${words.join(' ')}`]
+  if (name === 'heal') return [null, 'the network healed']
+  if (name === 'campaign' && events.length === 0) return [null, `${id} may not campaign`]
+  return null
+}
+
+function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null {
+  if (event.type === 'request-refused') return [null, event.why]
+  if (!('node' in event)) {
+    const { type, from, to } = event.message
+    if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost`]
+    const isIgnored = frame.events.some(
+      (other) =>
+        other.type === 'message-ignored' &&
+        other.node === to &&
+        other.from === from &&
+        other.message === type,
+    )
+    return isIgnored ? null : factOfMessage(event.message, nodeOf(frame, to))
+  }
+  if (event.type === 'message-sent')
+    return event.message === 'heartbeat' ? [RULES.heartbeat, `${event.node} sent heartbeats`] : null
+  const rule = ruleOf(event, nodeOf(frame, event.node), nodeOf(before, event.node))
+  if (rule === null) return null
+  if (event.type !== 'entries-appended') return [rule, describeEvent(event)]
+  const { node, from, last } = event
+  const entries =
+    from === last.index ? `index ${from} of term ${last.term}` : `indexes ${from} to ${last.index}`
+  return [rule, `${node} appended ${entries}`]
+}
+
+/** For the messages whose arrival may cause no event. */
+function factOfMessage(message: Message, receiver: NodeView | undefined): Fact | null {
+  const { type, from, to } = message
+  if (type === 'heartbeat') return [RULES.heartbeat, `${to} heard from ${from}`]
+  if (type === 'heartbeat-reply') return [RULES.heartbeat, `${from} answered`]
+  if (type === 'propose') return [RULES.forward, `${to} received the proposal of ${from}`]
+  if (type === 'propose-reply')
+    return [
+      RULES.forward,
+      `${to} learned that its proposal ${message.accepted > 0 ? `is at index ${message.first.index}` : 'was refused'}`,
+    ]
+  if (type === 'timeout-now') return [RULES.transfer, `${from} asked ${to} to take over`]
+  if (type === 'pre-vote-reply' || type === 'request-vote-reply')
+    return [
+      type === 'pre-vote-reply' ? RULES.preVote : RULES.majority,
+      `${to} got a ${message.granted ? 'yes' : 'no'} from ${from}`,
+    ]
+  if (type === 'append-entries')
+    return [RULES.append, `${to} checked index ${message.prevLog.index}`]
+  if (type !== 'append-entries-reply' || receiver?.role !== 'leader') return null
+  if (!message.accepted) return [RULES.probe, `${from} has no match at index ${message.index}`]
+  const stored = `${to} learned that ${from} stores index ${message.index}`
+  const entry = receiver.log.find(({ index }) => index === message.index)
+  return entry !== undefined && entry.term < receiver.term && entry.index > receiver.commitIndex
+    ? [
+        RULES.earlierTerm,
+        `${stored}, but that entry is of term ${entry.term} and ${to} leads term ${receiver.term}: the commit index stays ${receiver.commitIndex}`,
+      ]
+    : [RULES.acknowledge, stored]
+}
+
+function ruleOf(
+  event: RaftEvent,
+  node: NodeView | undefined,
+  before: NodeView | undefined,
+): Rule | null {
+  const { type } = event
+  const leads = [node, before].some((view) => view?.role === 'leader' && view.term === event.term)
+  if (type === 'election-started') return event.preVote ? RULES.preVote : RULES.campaign
+  if (type === 'vote-refused' && event.why === 'its log is behind') return RULES.upToDate
+  if (type === 'vote-granted' || type === 'vote-refused')
+    return event.preVote ? RULES.preVote : RULES.vote
+  if (type === 'role-changed') return ruleOfRole(event, node, before)
+  if (type === 'entries-appended' && !leads) return RULES.append
+  if (type === 'entries-appended') return before?.role === 'leader' ? RULES.propose : RULES.noOp
+  if (type === 'entries-truncated') return RULES.truncate
+  if (type === 'entries-committed') return leads ? RULES.commit : RULES.learnCommit
+  if (type === 'membership-changed') return RULES.membership
+  if (type === 'node-removed') return RULES.removal
+  if (type === 'message-ignored') return IGNORED_BY[event.why] ?? null
+  return null
+}
+
+function ruleOfRole(
+  { role, term, leader }: Extract<RaftEvent, { type: 'role-changed' }>,
+  node: NodeView | undefined,
+  before: NodeView | undefined,
+): Rule | null {
+  if (role === 'leader') return RULES.majority
+  // The start of an election has an event of its own.
+  if (role !== 'follower') return null
+  if (term !== before?.term) return RULES.term
+  if (leader !== null) return RULES.follow
+  if (node?.role === 'removed') return RULES.removal
+  return before.role === 'leader' ? RULES.checkQuorum : RULES.majority
+}
+
+function nodeOf({ nodes }: Frame, id: NodeId): NodeView | undefined {
+  return nodes.find((node) => node.id === id)
+}

@@ -1,0 +1,88 @@
+/** A rule of Raft, where it is published, and its file in packages/raft-core/src. */
+export interface Rule {
+  readonly text: string
+  readonly section: string
+  readonly file: string
+}
+
+const rule = (section: string, file: string, text: string): Rule => ({ section, file, text })
+
+export const RULES = {
+  timer: rule('§5.2', 'protocol/tick.ts', 'A node waits an election timeout for a leader'),
+  preVote: rule(
+    'thesis 9.6',
+    'protocol/request-vote.ts',
+    'A node raises its term only if a majority would vote for it',
+  ),
+  campaign: rule(
+    '§5.2',
+    'protocol/request-vote.ts',
+    'A candidate starts a term and votes for itself',
+  ),
+  vote: rule('§5.2', 'protocol/request-vote.ts', 'A node has one vote in a term'),
+  upToDate: rule(
+    '§5.4.1',
+    'protocol/request-vote.ts',
+    'A candidate whose log is behind gets no vote',
+  ),
+  majority: rule('§5.2', 'protocol/request-vote.ts', 'A majority decides an election'),
+  liveLeader: rule(
+    'thesis 4.2.3',
+    'protocol/step.ts',
+    'A node that hears from a leader ignores candidates',
+  ),
+  term: rule('§5.1', 'protocol/step.ts', 'The later term prevails'),
+  follow: rule('§5.2', 'protocol/step.ts', 'A node follows the leader of its term'),
+  checkQuorum: rule(
+    'thesis 6.2',
+    'protocol/tick.ts',
+    'A leader that hears from no majority steps down',
+  ),
+  heartbeat: rule('§5.2', 'protocol/heartbeat.ts', 'Heartbeats reset the election timers'),
+  noOp: rule('§8', 'protocol/roles.ts', 'A new leader appends an entry of its own term'),
+  propose: rule('§5.3', 'protocol/propose.ts', 'The leader appends to its own log first'),
+  forward: rule('thesis 6.2', 'node/forwarding.ts', 'A follower forwards proposals to the leader'),
+  append: rule(
+    '§5.3',
+    'protocol/append-entries.ts',
+    'A follower appends if the entry before matches',
+  ),
+  probe: rule('§5.3', 'protocol/append-entries.ts', 'The leader goes back until the logs match'),
+  truncate: rule(
+    '§5.3',
+    'protocol/append-entries.ts',
+    "The leader's entries replace those in conflict",
+  ),
+  acknowledge: rule(
+    '§5.3',
+    'protocol/append-entries.ts',
+    'The leader tracks what each follower stores',
+  ),
+  earlierTerm: rule(
+    '§5.4.2',
+    'protocol/commit.ts',
+    'Replicas alone commit no entry of an earlier term',
+  ),
+  commit: rule(
+    '§5.3, §5.4.2',
+    'protocol/commit.ts',
+    "An entry of the leader's term commits on a majority, with all before it",
+  ),
+  learnCommit: rule('§5.3', 'protocol/commit.ts', "Followers adopt the leader's commit index"),
+  membership: rule(
+    '§6',
+    'protocol/log-changes.ts',
+    'A membership is in effect as soon as it is in the log',
+  ),
+  removal: rule(
+    'thesis 4.2.2',
+    'protocol/removal.ts',
+    'A node leaves when its removal is committed',
+  ),
+  transfer: rule(
+    'thesis 3.10',
+    'protocol/transfer.ts',
+    'A leader hands over by making a follower campaign',
+  ),
+  restart: rule('Figure 2', 'protocol/restart.ts', 'Term, vote and log survive a crash'),
+}

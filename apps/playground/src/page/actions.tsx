@@ -1,0 +1,45 @@
+import {
+  addMember,
+  campaign,
+  changeSides,
+  crashOrRestart,
+  heal,
+  propose,
+  removeMember,
+} from '../run/moves.ts'
+import { act, frame, place, selected } from './player.ts'
+
+const NEEDS_LEADER = 'Only a leader changes the membership'
+
+export function Actions() {
+  const node = selected.value
+  if (node === undefined) return null
+  const { timeline, at } = place.value
+  return (
+    <footer class="row spread">
+      <div class="row" role="group" aria-label={`Actions on ${node.id}`}>
+        <span class="badge accent">{node.id}</span>
+        <Action label="Propose" move={propose(node, timeline.frames.slice(0, at + 1))} />
+        <Action label={node.role === 'down' ? 'Restart' : 'Crash'} move={crashOrRestart(node)} />
+        <Action label="Campaign" move={campaign(node)} />
+        <Action
+          label={node.cutFrom.length > 0 ? 'Change sides' : 'Partition'}
+          move={changeSides(node, frame.value)}
+        />
+        <Action label="Remove" hint={NEEDS_LEADER} move={removeMember(node, frame.value)} />
+      </div>
+      <div class="row">
+        <Action label="Heal" move={heal(frame.value)} />
+        <Action label="Add member" hint={NEEDS_LEADER} move={addMember(frame.value)} />
+      </div>
+    </footer>
+  )
+}
+
+function Action({ label, move, hint }: { label: string; move: string | null; hint?: string }) {
+  return (
+    <button title={hint} disabled={move === null} onClick={() => move !== null && act(move)}>
+      {label}
+    </button>
+  )
+}

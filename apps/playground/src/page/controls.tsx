@@ -1,0 +1,60 @@
+import { useEffect } from 'preact/hooks'
+import { isPlaying, place, playTo, seek, speed, togglePlaying } from './player.ts'
+
+const SPEEDS = [0.5, 1, 2, 4, 16]
+
+const back = (): void => seek(place.value.at - 1)
+const step = (): void => playTo(place.value.at + 1)
+
+function onKey(event: KeyboardEvent): void {
+  const { key, target } = event
+  if (event.altKey || event.ctrlKey || event.metaKey) return
+  if (target instanceof Element && target.matches('input, select, .scrolls')) return
+  if (key === 'ArrowLeft') back()
+  else if (key === 'ArrowRight') step()
+  else if (key === ' ' && target instanceof Element && target.matches('body, a')) togglePlaying()
+  else return
+  event.preventDefault()
+}
+
+export function Controls() {
+  const { timeline, at } = place.value
+  useEffect(() => {
+    addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [])
+  return (
+    <section class="card controls row" aria-label="Time">
+      <button title="Left arrow" disabled={at === 0} onClick={back}>
+        Back
+      </button>
+      <button title="Space" class="primary" onClick={togglePlaying}>
+        {isPlaying.value ? 'Pause' : 'Play'}
+      </button>
+      <button title="Right arrow" onClick={step}>
+        Step
+      </button>
+      <input
+        type="range"
+        aria-label="Step"
+        max={timeline.end}
+        value={at}
+        onInput={(event) => seek(event.currentTarget.valueAsNumber)}
+      />
+      <span class="muted number">
+        step {at} of {timeline.end}
+      </span>
+      <select
+        aria-label="Speed"
+        value={speed.value}
+        onChange={(event) => (speed.value = Number(event.currentTarget.value))}
+      >
+        {SPEEDS.map((factor) => (
+          <option key={factor} value={factor}>
+            {factor}×
+          </option>
+        ))}
+      </select>
+    </section>
+  )
+}

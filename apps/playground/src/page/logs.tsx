@@ -1,0 +1,132 @@
+import type { Entry } from '@coracle/raft-core'
+import type { NodeView } from '@coracle/simulator/scenario'
+import { useEffect, useRef } from 'preact/hooks'
+import { colourOf, labelOfEntry } from '../explain/labels.ts'
+import { leaderOf } from '../run/moves.ts'
+import { frame, frameBefore } from './player.ts'
+
+const MIN_COLUMNS = 5
+
+export function Logs() {
+  const { nodes } = frame.value
+  const length = Math.max(...nodes.map(({ log }) => log.length))
+  const columns = Array.from({ length: Math.max(MIN_COLUMNS, length) }, (_, at) => at)
+  const scroller = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    if (length > MIN_COLUMNS) scroller.current?.scrollTo({ left: scroller.current.scrollWidth })
+  }, [length])
+  return (
+    <section class="card logs" aria-label="Logs">
+      <header>
+        <h2>Logs</h2>
+        <span class="row muted legend" style={colourOf(2)}>
+          number and colour: term <i class="entry" /> stored{' '}
+          <i class="entry" data-committed="true" /> committed
+        </span>
+      </header>
+      <div class="scrolls" tabIndex={0} ref={scroller}>
+        <table>
+          <thead>
+            <tr>
+              <th>index</th>
+              {columns.map((at) => (
+                <th key={at}>#{at + 1}</th>
+              ))}
+              <th class="number">commit index</th>
+            </tr>
+          </thead>
+          <tbody>
+            {nodes.map((node) => (
+              <Row key={node.id} node={node} columns={columns} />
+            ))}
+          </tbody>
+          <tfoot>
+            <Copies columns={columns} />
+          </tfoot>
+        </table>
+      </div>
+    </section>
+  )
+}
+
+/** How many voters store each of the leader's entries: a row for each half of a joint membership. */
+function Copies({ columns }: { columns: readonly number[] }) {
+  const leader = leaderOf(frame.value)
+  if (leader === undefined)
+    return (
+      <tr>
+        <th scope="row">no leader</th>
+        <td colSpan={columns.length + 1} />
+      </tr>
+    )
+  const { voters, outgoing } = leader.membership
+  const halves =
+    outgoing.length === 0 ? { voters } : { 'old voters': outgoing, 'new voters': voters }
+  const holders = (at: number) =>
+    frame.value.nodes.filter(({ log }) => log[at]?.term === leader.log[at]?.term)
+  return Object.entries(halves).map(([name, ids]) => (
+    <tr key={name}>
+      <th scope="row" title={`How many store the entry of ${leader.id}`}>
+        on {name}
+      </th>
+      {columns.map((at) => (
+        <td key={at}>
+          {leader.log[at] &&
+            `${holders(at).filter(({ id }) => ids.includes(id)).length} of ${ids.length}`}
+        </td>
+      ))}
+      <td class="number">{ids.join(' ')}</td>
+    </tr>
+  ))
+}
+
+function Row({
+  node: { id, role, log, commitIndex },
+  columns,
+}: {
+  node: NodeView
+  columns: readonly number[]
+}) {
+  const before = frameBefore.value.nodes.find((node) => node.id === id)
+  return (
+    <tr class={role}>
+      <th scope="row">
+        <b>{id}</b> {role !== 'follower' && role}
+      </th>
+      {columns.map((at) => (
+        <Cell key={at} entry={log[at]} before={before?.log[at]} isCommitted={at < commitIndex} />
+      ))}
+      <td class="number">{commitIndex}</td>
+    </tr>
+  )
+}
+
+function Cell({
+  entry,
+  before,
+  isCommitted,
+}: {
+  entry: Entry | undefined
+  before: Entry | undefined
+  isCommitted: boolean
+}) {
+  return (
+    <td>
+      {entry === undefined ? (
+        <span class="slot" />
+      ) : (
+        <span
+          key={entry.term}
+          class="entry"
+          data-committed={isCommitted}
+          style={colourOf(entry.term)}
+        >
+          <b>{entry.term}</b> <small>{labelOfEntry(entry)}</small>
+        </span>
+      )}
+      {before !== undefined && before.term !== entry?.term && (
+        <del title="Overwritten in this step">{before.term}</del>
+      )}
+    </td>
+  )
+}

@@ -1,0 +1,95 @@
+import { colourOf } from '../explain/labels.ts'
+import { addressOf } from '../run/address.ts'
+import type { Frame, Story } from '../run/story.ts'
+import { Timeline } from '../run/timeline.ts'
+import { chapter, files, isPlaying, place, playTo } from './player.ts'
+
+const OWN_WAY = {
+  title: 'Your own run',
+  text: 'In each step the messages in flight arrive, and a tick passes on every node. A move in the past replaces all that followed. The address of this page holds the run: copy it to share it.',
+}
+
+const linkTo = (story: Story, at: number): string =>
+  addressOf({ timeline: new Timeline(story), at })
+
+export function Narration() {
+  const { title, text } = chapter.value ?? OWN_WAY
+  return (
+    <section class="narration" aria-label="Story">
+      <div aria-live="polite">
+        <h2>{title}</h2>
+        <p>{text}</p>
+      </div>
+      {place.value.timeline.story.chapters.length > 1 && <WayOn />}
+    </section>
+  )
+}
+
+function WayOn() {
+  const {
+    timeline: { story, fork, moves },
+    at,
+  } = place.value
+  if (moves.length > 0)
+    return (
+      <a class="button" href={linkTo(story, Math.min(at, fork))}>
+        Back to the story
+      </a>
+    )
+  const next = story.chapters.find(({ end }) => end > at)
+  if (next !== undefined)
+    return (
+      <button class={isPlaying.value ? '' : 'primary'} onClick={() => playTo(next.end)}>
+        {at === 0 ? 'Begin' : 'Continue'}
+      </button>
+    )
+  const file = files[(files.findIndex(({ name }) => name === story.name) + 1) % files.length]
+  return (
+    <a class="button primary" href={`#story=${file?.name}`}>
+      Next: {file?.title}
+    </a>
+  )
+}
+
+/** The logs at the end of each chapter, side by side as in the paper's figures. */
+export function Storyboard() {
+  const { story } = place.value.timeline
+  if (story.chapters.length === 1) return null
+  return (
+    <nav class="storyboard" aria-label="Chapters">
+      {story.chapters.slice(1).map(({ title, end }) => (
+        <a
+          key={end}
+          class="card"
+          href={linkTo(story, end)}
+          aria-current={end === chapter.value?.end && 'step'}
+        >
+          <Thumbnail frame={new Timeline(story).frame(end)} />
+          {title}
+        </a>
+      ))}
+    </nav>
+  )
+}
+
+function Thumbnail({ frame }: { frame: Frame }) {
+  return (
+    <div class="thumbnail" aria-hidden="true">
+      {frame.nodes.map(({ id, role, log, commitIndex }) => (
+        <div key={id} class={role}>
+          <b>{id}</b>
+          {log.map(({ index, term }) => (
+            <span
+              key={index}
+              class="entry"
+              data-committed={index <= commitIndex}
+              style={colourOf(term)}
+            >
+              {term}
+            </span>
+          ))}
+        </div>
+      ))}
+    </div>
+  )
+}

@@ -1,0 +1,31 @@
+import { notesOf } from '../explain/notes.ts'
+import { frame, frameBefore, place } from './player.ts'
+
+export function Notes() {
+  const notes = place.value.at === 0 ? [] : notesOf(frame.value, frameBefore.value)
+  return (
+    <section class="card notes" aria-label="Rules">
+      <header>
+        <h2>Rules in this step</h2>
+        <span class="muted">
+          § of the Raft paper · file in <code>raft-core/src</code>
+        </span>
+      </header>
+      <ul class="scrolls" tabIndex={0}>
+        {notes.length === 0 && <li class="muted">Each step lists here the rules that fired.</li>}
+        {notes.map(({ rule, facts }) => (
+          <li key={rule?.text}>
+            {rule !== null && (
+              <div class="row">
+                <h3>{rule.text}</h3>
+                <span class="badge accent">{rule.section}</span>
+                <code>{rule.file}</code>
+              </div>
+            )}
+            <p class={rule === null ? 'fault' : 'muted'}>{facts.join(' · ')}</p>
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}

@@ -1,0 +1,124 @@
+/** The state of the page: which run, which frame of it, and whether it plays. */
+import { batch, computed, effect, signal } from '@preact/signals'
+import { addressOf, placeOf } from '../run/address.ts'
+import { FREE_PLAY, type StoryFile } from '../run/story.ts'
+
+/** From the build. */
+declare const STORY_FILES: readonly StoryFile[]
+
+const STEP_MS = 900
+/** The end of a chapter stays for so many steps. */
+const CHAPTER_REST = 4
+/** Browsers limit how often a page may change its address. */
+const ADDRESS_MS = 400
+
+export const files = [FREE_PLAY, ...STORY_FILES]
+export const place = signal(placeOf('', files))
+export const speed = signal(1)
+export const problem = signal<string | null>(null)
+export const selectedId = signal('S1')
+/** The frame at which playing stops. */
+const goal = signal(0)
+
+export const isPlaying = computed(() => place.value.at < goal.value)
+export const stepMs = computed(() => STEP_MS / speed.value)
+export const frame = computed(() => place.value.timeline.frame(place.value.at))
+export const frameBefore = computed(() =>
+  place.value.timeline.frame(Math.max(0, place.value.at - 1)),
+)
+export const selected = computed(
+  () => frame.value.nodes.find(({ id }) => id === selectedId.value) ?? frame.value.nodes[0],
+)
+/** Undefined after the user has left the story. */
+export const chapter = computed(() => {
+  const { timeline, at } = place.value
+  return at > timeline.fork ? undefined : timeline.story.chapters.find(({ end }) => at <= end)
+})
+
+export function pause(): void {
+  goal.value = 0
+}
+
+export function playTo(end: number): void {
+  batch(() => {
+    goal.value = end
+    stepForward()
+  })
+}
+
+/** A story plays to its end, any other run until it is paused. */
+export function togglePlaying(): void {
+  const { timeline, at } = place.value
+  if (isPlaying.value) pause()
+  else playTo(timeline.moves.length === 0 && at < timeline.end ? timeline.end : Infinity)
+}
+
+export function seek(at: number): void {
+  batch(() => {
+    pause()
+    place.value = { ...place.value, at: Math.max(0, at) }
+  })
+}
+
+function stepForward(): void {
+  const { timeline, at } = place.value
+  if (at < timeline.end) place.value = { timeline, at: at + 1 }
+  else act('advance')
+}
+
+/** Makes a move at the frame that is shown, in place of all that followed. */
+export function act(move: string): void {
+  attempt('That move is not possible', () => {
+    const { timeline, at } = place.value
+    if (isPlaying.value && move !== 'advance') goal.value = Infinity
+    place.value = { timeline: timeline.branch(at, move), at: at + 1 }
+  })
+}
+
+function attempt(failure: string, action: () => void): void {
+  batch(() => {
+    try {
+      action()
+      problem.value = null
+    } catch (error) {
+      pause()
+      problem.value = `${failure}: ${(error as Error).message}.`
+    }
+  })
+}
+
+function openAddress(): void {
+  attempt('This link cannot be replayed', () => {
+    pause()
+    place.value = placeOf(location.hash, files)
+  })
+}
+
+/** Opens the run of the address, and keeps the two in step from then on. */
+export function followAddress(): void {
+  openAddress()
+  addEventListener('hashchange', openAddress)
+  let writtenAt = -Infinity
+  effect(() => {
+    // A link that cannot be replayed stays, so that it can be corrected.
+    if (problem.value !== null) return undefined
+    const address = addressOf(place.value)
+    const { hash } = location
+    return after(writtenAt + ADDRESS_MS - performance.now(), () => {
+      writtenAt = performance.now()
+      // Otherwise the user has followed a link, whose event is yet to come.
+      if (location.hash === hash) history.replaceState(null, '', address)
+    })
+  })
+}
+
+function after(delayMs: number, action: () => void): () => void {
+  const timer = setTimeout(action, delayMs)
+  return () => clearTimeout(timer)
+}
+
+effect(() => {
+  if (!isPlaying.value) return undefined
+  const rests = chapter.value?.end === place.value.at
+  return after(stepMs.value * (rests ? CHAPTER_REST : 1), stepForward)
+})

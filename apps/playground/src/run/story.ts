@@ -1,0 +1,69 @@
+/** A scenario file as a story: its comments narrate, and its commands become frames. */
+import {
+  type ScenarioStep,
+  type ScenarioStepper,
+  scenarioStepper,
+  sectionsOf,
+} from '@coracle/simulator/scenario'
+
+export interface StoryFile {
+  readonly name: string
+  readonly title: string
+  readonly text: string
+}
+
+/** A step, with the scenario commands that led to it, one per line. */
+export interface Frame extends ScenarioStep {
+  readonly move: string
+}
+
+export interface Chapter {
+  readonly title: string
+  readonly text: string
+  /** The number of its last frame. */
+  readonly end: number
+}
+
+export interface Story {
+  readonly name: string
+  /** The first one is the introduction, which has frame 0 alone. */
+  readonly chapters: readonly Chapter[]
+  readonly frames: readonly Frame[]
+}
+
+export const FREE_PLAY: StoryFile = {
+  name: 'free',
+  title: 'Free play',
+  text: `# Five nodes run the protocol of raft-core, the code of the server. Press Play and wait for a leader.
+    # Then propose, crash nodes, split the network, drop messages, or go back and try something else.
+    nodes S1 S2 S3 S4 S5 electionTicks=20 heartbeatTicks=5 initialElectionTickAdvance=15`,
+}
+
+/** These commands print what the page shows anyway. */
+const PRINTING = new Set(['log', 'mail', 'members', 'peers', 'state', 'status'])
+
+export function storyOf({ name, title, text }: StoryFile): Story {
+  const [opening, ...sections] = sectionsOf(text)
+  const stepper = scenarioStepper()
+  const frames = [{ ...frameOf(stepper, opening?.commands.join('\n') ?? ''), events: [] } as Frame]
+  const chapters = [{ title, text: opening?.comment ?? '', end: 0 }]
+  for (const { comment, commands } of sections) {
+    for (const command of commands)
+      for (const move of movesOf(command, frames)) frames.push(frameOf(stepper, move))
+    const [heading = '', ...sentences] = comment.split('. ')
+    chapters.push({ title: heading, text: sentences.join('. '), end: frames.length - 1 })
+  }
+  return { name, chapters, frames }
+}
+
+export function frameOf(stepper: ScenarioStepper, move: string): Frame {
+  return { move, ...stepper.step(move) }
+}
+
+/** Splits a command into moves that the eye can follow. `frames` grows with each. */
+function* movesOf(command: string, frames: readonly Frame[]): Iterable<string> {
+  const [name = '', count = '1'] = command.split(' ')
+  if (name === 'stabilize') while (frames.at(-1)?.inFlight.length) yield 'deliver'
+  else if (name === 'advance') yield* Array<string>(Number(count)).fill(name)
+  else if (!PRINTING.has(name)) yield command
+}

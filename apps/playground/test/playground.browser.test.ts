@@ -1,0 +1,114 @@
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { launchChromium } from '@coracle/tooling-browser'
+import axe from 'axe-core'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+
+let browser: Browser
+let url: string
+beforeAll(() => {
+  const folder = mkdtempSync(join(tmpdir(), 'playground-'))
+  execFileSync(process.execPath, [join(import.meta.dirname, '../build.js'), folder])
+  url = pathToFileURL(join(folder, 'index.html')).href
+  return () => rmSync(folder, { recursive: true })
+})
+beforeAll(async () => {
+  browser = await launchChromium()
+  return () => browser.close()
+})
+
+/** The test fails if the page throws or misses a file. */
+async function open(address: string, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await browser.newPage({ reducedMotion: 'reduce', offline: true, ...options })
+  const faults: string[] = []
+  page.on('pageerror', ({ message }) => faults.push(message))
+  page.on('requestfailed', (request) => faults.push(request.url()))
+  onTestFinished(async () => {
+    await page.close()
+    expect(faults).toEqual([])
+  })
+  await page.goto(url + address)
+  return page
+}
+
+const button = (page: Page, name: string | RegExp) =>
+  page.getByRole('button', { name, exact: true })
+const textOf = (page: Page, name: string) => page.getByRole('region', { name }).innerText()
+
+async function press(page: Page, ...names: (string | RegExp)[]): Promise<void> {
+  for (const name of names) await button(page, name).click()
+}
+
+async function step(page: Page, count: number): Promise<void> {
+  for (let done = 0; done < count; done += 1) await page.keyboard.press('ArrowRight')
+}
+
+test('Figure 8 plays to its end; from (c), another way commits, and its address replays it', async () => {
+  const page = await open('')
+  await page.getByRole('link', { name: 'Figure 8', exact: true }).click()
+  await page.getByLabel('Speed').selectOption('16')
+  await press(page, 'Play')
+  await page.getByRole('link', { name: 'Next:' }).waitFor()
+  expect(await textOf(page, 'Story')).toContain('(d)')
+
+  await page.getByRole('link', { name: '(c)' }).click()
+  await page.getByRole('heading', { name: '(c)' }).waitFor()
+  expect(await textOf(page, 'Rules')).toMatch(/earlier term\s+§5.4.2\s+protocol\/commit.ts/)
+  await press(page, /^S4,/, 'Crash')
+  await step(page, 2)
+  expect(await textOf(page, 'Rules')).toContain('S1 committed up to 3')
+
+  await page.waitForURL(/advance\*2/)
+  const shared = await open(new URL(page.url()).hash)
+  expect(await textOf(shared, 'Logs')).toBe(await textOf(page, 'Logs'))
+  await press(shared, 'Back')
+  expect(await textOf(shared, 'Rules')).toContain('S3 appended index 3 of term 4')
+})
+
+test('clicks propose, drop, crash, restart, partition and change the members', async () => {
+  const page = await open('#moves=advance*20&at=20')
+  for (const [names, steps, fact] of [
+    [[/^S2,/, 'Propose', /^Drop propose: S2/], 0, 'propose S2 → S1 was lost'],
+    [['Propose'], 3, 'S1 committed up to 3'],
+    [['Crash', 'Restart'], 0, 'S2 restarted'],
+    [['Partition', /^S3,/, 'Change sides'], 0, 'S2 S3 | S1 S4 S5'],
+    [['Heal', 'Add member'], 0, 'S1 uses the membership S1 S2 S3 S4 S5 S6'],
+    [['Remove'], 0, 'S1 refused the change'],
+  ] as const) {
+    await press(page, ...names)
+    await step(page, steps)
+    expect(await textOf(page, 'Rules')).toContain(fact)
+  }
+  await step(page, 15)
+  await page.getByLabel('Speed').selectOption('16')
+  await press(page, 'Remove', 'Play')
+  await button(page, /^S3,.*removed/).waitFor()
+  await press(page, 'Pause')
+  await page.getByRole('slider').fill('0')
+  expect(await textOf(page, 'Logs')).toContain('no leader')
+})
+
+test('a link that is no run says why', async () => {
+  const page = await open('#moves=fly')
+  expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
+})
+
+test.each([
+  ['light', 1440],
+  ['dark', 390],
+] as const)('the %s page is accessible, and fits %i pixels', async (colorScheme, width) => {
+  const page = await open('#story=figure-8&at=26', {
+    colorScheme,
+    viewport: { width, height: 900 },
+  })
+  await page.evaluate(axe.source)
+  const { violations } = await page.evaluate<axe.AxeResults>('axe.run({ preload: false })')
+  expect(violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`))).toEqual(
+    [],
+  )
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+})

@@ -1,0 +1,101 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { runScenario } from '@coracle/simulator'
+import { createRandom } from '@coracle/simulator/world'
+import { describe, expect, test } from 'vitest'
+import { notesOf } from '../src/explain/notes.ts'
+import { RULES } from '../src/explain/rules.ts'
+import { addressOf, placeOf } from '../src/run/address.ts'
+import * as moves from '../src/run/moves.ts'
+import { type Frame, FREE_PLAY } from '../src/run/story.ts'
+import { MAX_STEPS, type Timeline } from '../src/run/timeline.ts'
+import titles from '../src/stories.json'
+
+const packages = new URL('../../../packages/', import.meta.url)
+const stories = Object.entries(titles).map(([name, title]) => ({
+  name,
+  title,
+  text: readFileSync(new URL(`simulator/scenarios/${name}.txt`, packages), 'utf8'),
+}))
+const files = [FREE_PLAY, ...stories]
+const open = (address: string): Timeline => placeOf(address, files).timeline
+const termsOf = ({ nodes }: Frame): string =>
+  nodes.map(({ log }) => log.map(({ term }) => term).join('')).join(' ')
+const rulesAt = (timeline: Timeline, at: number) =>
+  notesOf(timeline.frame(at), timeline.frame(at - 1)).map(({ rule }) => rule)
+
+test.each(stories)('$title ends as its scenario does', ({ name, text }) => {
+  const { frames, story } = open(`#story=${name}`)
+  for (const { id, log, term, commitIndex } of frames.at(-1)!.nodes.filter(moves.isRunning)) {
+    const [held, status] = runScenario(`${text}\nlog ${id}\nstatus ${id}\n----`)
+      .split('\n')
+      .slice(-2)
+    expect(held).toBe(`${id} holds ${log.map((entry) => `${entry.term}/${entry.index}`).join(' ')}`)
+    expect(status).toContain(`at term ${term}, committed up to ${commitIndex}`)
+  }
+  expect(story.chapters.filter((chapter) => chapter.text === '')).toEqual([])
+})
+
+describe('Figure 8', () => {
+  test.each([
+    ['figure-8', '(a)', '12 12 1 1 1', 1],
+    ['figure-8', '(b)', '12 12 1 1 13', 1],
+    ['figure-8', '(c)', '124 124 12 1 13', 1],
+    ['figure-8', '(d)', '135 135 135 135 135', 3],
+    ['figure-8-commits', 'Figure', '124 124 12 1 13', 1],
+    ['figure-8-commits', '(e)', '124 124 124 1 13', 3],
+  ])('%s %s has the logs that it tells of', (name, panel, terms, commitIndex) => {
+    const timeline = open(`#story=${name}`)
+    const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(panel))!
+    expect(termsOf(timeline.frame(end))).toBe(terms)
+    expect(timeline.frame(end).nodes[0]!.commitIndex).toBe(commitIndex)
+  })
+})
+
+test('the file of every rule exists', () => {
+  expect(
+    Object.values(RULES).filter(
+      ({ file }) => !existsSync(new URL(`raft-core/src/${file}`, packages)),
+    ),
+  ).toEqual([])
+})
+
+test('an isolated leader steps down by CheckQuorum', () => {
+  const timeline = open('#moves=advance*20,partition S1 | S2 S3 S4 S5,advance*50')
+  const at = timeline.frames.findLastIndex(({ nodes }) => nodes[0]!.role === 'leader') + 1
+  expect(rulesAt(timeline, at)).toContain(RULES.checkQuorum)
+})
+
+test.each(files)('after any moves in $title, the address replays the same run', ({ name }) => {
+  const random = createRandom(name)
+  let timeline = open(`#story=${name}`)
+  for (let turn = 1; turn <= 150; turn += 1) {
+    const at = timeline.end - (turn % 50 === 0 ? 7 : 0)
+    const frame = timeline.frame(at)
+    const node = random.pick(frame.nodes)
+    const offered = [
+      moves.propose(node, timeline.frames),
+      moves.crashOrRestart(node),
+      moves.campaign(node),
+      moves.changeSides(node, frame),
+      moves.removeMember(node, frame),
+      moves.addMember(frame),
+      moves.heal(frame),
+      ...frame.inFlight.slice(0, 1).map(moves.drop),
+    ].filter((move) => move !== null)
+    timeline = timeline.branch(at, turn % 5 === 0 ? random.pick(offered) : 'advance')
+    expect(rulesAt(timeline, timeline.end)).not.toEqual([])
+  }
+  const replayed = placeOf(addressOf({ timeline, at: 9 }), files)
+  expect(replayed.at).toBe(9)
+  expect(JSON.stringify(replayed.timeline.frames)).toBe(JSON.stringify(timeline.frames))
+})
+
+test.each([
+  ['#story=paxos', 'there is no story paxos'],
+  ['#at=1', '"1" is no number from 0 to 0'],
+  ['#moves=tick S1 999999999', 'is no move'],
+  ['#moves=crash S7', 'there is no node S7'],
+  [`#moves=heal*${MAX_STEPS},heal`, `a run ends after ${MAX_STEPS} steps`],
+])('%s is refused', (address, why) => {
+  expect(() => open(address)).toThrow(why)
+})
