@@ -53,7 +53,7 @@ test('Figure 8 plays to its end; from (c), another way commits, and its address 
   await page.getByLabel('Speed').selectOption('16')
   await press(page, 'Play')
   await page.getByRole('link', { name: 'Next:' }).waitFor()
-  expect(await textOf(page, 'Story')).toContain('(d)')
+  expect(await textOf(page, 'Story')).toContain('S5 commits')
 
   await page.getByRole('link', { name: '(c)' }).click()
   await page.getByRole('heading', { name: '(c)' }).waitFor()

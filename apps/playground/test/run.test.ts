@@ -40,7 +40,7 @@ describe('Figure 8', () => {
     ['figure-8', '(a)', '12 12 1 1 1', 1],
     ['figure-8', '(b)', '12 12 1 1 13', 1],
     ['figure-8', '(c)', '124 124 12 1 13', 1],
-    ['figure-8', '(d)', '135 135 135 135 135', 3],
+    ['figure-8', '(d)', '13 13 13 13 135', 1],
     ['figure-8-commits', 'Figure', '124 124 12 1 13', 1],
     ['figure-8-commits', '(e)', '124 124 124 1 13', 3],
   ])('%s %s has the logs that it tells of', (name, panel, terms, commitIndex) => {

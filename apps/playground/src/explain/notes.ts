@@ -52,24 +52,28 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   if (!('node' in event)) {
     const { type, from, to } = event.message
     if (event.type === 'message-lost') return [null, `${type} ${from} → ${to} was lost`]
-    const isIgnored = frame.events.some(
-      (other) =>
-        other.type === 'message-ignored' &&
-        other.node === to &&
-        other.from === from &&
-        other.message === type,
-    )
-    return isIgnored ? null : factOfMessage(event.message, nodeOf(frame, to))
+    return hasOutcome(event.message, frame) ? null : factOfMessage(event.message, nodeOf(frame, to))
   }
   if (event.type === 'message-sent')
     return event.message === 'heartbeat' ? [RULES.heartbeat, `${event.node} sent heartbeats`] : null
   const rule = ruleOf(event, nodeOf(frame, event.node), nodeOf(before, event.node))
   if (rule === null) return null
+  if (event.type === 'message-ignored')
+    return [rule, `${event.node} ignored ${event.message}: ${event.why}`]
   if (event.type !== 'entries-appended') return [rule, describeEvent(event)]
   const { node, from, last } = event
   const entries =
     from === last.index ? `index ${from} of term ${last.term}` : `indexes ${from} to ${last.index}`
   return [rule, `${node} appended ${entries}`]
+}
+
+/** Whether another event tells what became of a message. */
+function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
+  return events.some((event) =>
+    event.type === 'message-ignored'
+      ? event.node === to && event.from === from && event.message === type
+      : event.type === 'entries-appended' && event.node === to && type === 'append-entries',
+  )
 }
 
 /** For the messages whose arrival may cause no event. */

@@ -61,7 +61,7 @@ function Node({ node }: { node: NodeView }) {
       <text class="name" y="-6">
         {id}
       </text>
-      <text y="13">term {term}</text>
+      <text y="13"> term {term} </text>
       <text class="role" y={seat.y < -20 ? -56 : 57}>
         {captionOf(node)}
       </text>

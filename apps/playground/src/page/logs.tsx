@@ -124,9 +124,7 @@ function Cell({
           <b>{entry.term}</b> <small>{labelOfEntry(entry)}</small>
         </span>
       )}
-      {before !== undefined && before.term !== entry?.term && (
-        <del title="Overwritten in this step">{before.term}</del>
-      )}
+      {before !== undefined && before.term !== entry?.term && <mark>was {before.term}</mark>}
     </td>
   )
 }
