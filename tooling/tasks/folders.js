@@ -21,6 +21,7 @@ const ORDERS = {
     'kv',
     'watch',
     'auth',
+    'migration',
     'snapshot',
     'machine',
     'salvage',
