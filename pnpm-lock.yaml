@@ -358,8 +358,6 @@ importers:
         specifier: workspace:*
         version: link:../../packages/etcd-client
 
-  apps/docs: {}
-
   apps/kv-server:
     dependencies:
       bcryptjs:

@@ -2,6 +2,8 @@ packages:
   - packages/*
   - apps/*
   - tooling/*
+  # The site installs its own tools, so that only who builds it waits for them.
+  - '!apps/docs'
 
 # One version of each outside dependency for the whole workspace.
 catalog:

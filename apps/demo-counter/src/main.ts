@@ -10,7 +10,8 @@ const members = await Promise.all(
   membership.voters.map(async (id) => {
     const parts = { storage: memoryStorage(), transport: network.transport(id) }
     const stateMachine = counter()
-    return { stateMachine, node: await startNode({ id, membership, stateMachine, ...parts }) }
+    const node = await startNode({ id, membership, stateMachine, ...parts })
+    return { stateMachine, node }
   }),
 )
 

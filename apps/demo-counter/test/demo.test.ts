@@ -24,11 +24,9 @@ test('the program exits, and all three counters agree', async () => {
   ])
 })
 
-test('the example of the root README is this program', () => {
-  const example = /```ts\n(import \{ bootstrapMembership[\s\S]*?)```/.exec(
-    source('../../../README.md'),
-  )
-  expect(example?.[1]).toBe(source('../src/main.ts'))
+test('the root README quotes this program', () => {
+  const [, excerpt = 'none'] = /```ts\n(.*?)\n```/s.exec(source('../../../README.md')) ?? []
+  for (const line of excerpt.split('\n')) expect(source('../src/main.ts')).toContain(line)
 })
 
 describe('the counter satisfies the contract of a state machine', () => {

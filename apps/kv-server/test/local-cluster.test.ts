@@ -9,6 +9,7 @@ import { until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
 import { freePorts } from '../src/processes/index.ts'
+import { blocksOf, CORACLE, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 
 let directory: string
@@ -130,4 +131,13 @@ test('a member that cannot start is an error with its name and reason, and exit 
   expect(launcher.complaint).toMatch(
     'at another member, `etcdctl member remove ID` (`etcdctl member list` has the ID) and `etcdctl member add infra2 ',
   )
+})
+
+test('the guide "Run a cluster" reads the present and the past', async () => {
+  const [start, ...steps] = blocksOf('start/cluster')
+  expect(start).toBe('coracle cluster\n')
+  await new Launcher().printed(/Ctrl-C/)
+  const script = [CORACLE, `export ETCDCTL_ENDPOINTS=127.0.0.1:${ports[0]}`, ...steps].join('\n')
+  const output = await shell(script.replaceAll(':22379', `:${ports[1]}`), directory)
+  expect(output).toMatch(/^(OK\ngreeting\nhello\n){2}.*leader/s)
 })

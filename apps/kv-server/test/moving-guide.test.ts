@@ -1,43 +1,14 @@
 /** The commands of the guide "Moving from etcd and back", with a real etcd if it is installed. */
-import { spawn } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
 import { freePorts, type MemberProcess, startMember } from '../src/processes/index.ts'
+import { commandsOf, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 import { startEtcd } from './real-etcd.ts'
-
-const GUIDE = new URL('../../docs/operate/moving.md', import.meta.url)
-
-/** The commands in order, each on one line. */
-async function commandsOf(guide: URL): Promise<readonly string[]> {
-  const text = await readFile(guide, 'utf8')
-  const blocks = [...text.matchAll(/^ *```sh\n(.*?)^ *```$/gms)].map(([, block = '']) => block)
-  return blocks.flatMap((block) =>
-    block
-      .replaceAll(/\\\n\s*/g, '')
-      .trim()
-      .split(/\n\s*/),
-  )
-}
-
-/** Resolves with the output. Rejects if the command fails. */
-function shell(command: string, cwd: string, input = ''): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const env = { ...process.env, ETCDCTL_API: '3' }
-    const child = spawn('sh', ['-ec', command], { cwd, env })
-    let output = ''
-    for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (chunk: Buffer) => (output += chunk.toString()))
-    child.once('close', (code) =>
-      code === 0 ? resolve(output) : reject(new Error(`${command}\n${output}`)),
-    )
-    child.stdin.end(input)
-  })
-}
 
 test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
   'every command does what the guide says',
@@ -86,7 +57,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       startBack,
       follow,
       finish,
-    ] = (await commandsOf(GUIDE)) as [
+    ] = commandsOf('operate/moving') as [
       string,
       string,
       string,

@@ -1,8 +1,7 @@
 /** The embedded server and its in-process client. */
-import { readFileSync } from 'node:fs'
 import { memoryDisk } from '@coracle/storage-memory'
 import { Etcd3 } from 'etcd3'
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type EtcdServer, startServer, type WatchedEvent } from '../src/index.ts'
 
 let server: EtcdServer
@@ -186,20 +185,5 @@ describe('the server', () => {
     await gone[Symbol.asyncDispose]()
     await ended
     await expect(client.put('a', 'b')).rejects.toMatchObject({ code: 14 })
-  })
-})
-
-describe('the example in the README of the repository', () => {
-  afterEach(() => {
-    vi.restoreAllMocks()
-  })
-
-  test('is the program that runs here', async () => {
-    const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
-    const program = read('embedded-example.ts').replace('../src/index.ts', '@coracle/etcd-api')
-    expect(read('../../../README.md')).toContain(program)
-    const log = vi.spyOn(console, 'log').mockImplementation(() => {})
-    await import('./embedded-example.ts')
-    expect(log.mock.calls).toEqual([['hello']])
   })
 })

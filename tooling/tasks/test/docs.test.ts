@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
+import { libraries } from '../libraries.js'
+import { anchorsOf, linksOf } from '../markdown.js'
 
 const root = new URL('../../..', import.meta.url).pathname
 const core = 'packages/raft-core/src'
@@ -15,12 +17,21 @@ const pages = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.m
   .split('\n')
   .filter((page) => page !== '' && existsSync(join(root, page)))
 
-test('every link of a page to a file leads somewhere', () => {
+function leadsSomewhere(page: string, link: string): boolean {
+  const [path = '', anchor] = link.split('#')
+  const target = path === '' ? page : join(dirname(page), path)
+  if (!existsSync(join(root, target))) return false
+  if (anchor === undefined) return true
+  return anchorsOf(read(target.endsWith('.md') ? target : join(target, 'README.md'))).includes(
+    anchor,
+  )
+}
+
+test('every link leads to a file, and to a heading if it names one', () => {
   const broken = pages.flatMap((page) =>
-    [...read(page).matchAll(/\]\((?!\w+:|#)([^)#\s]+)/g)]
-      .map(([, target = '']) => target)
-      .filter((target) => !existsSync(join(root, dirname(page), target)))
-      .map((target) => `${page}: ${target}`),
+    linksOf(read(page))
+      .filter((link) => !leadsSomewhere(page, link))
+      .map((link) => `${page}: ${link}`),
   )
   expect(broken).toEqual([])
 })
@@ -41,9 +52,20 @@ test('the architecture page names the rule file of every message', () => {
   expect(missing).toEqual([])
 })
 
-test('the README leads to every page of the manual', () => {
-  const manual = pages.filter((page) => page.startsWith('apps/docs/'))
-  expect(manual.length).toBeGreaterThan(10)
-  const readme = read('README.md')
-  expect(manual.filter((page) => !readme.includes(`](${page})`))).toEqual([])
+test('the first page of the manual leads to all others', () => {
+  const listed = linksOf(read('apps/docs/README.md')).map((link) => join('apps/docs', link))
+  const unlisted = pages.filter((page) => page.startsWith('apps/docs/') && !listed.includes(page))
+  expect(unlisted).toEqual(['apps/docs/README.md'])
+})
+
+test('the table of packages has them all', () => {
+  const links = linksOf(read('apps/docs/start/choosing.md'))
+  for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
+})
+
+test('the page of errors quotes texts that the server has', () => {
+  const cells = read('apps/docs/reference/errors.md').match(/^\| `[^|]+/gm)!
+  const source = read('packages/etcd-protocol/src/errors.ts')
+  for (const [, text] of cells.join().matchAll(/`(.+?)`/g))
+    expect(source).toContain(`'etcdserver: ${text}'`)
 })

@@ -1,9 +1,12 @@
 import { execFile } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { libraries } from '../libraries.js'
 
@@ -14,18 +17,17 @@ const folders = new Map<string, string>(
 )
 const TIMEOUT_MS = 60_000
 
-/** The first example of a page, and the packages that the page has its reader install before it. */
-function firstExample(page: string): { readonly code: string; readonly installed: Set<string> } {
-  const [, before = '', code = ''] = /^(.*?)```[jt]s\n(.*?)```/s.exec(page) ?? []
-  const commands = before.match(/^(?:pnpm add|npm install) .*/gm) ?? []
-  return { code, installed: new Set(commands.join(' ').match(/@coracle\/[\w-]+/g)) }
+/** The packages that a text has its reader install. */
+function installedBy(text: string): readonly string[] {
+  const commands = text.match(/^(?:pnpm add|npm install) .*/gm) ?? []
+  return commands.join(' ').match(/@coracle\/[\w-]+/g) ?? []
 }
 
 /** An empty project with these packages, as they were last built. */
 async function projectWith(names: Iterable<string>): Promise<string> {
   const project = await mkdtemp(join(tmpdir(), 'coracle-readme-'))
   onTestFinished(() => rm(project, { recursive: true }))
-  for (const name of names) {
+  for (const name of new Set(names)) {
     const link = join(project, 'node_modules', name)
     await mkdir(dirname(link), { recursive: true })
     expect([...folders.keys()]).toContain(name)
@@ -34,18 +36,85 @@ async function projectWith(names: Iterable<string>): Promise<string> {
   return project
 }
 
+/** Resolves with the output. */
+async function runExample(code: string, installed: readonly string[]): Promise<string> {
+  expect(code, 'Node 20 has no `using`').not.toMatch(/^\s*(await )?using /m)
+  expect(code, 'an example ends by itself').not.toContain('process.exit')
+  const cwd = await projectWith(installed)
+  await writeFile(join(cwd, 'example.mjs'), code)
+  const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
+  const { stdout, stderr } = await run(process.execPath, ['example.mjs'], options)
+  expect(stderr).toBe('')
+  return stdout
+}
+
+/** Gives an example the server that its reader has running. */
+function runWithServer(code: string, installed: readonly string[]): Promise<string> {
+  const program = `
+    import { startServer } from '@coracle/etcd-api'
+    const server = await startServer({ listen: ['127.0.0.1:0'] })
+    ${code.replaceAll(/endpoints: \[.*?\]/g, 'endpoints: server.addresses')}
+    await server.close()`
+  return runExample(program, [...installed, '@coracle/etcd-api'])
+}
+
+function examplesOf(page: string): { page: string; code: string; installed: readonly string[] }[] {
+  const text = readFileSync(join(root, page), 'utf8')
+  // The README leaves installing to the manual.
+  const installed = page === 'README.md' ? [...folders.keys()] : installedBy(text)
+  return [...text.matchAll(/```js\n(.*?)```/gs)].map(([, code = '']) => ({ page, code, installed }))
+}
+
 test.each([...folders])(
   'the first example of %s runs and ends in an empty project',
   { timeout: 2 * TIMEOUT_MS },
   async (name, folder) => {
-    const { code, installed } = firstExample(await readFile(join(folder, 'README.md'), 'utf8'))
+    const page = await readFile(join(folder, 'README.md'), 'utf8')
+    const [, before = '', code = ''] = /^(.*?)```[jt]s\n(.*?)```/s.exec(page) ?? []
     expect(code).toContain(`from '${name}`)
-    expect(code, 'Node 20 has no `using`').not.toMatch(/^\s*(await )?using /m)
-    expect(code, 'an example ends by itself').not.toContain('process.exit')
+    await runExample(code, installedBy(before))
+  },
+)
+
+const REPLICAS = 'apps/docs/start/replica.md'
+const guides = ['apps/docs/start', 'apps/docs/build']
+  .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
+  .filter((page) => page !== REPLICAS)
+
+test.each(['README.md', ...guides].flatMap(examplesOf))(
+  'example %$, of $page, passes its tests or prints what its comments say',
+  { timeout: 2 * TIMEOUT_MS },
+  async ({ code, installed }) => {
+    const output = await (code.includes('etcdClient(') ? runWithServer : runExample)(
+      code,
+      installed,
+    )
+    const promised = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
+    expect(output).toEqual(promised ?? expect.stringMatching(/ pass [1-9]/))
+  },
+)
+
+test(
+  'the three replicas of the guide see all visits, and end on Ctrl-C',
+  { timeout: 2 * TIMEOUT_MS },
+  async () => {
+    const { code, installed } = examplesOf(REPLICAS)[0]!
+    const ports = (await freeAddresses(3)).map((address) => address.split(':')[1]!)
     const cwd = await projectWith(installed)
-    await writeFile(join(cwd, 'example.mjs'), code)
-    const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
-    const { stderr } = await run(process.execPath, ['example.mjs'], options)
-    expect(stderr).toBe('')
+    const program = code.replaceAll(
+      /:700(\d)/g,
+      (_, place: string) => `:${ports[Number(place) - 1]}`,
+    )
+    await writeFile(join(cwd, 'visits.mjs'), program)
+    const options = { cwd, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
+    const replicas = ports.map((port) => run(process.execPath, ['visits.mjs', port], options))
+    const lists: string[] = []
+    for (const { child } of replicas)
+      createInterface(child.stdout!).on('line', (line) => {
+        if (line.split(' ').length === 3) lists.push(line)
+        if (lists.length === 3) for (const replica of replicas) replica.child.kill('SIGINT')
+      })
+    await Promise.all(replicas)
+    expect(lists).toEqual(ports.map(() => lists[0]))
   },
 )

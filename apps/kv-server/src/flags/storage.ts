@@ -20,7 +20,7 @@ export const STORAGE_FLAGS: FlagsFor<StorageSettings> = {
     'entries',
     0,
     { least: 0 },
-    'applied entries that trigger a snapshot (0: when the log is as large as the last snapshot)',
+    'applied entries that trigger a snapshot (0: when the log is twice as large as the last snapshot)',
   ),
   'snapshot-catchup-entries': whole(
     'entries',

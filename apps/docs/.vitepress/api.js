@@ -1,0 +1,54 @@
+/** The API reference: a page for each entry point, from its types and docstrings. */
+import { join, posix } from 'node:path'
+import { Application, Converter } from 'typedoc'
+import { libraries } from '../../../tooling/tasks/libraries.js'
+import { ROOT, SITE } from './routes.js'
+
+/** These repeat the .proto files, which document them better. */
+const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
+
+const ENTRY_POINTS = libraries(ROOT)
+  .flatMap(({ folder, manifest }) =>
+    Object.entries(manifest.exports).map(([path, conditions]) => ({
+      name: posix.join(posix.basename(manifest.name), path),
+      file: join(ROOT, folder, conditions['@coracle/source']),
+    })),
+  )
+  .filter(({ name }) => !GENERATED.has(name))
+
+export async function writeApi() {
+  const typedoc = await Application.bootstrapWithPlugins({
+    name: 'API',
+    entryPoints: ENTRY_POINTS.map(({ file }) => file.replaceAll('\\', '/')),
+    tsconfig: join(SITE, '.vitepress/tsconfig.api.json'),
+    out: join(SITE, 'api'),
+    plugin: ['typedoc-plugin-markdown'],
+    logLevel: 'Error',
+    // `pnpm check` does that.
+    skipErrorChecking: true,
+    excludeExternals: true,
+    disableSources: true,
+    readme: 'none',
+    router: 'module',
+    entryFileName: 'index',
+    groupOrder: ['Functions', 'Classes', 'Interfaces', '*'],
+    hideBreadcrumbs: true,
+    hidePageHeader: true,
+    sanitizeComments: true,
+    parametersFormat: 'table',
+    interfacePropertiesFormat: 'table',
+    classPropertiesFormat: 'table',
+    typeDeclarationFormat: 'table',
+    tableColumnSettings: { hideModifiers: true, hideInherited: true, hideOverrides: true },
+  })
+  typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
+    for (const [place, module] of project.children.entries()) module.name = ENTRY_POINTS[place].name
+    for (const each of Object.values(project.reflections).filter(isDeprecated))
+      project.removeReflection(each)
+  })
+  const project = await typedoc.convert()
+  if (project !== undefined) await typedoc.generateOutputs(project)
+  if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
+}
+
+const isDeprecated = (reflection) => reflection.isDeprecated()

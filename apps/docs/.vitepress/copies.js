@@ -1,0 +1,30 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { linksOf } from '../../../tooling/tasks/markdown.js'
+import { isFolder, MANUAL, ROOT, routeOf, SITE, targetOf } from './routes.js'
+
+/** Copies into the site what a reader can reach from its first page. */
+export function copyLinkedFiles() {
+  const reached = new Set([`${MANUAL}README.md`])
+  for (const path of reached) {
+    const route = routeOf(path)
+    const isPage = route.endsWith('.md')
+    const content = isFolder(path) ? listingOf(path) : readFileSync(join(ROOT, path))
+    if (!path.startsWith(MANUAL)) write(join(SITE, isPage ? '' : 'public', route), content)
+    if (!isPage) continue
+    for (const link of linksOf(String(content)))
+      reached.add(targetOf(isFolder(path) ? `${path}/index.md` : path, link) ?? path)
+  }
+}
+
+function listingOf(folder) {
+  const names = readdirSync(join(ROOT, folder)).filter(
+    (name) => !/^(\.|dist$|node_modules$)/.test(name),
+  )
+  return `# ${folder}\n\n${names.map((name) => `- [${name}](${name})\n`).join('')}`
+}
+
+function write(file, content) {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, content)
+}

@@ -1,0 +1,45 @@
+/** Reads the commands of the manual, and runs them. */
+import { spawn } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { builtProgram } from '../members.ts'
+
+/** Defines the command in a shell script. */
+export const CORACLE: string = `coracle() { "${process.execPath}" "${builtProgram('main')}" "$@"; }`
+
+export function pageOf(name: string): string {
+  return readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8')
+}
+
+/** The code blocks of a page, in order. */
+export function blocksOf(name: string, language = 'sh'): readonly string[] {
+  return [...pageOf(name).matchAll(/^ *```(\w*)\n(.*?)^ *```$/gms)]
+    .filter(([, tag]) => tag === language)
+    .map(([, , block = '']) => block)
+}
+
+/** The commands in order, each on one line. */
+export function commandsOf(name: string): readonly string[] {
+  return blocksOf(name).flatMap((block) =>
+    block
+      .replaceAll(/\\\n\s*/g, '')
+      .trim()
+      .split(/\n\s*/),
+  )
+}
+
+/** Resolves with the output. Rejects if the command fails. */
+export function shell(command: string, cwd: string, input = ''): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const env = { ...process.env, ETCDCTL_API: '3' }
+    const child = spawn('sh', ['-ec', command], { cwd, env })
+    let output = ''
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => (output += chunk.toString()))
+    child.once('close', (code) =>
+      code === 0 ? resolve(output) : reject(new Error(`${command}\n${output}`)),
+    )
+    // Commands that read nothing may be gone by then.
+    child.stdin.on('error', () => {})
+    child.stdin.end(input)
+  })
+}

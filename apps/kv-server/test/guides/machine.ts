@@ -1,0 +1,61 @@
+/** The machines of the guides, as folders and ports of this one. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { parseEnv } from 'node:util'
+import { type MemberProcess, startMember } from '../../src/processes/index.ts'
+import { builtProgram } from '../members.ts'
+import { CORACLE, shell } from './guide.ts'
+
+export class Machine {
+  readonly root: string
+  readonly #ports: readonly number[]
+  /** The `export` lines so far, which a terminal would remember. */
+  readonly #exports: string[] = []
+  #service: MemberProcess | undefined
+
+  /** @param ports Stand for 2379 to 2381 of `10.0.0.1`, then of `10.0.0.2` and `10.0.0.3`. */
+  constructor(root: string, ports: readonly number[]) {
+    this.root = root
+    this.#ports = ports
+  }
+
+  /** The text with the addresses and paths that stand for those of the guides. */
+  here(text: string): string {
+    return text
+      .replaceAll(/10\.0\.0\.(\d):(\d+)/g, (_, host: string, port: string) => {
+        return `127.0.0.1:${this.#ports[(Number(host) - 1) * 3 + Number(port) - 2379]}`
+      })
+      .replaceAll(/10\.0\.0\.\d/g, '127.0.0.1')
+      .replaceAll(/\/(etc|var\/lib)\//g, `${this.root}$&`)
+  }
+
+  /** Runs a block as it is written, but plays systemd, and leaves out what only root may do. */
+  async run(block: string | undefined): Promise<string> {
+    if (block === undefined) throw new Error('the guide has fewer blocks than its test')
+    const script = this.here(block).replaceAll(/^(useradd|chown) .*/gm, '')
+    this.#exports.push(...(script.match(/^export .*/gm) ?? []))
+    let output = ''
+    for (const part of script.split(/^(systemctl .*)\n/m)) {
+      if (part.startsWith('systemctl')) await this.#systemctl(part)
+      else output += await shell([CORACLE, ...this.#exports, part].join('\n'), this.root)
+    }
+    return output
+  }
+
+  async ready(): Promise<void> {
+    await this.#service?.ready
+  }
+
+  async kill(): Promise<void> {
+    this.#service?.kill('SIGKILL')
+    await this.#service?.exited
+  }
+
+  async #systemctl(command: string): Promise<void> {
+    if (/ (stop|restart) /.test(command)) await this.#service?.[Symbol.asyncDispose]()
+    if (command.includes(' stop ')) return
+    const env = { ...parseEnv(await readFile(join(this.root, 'etc/coracle.env'), 'utf8')) }
+    this.#service = startMember({ program: builtProgram('main'), flags: [], env })
+    if (!command.includes('--no-block')) await this.ready()
+  }
+}

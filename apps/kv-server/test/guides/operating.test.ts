@@ -1,0 +1,138 @@
+/** One cluster lives through the operator's guides, in order. */
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { eventually, isInstalled } from '@coracle/tooling-test-support'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { freePorts } from '../../src/processes/index.ts'
+import { blocksOf, pageOf, shell } from './guide.ts'
+import { Machine } from './machine.ts'
+
+const ALERTS = new URL('../../deploy/alerts.yml', import.meta.url)
+const rules = await readFile(ALERTS, 'utf8')
+const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+const ports = await freePorts(9)
+const machine = (name: string): Machine => new Machine(join(directory, name), ports)
+const [own, a, b, c] = [machine('own'), machine('a'), machine('b'), machine('c')]
+const members = Object.entries({ a, b, c })
+
+afterAll(async () => {
+  await Promise.all([a.kill(), b.kill(), c.kill()])
+  await rm(directory, { recursive: true })
+})
+
+/** Runs a block that is written for `a` on each member, "with its own name and address". */
+async function onEach(block: string | undefined): Promise<void> {
+  await Promise.all(
+    members.map(async ([name, member], place) => {
+      const named = block?.replace(/(?<=name=)a/i, name)
+      await member.run(named?.replaceAll(/(?<=urls=https?:\/\/10\.0\.0\.)1/gi, String(place + 1)))
+      await member.ready()
+    }),
+  )
+}
+
+const copy = (file: string, to: Machine, as = file): Promise<void> =>
+  cp(join(own.root, file), join(to.root, as), { recursive: true })
+
+/** For the commands that a guide has its reader repeat. */
+const repeat = (block: string | undefined): Promise<string> => eventually(() => own.run(block))
+
+const greetingAt = (host: number): Promise<string> =>
+  own.run(`coracle get app/greeting --print-value-only --endpoints=https://10.0.0.${host}:2379`)
+
+describe.runIf(isInstalled('etcdctl') && isInstalled('openssl'))('the guide', () => {
+  const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')
+  const [save, stop, restore] = blocksOf('operate/backup')
+  const [remove, add, startLearner, promote] = blocksOf('operate/replace-member')
+
+  async function addC(): Promise<void> {
+    await repeat(add)
+    await copy('added.txt', c)
+    await c.run(startLearner)
+    await repeat(promote)
+  }
+
+  beforeAll(async () => {
+    await mkdir(own.root)
+    await own.run(certificates)
+    for (const [name, member] of members) await copy(name, member, 'etc/coracle')
+    await onEach(start)
+    await own.run(connect)
+  })
+
+  test('to three machines confines a user to its prefix', async () => {
+    await own.run(addUsers)
+    expect(await own.run(putAsApp)).toBe('OK\n')
+    await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
+  })
+
+  test('to monitoring alerts on metrics that a member has', async () => {
+    const metrics = await (await fetch(own.here('http://10.0.0.1:2381/metrics'))).text()
+    for (const name of rules.match(/\b(etcd|coracle|os)_\w+/g)!)
+      expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
+  })
+
+  test('to disks compacts, and repairs a lost state', async () => {
+    const [usage, makeRoom, repair, compare] = blocksOf('operate/disk')
+    expect(await own.run(usage)).toContain('app/')
+    expect(await own.run(makeRoom)).toContain('compacted revision 2')
+    await a.kill()
+    await a.run('rm /var/lib/coracle/data/state/*')
+    await a.run(repair)
+    expect(await greetingAt(1)).toBe('hello\n')
+    expect(await own.run(compare)).toMatch(/, (\d+)\b.*\n.*, \1\b.*\n.*, \1\b/)
+  })
+
+  test('to upgrades keeps the data', async () => {
+    const [prepare, restart] = blocksOf('operate/upgrade')
+    await own.run(prepare)
+    await c.run(restart)
+    expect(await greetingAt(3)).toBe('hello\n')
+  })
+
+  test('to Kubernetes raises the quota', async () => {
+    const [configure, usage] = blocksOf('operate/kubernetes')
+    await c.run(configure)
+    const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
+    expect(metrics).toContain(`etcd_server_quota_backend_bytes ${8 * 2 ** 30}`)
+    expect(await own.run(`coracle put /registry/pods/a b\n${usage}`)).toContain('/registry/pods/')
+  })
+
+  test('to replacing a member ends with three voters', async () => {
+    await c.kill()
+    await repeat(remove)
+    await addC()
+    expect((await own.run('coracle member list')).match(/, started, .*, false$/gm)).toHaveLength(3)
+  })
+
+  test('to a lost quorum saves a backup, and grows again from the survivor', async () => {
+    await Promise.all([b.kill(), c.kill()])
+    await own.run(save)
+    await a.run(blocksOf('operate/lost-quorum')[0])
+    await own.run('coracle put app/greeting again')
+    await addC()
+    expect(await greetingAt(3)).toBe('again\n')
+  })
+
+  test('to backups brings back the old value at a later revision', async () => {
+    await onEach(stop)
+    for (const [, member] of members) await copy('backup.db', member)
+    await onEach(restore)
+    expect(await greetingAt(2)).toBe('hello\n')
+    expect(await own.run('coracle get any -w fields')).toMatch(/"Revision" : 10{8}\d/)
+  })
+})
+
+test('the guide to monitoring explains every alert', () => {
+  expect(pageOf('operate/monitoring').match(/Coracle[A-Z]\w+/g)).toEqual(rules.match(/Coracle\w+/g))
+})
+
+test.runIf(isInstalled('promtool'))('promtool accepts the rules, and each one fires', async () => {
+  await cp(ALERTS, join(directory, 'alerts.yml'))
+  await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
+  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('10 rules found')
+  expect(await shell('promtool test rules alerts.test.yml', import.meta.dirname)).toContain(
+    'SUCCESS',
+  )
+})
