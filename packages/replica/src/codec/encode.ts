@@ -19,6 +19,11 @@ const OPTIONS: EncodeOptions = {
 }
 /** Few enough for the tokens to die young: keeping all would cost more than the encoding. */
 const TOKENS_PER_CHUNK = 1_024
+/** The names of this realm's classes, by prototype. */
+const BUILT_INS = new Map<unknown, string>(
+  // eslint-disable-next-line no-restricted-globals -- the class, not the clock
+  [Object, Array, Map, Set, Date, Uint8Array, Buffer].map((type) => [type.prototype, type.name]),
+)
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 /**
@@ -173,9 +178,8 @@ class Encoder {
 /** The name of the value's class if that is built in, also in another realm such as Jest's; or ''. */
 function builtInOf(value: object): string {
   const prototype = Object.getPrototypeOf(value) as object | null
-  if (prototype === Object.prototype) return 'Object'
-  if (prototype === Array.prototype) return 'Array'
-  if (prototype === Buffer.prototype) return 'Buffer'
+  const name = BUILT_INS.get(prototype)
+  if (name !== undefined) return name
   const type = prototype?.constructor
   return type?.prototype === prototype && String(type).includes('[native code]') ? type.name : ''
 }
