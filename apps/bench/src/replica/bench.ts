@@ -6,9 +6,10 @@ import { type Load, startTrio, type Trio } from './trio.ts'
 
 const MEMBER = fileURLToPath(new URL('replica-member.js', import.meta.url))
 const PYSYNCOBJ = fileURLToPath(new URL('../pysyncobj-member.py', import.meta.url))
+/** The code that runs once per entry needs some 4,000 entries to be compiled. */
+const WARM_UP_ROUNDS = 3
 const ROUNDS = 3
 
-/** The first also warms up the code for the last, which makes too few calls for that. */
 const LOADS: readonly Load[] = [
   { inFlight: 256, pace: 'together' },
   { inFlight: 256, pace: 'apart' },
@@ -22,12 +23,14 @@ export async function* benchReplica(progress: (what: string) => void): AsyncGene
   await using bare = await startTrio(process.execPath, [MEMBER, 'bare'])
   for (const load of LOADS) {
     const [value = 0, proposals = 0] = await medianRates([replica, bare], load)
-    const theirs = peer.get(load.inFlight)
+    const theirs = peer.get(load)
     const notes = [
       `${Math.round((100 * value) / proposals)} % of propose (${figure(proposals)} /s)`,
     ]
     if (theirs !== undefined)
-      notes.push(`${figure(value / theirs)} times PySyncObj (${figure(theirs)} /s)`)
+      notes.push(
+        `${figure(value / theirs)} times PySyncObj (${figure(theirs)} /s, no fsync or TLS)`,
+      )
     const apart = load.pace === 'apart' ? ', each from its own task' : ''
     yield {
       what: `calls of 256 bytes, ${load.inFlight} in flight${apart}`,
@@ -38,27 +41,27 @@ export async function* benchReplica(progress: (what: string) => void): AsyncGene
   }
 }
 
-/** The rate of the better tuning, by the number of calls in flight; none if it is not installed. */
+/** The rate of the better tuning, for each load that it can make; none if it is not installed. */
 async function pySyncObjRates(
   progress: (what: string) => void,
-): Promise<ReadonlyMap<number, number>> {
-  const best = new Map<number, number>()
+): Promise<ReadonlyMap<Load, number>> {
+  const best = new Map<Load, number>()
   if (spawnSync('python3', ['-c', 'import pysyncobj']).status !== 0) return best
   for (const tuning of ['unbatched', 'batched']) {
     progress(`PySyncObj, ${tuning}`)
     await using trio = await startTrio('python3', [PYSYNCOBJ, tuning])
     for (const load of LOADS.filter(({ pace }) => pace === 'together')) {
       const rates = await medianRates([trio], load)
-      best.set(load.inFlight, Math.max(...rates, best.get(load.inFlight) ?? 0))
+      best.set(load, Math.max(...rates, best.get(load) ?? 0))
     }
   }
   return best
 }
 
-/** The subjects take turns, so that a change of the machine's speed affects all. Round 0 warms up. */
+/** The subjects take turns, so that a change of the machine's speed affects all. */
 async function medianRates(subjects: readonly Trio[], load: Load): Promise<readonly number[]> {
   const runs = subjects.map((subject) => ({ subject, rates: [] as number[] }))
-  for (let round = 0; round <= ROUNDS; round++)
+  for (let round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++)
     for (const { subject, rates } of runs) rates.push(await subject.rate(load))
-  return runs.map(({ rates }) => median(rates.slice(1)))
+  return runs.map(({ rates }) => median(rates.slice(WARM_UP_ROUNDS)))
 }
