@@ -65,8 +65,8 @@ class Encoder {
       else if (at in frame.children) this.#value(frame.children[at])
       else this.#refuse('a hole in an array')
     }
-    this.#flush()
-    return Buffer.concat(this.#chunks)
+    const last = encodeCbor(this.#tokens, OPTIONS)
+    return this.#chunks.length === 0 ? last : Buffer.concat([...this.#chunks, last])
   }
 
   #flush(): void {
