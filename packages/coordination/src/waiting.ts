@@ -8,7 +8,9 @@ export const RETRY_MS = 250
 
 /** Whether the cluster may answer the same request later. */
 export function isTransient(error: unknown): boolean {
-  if (error instanceof ClientError && error.message.endsWith('too many requests')) return true
+  // By text, since a full database and a closed client have the same codes as these.
+  if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
+    return true
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
 }
 
