@@ -15,6 +15,7 @@ import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import { checkArray, checkOptional } from '@coracle/raft-core/checks'
 import { type InProcessClient, inProcessClient } from './embedded/client.ts'
 import { InProcessCarrier } from './embedded/in-process-carrier.ts'
+import { releasedClient } from './embedded/released-client.ts'
 import type { EtcdClient } from './embedded/released-types.ts'
 import { type Gateway, jsonGateway } from './gateway/gateway.ts'
 import { handlerOf } from './grpc/grpc-adapter.ts'
@@ -161,7 +162,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
     const secure = securityOf(options)
     const admitted = { ...secure, ...(options.admit === undefined ? {} : { admit: options.admit }) }
     return {
-      client: inProcessClient(carrier, { environment }),
+      client: releasedClient((how) => inProcessClient(carrier, { ...how, environment })),
       carrier,
       addresses: await start(
         grpcServer({

@@ -12,5 +12,6 @@ export {
   type Stream,
 } from './call/carrier.ts'
 export type { Method } from './call/methods.ts'
+export { MISTAKEN_OPTIONS } from './call/options.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'

@@ -20,6 +20,7 @@ import {
   publish,
   startMember,
 } from './member.ts'
+import { releasedClient } from './released-client.ts'
 
 export interface StartServerOptions extends EmbeddedOptions {
   /**
@@ -90,11 +91,13 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
     )
     steps.unshift(() => member.close())
     await publish(member, 'default')
+    const seats = [{ name: 'in-process', member }]
     let stopped: Promise<void> | undefined
     const close = (): Promise<void> => (stopped ??= stop())
     return {
       ...member.server,
-      ...controls(clients, [{ name: 'in-process', member }], () => Promise.resolve(member)),
+      ...controls(clients, seats, () => Promise.resolve(member)),
+      client: releasedClient((how) => clients.connect(seats, how)),
       close,
       [Symbol.asyncDispose]: close,
     }

@@ -219,7 +219,7 @@ export class Attempts implements Disposable {
     if (connection === null) return this.#waitForReady
     const { remedy } = verdictOf(failure)
     if (remedy === 'login') return this.#login !== null
-    return remedy !== 'none' && this.#options.retry !== false
+    return remedy !== 'none' && (this.#options.retry ?? this.#shared.settings.retry)
   }
 
   async #sleep(delayMs: number): Promise<void> {

@@ -25,6 +25,8 @@ export class Caller implements Shared {
     this.settings = settings
     this.login = settings.user === null ? null : new Login(settings.user, settings.metadata)
     this.ended = this.#end.signal
+    // Otherwise calls that come one at a time would each add and remove the signal's listener.
+    onAbort(this.ended, () => {})
     this.#leaveCarrier = onAbort(carrier.ended, () => this.#end.abort(carrier.ended?.reason))
   }
 

@@ -12,7 +12,7 @@ export interface CallOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined
   /** If false, the call fails as soon as no endpoint can be reached. Default: the client's. */
   readonly waitForReady?: boolean | undefined
-  /** If false, the call fails with the first failure at a member, except for an expired token. Default true. */
+  /** If false, the call fails with the first failure at a member, except for an expired token. Default: the client's. */
   readonly retry?: boolean | undefined
 }
 
@@ -46,6 +46,8 @@ export interface ClientOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined
   /** While no endpoint can be reached, calls keep trying until their timeout. Default true. */
   readonly waitForReady?: boolean | undefined
+  /** After a failure at a member, calls are repeated where that is safe, and watches resume. Default true. */
+  readonly retry?: boolean | undefined
   /** Sees the failures that retries hide. Must not throw. */
   readonly trace?: ((event: ClientEvent) => void) | undefined
 }
@@ -55,6 +57,7 @@ export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
   'timeoutMs',
   'metadata',
   'waitForReady',
+  'retry',
   'trace',
 ]
 
@@ -63,6 +66,7 @@ export interface Settings {
   readonly timeoutMs: number
   readonly metadata: Metadata
   readonly waitForReady: boolean
+  readonly retry: boolean
   readonly trace: (event: ClientEvent) => void
 }
 
@@ -74,6 +78,7 @@ export function resolveClient(options: ClientOptions): Settings {
     timeoutMs,
     metadata: { ...metadata },
     waitForReady,
+    retry: options.retry ?? true,
     trace: callback('trace', trace),
   }
 }
@@ -87,7 +92,7 @@ function userOf(user: User): User {
  * Programs hand their own options on, so a call ignores names that it does not know. These are the
  * exception: other clients have them, and ignoring one would do something else than was meant.
  */
-const MISTAKEN: ReadonlyMap<string, string> = new Map([
+export const MISTAKEN_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['prefix', 'pass { prefix } in place of the key'],
   ['range_end', 'pass { from, to } in place of the key'],
   ['rangeEnd', 'pass { from, to } in place of the key'],
@@ -104,7 +109,8 @@ const MISTAKEN: ReadonlyMap<string, string> = new Map([
 export function checkCallOptions(options: CallOptions): void {
   checkObject('options', options)
   for (const name in options)
-    if (MISTAKEN.has(name)) throw new TypeError(`unknown option ${name}: ${MISTAKEN.get(name)}`)
+    if (MISTAKEN_OPTIONS.has(name))
+      throw new TypeError(`unknown option ${name}: ${MISTAKEN_OPTIONS.get(name)}`)
   const { signal, timeoutMs, metadata, waitForReady } = options
   if (signal && typeof signal.addEventListener !== 'function')
     throw wrongType('signal', 'an AbortSignal', signal)

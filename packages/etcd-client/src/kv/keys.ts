@@ -43,7 +43,7 @@ export function intervalOf(keys: Keys): Interval {
     return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
   }
   // With a misspelt `to`, a deletion would have no end.
-  checkNames('keys', keys, ['from', 'to'])
+  if (keys.to === undefined) checkNames('keys', keys, ['from', 'to'])
   const range_end = keys.to === undefined ? ZERO : Buffer.from(bytesOf('to', keys.to))
   return { key: firstKey(bytesOf('from', keys.from)), range_end }
 }

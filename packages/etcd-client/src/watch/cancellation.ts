@@ -18,5 +18,6 @@ export function cancellationOf(response: WatchResponse, endpoint: string): Clien
   if (compactRevision > 0) return new ClientError(errors.compacted, { endpoint, compactRevision })
   const message = response.cancel_reason || 'etcdserver: watch canceled'
   const known = KNOWN.find((error) => message.endsWith(error.message))
-  return new ClientError(known ?? { code: Code.INVALID_ARGUMENT, message }, { endpoint })
+  const cause = new errors.EtcdError(Code.CANCELLED, message)
+  return new ClientError(known ?? { code: Code.INVALID_ARGUMENT, message }, { endpoint, cause })
 }

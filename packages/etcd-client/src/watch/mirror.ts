@@ -78,6 +78,7 @@ class RangeMirror implements Mirror {
       signal: this.ended,
       timeoutMs: Infinity,
       waitForReady: true,
+      retry: true,
       metadata,
       pageSize,
     })
