@@ -7,8 +7,22 @@ import { type Fault, TARGETS } from '../client/targets.ts'
 
 const ROOT = { name: 'root', password: 'secret' }
 
-function tolerate(error: unknown): void {
+function tolerate(error: unknown): undefined {
   if (!(error instanceof ClientError || error instanceof LockLostError)) throw error
+}
+
+/** The watch shares the connection of a client that takes locks, and is not read. */
+function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
+  return {
+    name: 'a watch has a backlog of 100 MB in values of 1.5 MB',
+    async inject() {
+      const batches = reader.watchBatches('big', { timeoutMs: Infinity })[Symbol.asyncIterator]()
+      await batches.next()
+      const put = () => writer.put('big', Buffer.alloc(1_500_000)).catch(tolerate)
+      for (let written = 0; written < 67;) if (await put()) written += 1
+      return async () => void (await batches.return?.())
+    },
+  }
 }
 
 /** It comes last, since the other faults are injected without a login. */
@@ -49,9 +63,8 @@ test.for(TARGETS)(
       while (!stop.signal.aborted) await lock('a', write).then((span) => spans.push(span), tolerate)
     }
 
-    const working = Promise.all(
-      [1, 2, 3].map(() => work(cluster.connect({ user: ROOT, timeoutMs: 1_500 }))),
-    )
+    const clients = [1, 2, 3].map(() => cluster.connect({ user: ROOT, timeoutMs: 1_500 }))
+    const working = Promise.all(clients.map(work))
     const progress = (when: string): Promise<unknown> => {
       const wanted = spans.length + 4
       return Promise.race([
@@ -63,6 +76,7 @@ test.for(TARGETS)(
       await progress('at first')
       for (const { name, inject } of [
         ...cluster.faults,
+        backlog(cluster.connect(), clients[0]!),
         voidLogins(cluster.connect({ user: ROOT })),
       ]) {
         const heal = await inject()
