@@ -9,7 +9,7 @@ import {
   type Member,
 } from '@coracle/etcd-client'
 import { toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
-import type { StatusResponse } from '@coracle/etcd-protocol/wire'
+import type { ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../text/ids.ts'
 import type { ClusterFacts, MemberFacts, StatusFacts } from './diagnosis.ts'
 
@@ -27,7 +27,20 @@ export interface SurveyedMember extends MemberFacts {
   readonly failure?: string
 }
 
-type Answer = StatusResponse | ClientError
+interface Election {
+  readonly leaderId: string
+  readonly term: number
+  readonly ageMs: number
+}
+
+/** What a member says of itself. */
+interface Report {
+  readonly id: string
+  readonly status: NonNullable<SurveyedMember['status']>
+  readonly elections: readonly Election[]
+}
+
+type Answer = Report | ClientError
 
 /** Clients of a cluster and of its single members, kept so that a repeated survey needs no new logins. */
 export class ClusterClients implements AsyncDisposable {
@@ -66,17 +79,37 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
     ),
   )
   const surveyed = members.map((member) => factsOf(member, answers))
-  return { clusterId: clusterId.toString(16), members: surveyed, alarms: alarmsOf(surveyed) }
+  // A member forgets the elections when it restarts.
+  const [elections = []] = [...answers.values()]
+    .map((answer) => (answer instanceof ClientError ? [] : answer.elections))
+    .sort((a, b) => b.length - a.length)
+  return {
+    clusterId: clusterId.toString(16),
+    members: surveyed,
+    alarms: alarmsOf(surveyed),
+    elections,
+  }
 }
 
 async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
   try {
-    return await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options)
+    return await requestReport(etcd, options)
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     // A member that refuses the user is not down.
     if (error.code === Code.PERMISSION_DENIED || error.code === Code.INVALID_ARGUMENT) throw error
     return error
+  }
+}
+
+/** etcd and earlier releases tell only their status. */
+async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Report> {
+  try {
+    return reportOf(await etcd.raw.call('coracle.Inspection/Report', {}, options))
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.code !== Code.UNIMPLEMENTED) throw error
+    const status = await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options)
+    return { id: hexId(status.header?.member_id), status: statusOf(status), elections: [] }
   }
 }
 
@@ -86,8 +119,8 @@ function factsOf(
 ): SurveyedMember {
   const member = { id: id.toString(16), name, isLearner, clientUrls }
   for (const [endpoint, answer] of answers)
-    if (!(answer instanceof ClientError) && toUnsigned(answer.header?.member_id) === id)
-      return { ...member, endpoint, status: statusOf(answer) }
+    if (!(answer instanceof ClientError) && answer.id === member.id)
+      return { ...member, endpoint, status: answer.status }
   const failures = clientUrls.map((url) => {
     const answer = answers.get(url)
     return answer instanceof ClientError ? answer.message : `another member answers at ${url}`
@@ -95,7 +128,29 @@ function factsOf(
   return { ...member, status: null, failure: failures.join('; ') }
 }
 
-export function statusOf(response: StatusResponse): NonNullable<SurveyedMember['status']> {
+export function reportOf({
+  status,
+  version,
+  fsync_micros,
+  leader_changes,
+}: ReportResponse): Report {
+  const facts = statusOf(status as StatusResponse)
+  return {
+    id: hexId(status?.header?.member_id),
+    status: {
+      ...facts,
+      version: version || facts.version,
+      fsyncMs: toSafeInteger(fsync_micros) / 1_000,
+    },
+    elections: leader_changes.map(({ leader, term, age_ms }) => ({
+      leaderId: hexId(leader),
+      term: toSafeInteger(term),
+      ageMs: toSafeInteger(age_ms),
+    })),
+  }
+}
+
+function statusOf(response: StatusResponse): Report['status'] {
   return {
     leaderId: toUnsigned(response.leader) === 0n ? null : hexId(response.leader),
     term: toSafeInteger(response.raftTerm),

@@ -197,7 +197,10 @@ test(
     await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
     const [first, second] = cluster.members
     const at = `--endpoints=${first!.address}`
-    expect(await outputOf(`${at} status`)).toMatch(/ leader .*The cluster is healthy/s)
+    // A slow write during the start is a finding for up to a minute.
+    await expect
+      .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
+      .toMatch(/ leader .*The cluster is healthy/s)
 
     const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
     const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)

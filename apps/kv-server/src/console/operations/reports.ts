@@ -1,8 +1,7 @@
 /** The members of a Coracle cluster, all asked through one of them. */
 import type { Cluster } from '@coracle/console/api'
-import { toSafeInteger } from '@coracle/etcd-protocol'
-import type { Member, ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
-import { alarmsOf, statusOf, type Survey, type SurveyedMember } from '../../health/survey.ts'
+import type { Member, ReportResponse } from '@coracle/etcd-protocol/wire'
+import { alarmsOf, reportOf, type Survey, type SurveyedMember } from '../../health/survey.ts'
 import { hexId } from '../../text/ids.ts'
 import { failureOf } from '../failure.ts'
 import type { Caller } from './operation.ts'
@@ -23,8 +22,10 @@ export async function reportedSurvey({
         { member_id: ID },
         { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
       )
-      .then(factsOf, (error: unknown) =>
-        failureOf(error).reason === 'unsupported' ? ofEarlierRelease(own) : null,
+      .then(
+        (response) => reportOf(response).status,
+        (error: unknown) =>
+          failureOf(error).reason === 'unsupported' ? ofEarlierRelease(own) : null,
       )
     return { id: hexId(ID), name, isLearner, clientUrls: clientURLs, status }
   }
@@ -33,26 +34,13 @@ export async function reportedSurvey({
     clusterId: hexId(own.status?.header?.cluster_id),
     members,
     alarms: alarmsOf(members),
-    elections: own.leader_changes.map(({ leader, term, age_ms }) => ({
-      leaderId: hexId(leader),
-      term: toSafeInteger(term),
-      ageMs: toSafeInteger(age_ms),
-    })),
-  }
-}
-
-function factsOf({ status, version, fsync_micros }: ReportResponse) {
-  const facts = statusOf(status as StatusResponse)
-  return {
-    ...facts,
-    version: version || facts.version,
-    fsyncMs: toSafeInteger(fsync_micros) / 1_000,
+    elections: reportOf(own).elections,
   }
 }
 
 /** During a rolling upgrade. All that is known of such a member is that it answers. */
 function ofEarlierRelease(own: ReportResponse): SurveyedMember['status'] {
-  const { leaderId, term, revision } = factsOf(own)
+  const { leaderId, term, revision } = reportOf(own).status
   return {
     leaderId,
     term,
