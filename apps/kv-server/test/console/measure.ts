@@ -1,52 +1,76 @@
-/** `pnpm bench:console` prints the figures of the console's manual. */
+/** `pnpm bench:console [statistics] [start] [page]` prints the figures of the console's manual. */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Page } from 'playwright-core'
-import { concurrently, startCluster, type TestMember } from '../members.ts'
+import { concurrently, startCluster, type TestCluster, type TestMember } from '../members.ts'
 import { launchChromium } from '@coracle/tooling-browser'
 
 const VALUE = Buffer.alloc(100)
+const PAIRS = 7
+const WARM_UP_MS = 2_500
+const MEASURED_MS = 3_500
+const PARTS = new Map([
+  ['statistics', measureStatistics],
+  ['start', measureStart],
+  ['page', measurePage],
+])
 
-await measureStatistics()
-await measurePage()
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys()) {
+  const measure = PARTS.get(name)
+  if (measure === undefined) throw new Error(`${name} is none of ${[...PARTS.keys()].join(', ')}`)
+  await measure()
+}
 
-/** Two members at the same time, so that both meet the same disturbances. */
+/** Each sample has new processes, since two of them differ by chance in how their code is compiled. */
 async function measureStatistics(): Promise<void> {
-  await using on = await startCluster({ size: 1 })
-  await using off = await startCluster({ size: 1, flags: ['--enable-console=false'] })
-  const members = [on.members[0]!, off.members[0]!]
-  const rounds = []
-  for (let round = 0; round < 90; round++) {
-    // They take turns in going first.
-    const inTurn = <Each>(pair: Each[]): Each[] => (round % 2 === 0 ? pair : pair.toReversed())
-    rounds.push(inTurn(await Promise.all(inTurn(members).map(microsPerPut))))
+  const costs = []
+  for (let pair = 0; pair < PAIRS; pair++) {
+    const inTurn = <Each>(both: Each[]): Each[] => (pair % 2 === 0 ? both : both.toReversed())
+    const settings = inTurn([true, false])
+    await using first = await startMember(settings[0]!)
+    await using second = await startMember(settings[1]!)
+    const [on, off] = inTurn(await microsPerPut([...first.members, ...second.members]))
+    console.log(`CPU of a put, µs: ${on!.toFixed(1)} with statistics, ${off!.toFixed(1)} without`)
+    costs.push(100 * (on! / off! - 1))
   }
-  const warm = rounds.slice(10)
-  report(
-    'CPU of a put without statistics, µs',
-    warm.map(([, without]) => without!),
-  )
-  const costs = warm.map(([own, without]) => 100 * Math.log(own! / without!))
-  const mean = costs.reduce((a, b) => a + b) / costs.length
-  const standardError = Math.hypot(...costs.map((cost) => cost - mean)) / costs.length
-  console.log(`cost of statistics, %: ${mean.toFixed(1)} ± ${standardError.toFixed(1)}`)
+  const mean = costs.reduce((a, b) => a + b) / PAIRS
+  const error = Math.hypot(...costs.map((cost) => cost - mean)) / Math.sqrt(PAIRS * (PAIRS - 1))
+  console.log(`cost of statistics, %: ${mean.toFixed(1)}, standard error ${error.toFixed(1)}`)
+}
+
+function startMember(hasConsole: boolean): Promise<TestCluster> {
+  return startCluster({ size: 1, flags: [`--enable-console=${hasConsole}`] })
+}
+
+async function measureStart(): Promise<void> {
   const starts: number[][] = [[], []]
   for (let round = 0; round < 10; round++) {
-    await using cluster = await startCluster({
-      size: 1,
-      flags: [`--enable-console=${round % 2 === 0}`],
-    })
+    await using cluster = await startMember(round % 2 === 0)
     starts[round % 2]!.push(1_000 * (await cpuSecondsOf(cluster.members[0]!)))
   }
   report('CPU of a start with the console, ms', starts[0]!)
   report('and without, ms', starts[1]!)
 }
 
-async function microsPerPut(member: TestMember): Promise<number> {
-  const puts = 5_000
-  await using etcd = etcdClient({ endpoints: member.address })
-  const before = await cpuSecondsOf(member)
-  await concurrently(puts, 500, (i) => etcd.put(`/app/${i % 50}/${i}`, VALUE))
-  return (1e6 * ((await cpuSecondsOf(member)) - before)) / puts
+/** The members get the same bursts in turn, so that they meet the same disturbances. */
+async function microsPerPut(members: readonly TestMember[]): Promise<number[]> {
+  const burst = 500
+  const clients = members.map(({ address }) => etcdClient({ endpoints: address }))
+  const putFor = async (ms: number): Promise<number> => {
+    let puts = 0
+    for (const end = performance.now() + ms; performance.now() < end; puts += burst)
+      for (const etcd of clients)
+        await concurrently(burst, burst, (i) => etcd.put(`/app/${i % 50}/${i}`, VALUE))
+    return puts
+  }
+  try {
+    await putFor(WARM_UP_MS)
+    const before = await Promise.all(members.map(cpuSecondsOf))
+    const puts = await putFor(MEASURED_MS)
+    const after = await Promise.all(members.map(cpuSecondsOf))
+    return after.map((seconds, at) => (1e6 * (seconds - before[at]!)) / puts)
+  } finally {
+    await Promise.all(clients.map((etcd) => etcd.close()))
+  }
 }
 
 async function cpuSecondsOf({ address }: TestMember): Promise<number> {
