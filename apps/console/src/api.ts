@@ -20,7 +20,7 @@ export interface Operations {
   /** Starts a backup. The relative URL serves it once, and expires in seconds. */
   backup(request: object): { url: string }
 
-  children(request: { prefix: Key; from: Key }): Children
+  children(request: { prefix: Key; from: Key; range?: KeyRange }): Children
   /** `revision` is 0 for the current one. */
   get(request: { key: Key; revision: number }): Pair | null
   /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
@@ -80,9 +80,17 @@ export interface Change {
   readonly type: 'created' | 'updated' | 'deleted'
 }
 
-export interface Grant {
-  readonly key: Key
-  readonly isPrefix: boolean
+export type Grant = { readonly key: Key } | { readonly prefix: Key } | KeyRange
+
+/** Includes `from` and excludes `to`. A missing bound is open. */
+export interface KeyRange {
+  readonly from?: Key | undefined
+  readonly to?: Key | undefined
+}
+
+export interface ChangesRequest {
+  readonly prefix: Key
+  readonly range?: KeyRange
 }
 
 export interface Cluster {

@@ -1,7 +1,7 @@
 /** Follows the changes below a prefix. The server sends a few batches a second, however many there are. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { Change, ChangeBatch, Key } from '../api.ts'
+import type { Change, ChangeBatch, ChangesRequest, Key, KeyRange } from '../api.ts'
 import { reportChanges } from './query.ts'
 import { post, RequestError } from './request.ts'
 import { login } from './session.ts'
@@ -18,13 +18,13 @@ export const isPaused = signal(false)
 const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
 
-export function useChanges(prefix: Key): void {
+export function useChanges(prefix: Key, range: KeyRange): void {
   const isWanted = !isPaused.value && !isHidden.value
-  useEffect(() => () => (recentChanges.value = []), [prefix, login.value])
+  useEffect(() => () => (recentChanges.value = []), [prefix, range.from, range.to, login.value])
   useEffect(() => {
     const stop = new AbortController()
     const connect = (): void => {
-      follow(prefix, stop.signal).catch((error: unknown) => {
+      follow({ prefix, range }, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
         isLive.value = false
         if (RequestError.of(error).isTemporary) setTimeout(connect, RETRY_MS)
@@ -35,11 +35,11 @@ export function useChanges(prefix: Key): void {
       stop.abort()
       isLive.value = false
     }
-  }, [prefix, isWanted, login.value])
+  }, [prefix, range.from, range.to, isWanted, login.value])
 }
 
-async function follow(prefix: Key, abort: AbortSignal): Promise<never> {
-  const { body } = await post('changes', { prefix }, abort)
+async function follow(request: ChangesRequest, abort: AbortSignal): Promise<never> {
+  const { body } = await post('changes', request, abort)
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   isLive.value = true
   // Anything may have changed before the watch began.

@@ -1,3 +1,5 @@
+import type { KeyRange } from '../api.ts'
+
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 2 })
@@ -26,4 +28,8 @@ export function duration(ms: number): string {
 
 export function ago(ms: number): string {
   return ms < 10_000 ? 'just now' : `${duration(ms)} ago`
+}
+
+export function keyRange({ from = '', to }: KeyRange): string {
+  return to === undefined ? `from ${from} on` : `from ${from} to before ${to}`
 }

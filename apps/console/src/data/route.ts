@@ -1,10 +1,14 @@
 /** The address of each view. It is in the fragment, so that no key name ends up in the log of a proxy. */
 import { signal } from '@preact/signals'
+import type { KeyRange } from '../api.ts'
 
 export const VIEWS = ['cluster', 'keys', 'leases', 'locks', 'usage', 'activity'] as const
 export type View = (typeof VIEWS)[number]
 type Parameters = Partial<
-  Record<'search' | 'prefix' | 'key' | 'tab' | 'revision' | 'id' | 'offset', string | undefined>
+  Record<
+    'search' | 'from' | 'to' | 'prefix' | 'key' | 'tab' | 'revision' | 'id' | 'offset',
+    string | undefined
+  >
 >
 
 export const route = signal(parse())
@@ -18,11 +22,17 @@ export function hrefOf(view: View, parameters: Parameters = {}): string {
   return `#/${view}${query && `?${query}`}`
 }
 
+/** What the tree is limited to, for a role whose range is not a prefix. */
+export function shownRange(): KeyRange {
+  const { from, to } = route.value
+  return { from, to }
+}
+
 /** The address of a key or a prefix. The search stays if it includes them. */
 export function keysHref(parameters: Parameters): string {
   const { search = '' } = route.value
   const isWithin = (parameters.key ?? parameters.prefix)?.startsWith(search)
-  return hrefOf('keys', { search: isWithin ? search : '', ...parameters })
+  return hrefOf('keys', { ...shownRange(), search: isWithin ? search : '', ...parameters })
 }
 
 function parse(): Parameters & { readonly view: View } {

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Key } from '../api.ts'
 import { isLive, isPaused, useChanges } from '../data/changes.ts'
-import { hrefOf, route } from '../data/route.ts'
+import { hrefOf, route, shownRange } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Heading } from '../parts/layout.tsx'
@@ -14,7 +14,7 @@ const TYPING_PAUSE_MS = 150
 
 export function KeysView() {
   const { search = '', key, prefix = key?.replace(/[^/]*$/, '') ?? search } = route.value
-  useChanges(search)
+  useChanges(search, shownRange())
   return (
     <>
       <Heading title="Keys" about="Values, their history, and changes as they happen">
@@ -45,7 +45,7 @@ function Search({ search }: { search: Key }) {
   useEffect(() => {
     if (typed === search) return undefined
     const timer = setTimeout(
-      () => location.replace(hrefOf('keys', { search: typed })),
+      () => location.replace(hrefOf('keys', { ...shownRange(), search: typed })),
       TYPING_PAUSE_MS,
     )
     return () => clearTimeout(timer)

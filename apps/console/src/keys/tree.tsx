@@ -1,27 +1,31 @@
 /** The keys by `/`. Each open prefix loads one page of its children, and nothing below them. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Key } from '../api.ts'
-import { number } from '../data/format.ts'
+import { keyRange, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
-import { hrefOf, keysHref, route } from '../data/route.ts'
+import { hrefOf, keysHref, route, shownRange } from '../data/route.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Empty, Grants, Loaded } from '../parts/states.tsx'
 
 export function Tree({ search }: { search: Key }) {
+  const range = shownRange()
   return (
     <nav class="tree" aria-label="Keys" onKeyDown={navigate}>
+      {(range.from || range.to) && (
+        <a href={hrefOf('keys')} class="muted" title="Show all keys">
+          <span class="key">Only {keyRange(range)}</span>
+        </a>
+      )}
       <Level key={search} prefix={search} from={search} isTop />
     </nav>
   )
 }
 
 function Level({ prefix, from, isTop = false }: { prefix: Key; from: Key; isTop?: boolean }) {
-  const query = useQuery('children', { prefix, from }, { below: prefix })
+  const query = useQuery('children', { prefix, from, range: shownRange() }, { below: prefix })
   const [showsMore, setShowsMore] = useState(false)
   const labelOf = (key: Key): string => key.slice(prefix.lastIndexOf('/') + 1) || key
-  const grants = (
-    <Grants hrefOf={({ key, isPrefix }) => hrefOf('keys', isPrefix ? { search: key } : { key })} />
-  )
+  const grants = <Grants hrefOfPrefix={(search) => hrefOf('keys', { search })} />
   return (
     <Loaded query={query} denied={grants}>
       {({ children, next }) => (

@@ -1,7 +1,9 @@
 /** What is shown in place of data: loading, empty, denied, failed. */
 import type { ComponentChildren } from 'preact'
-import type { Grant } from '../api.ts'
+import type { Grant, Key } from '../api.ts'
+import { keyRange } from '../data/format.ts'
 import { type Query, useQuery } from '../data/query.ts'
+import { hrefOf } from '../data/route.ts'
 import { login } from '../data/session.ts'
 import { Icon, type IconName } from './icon.tsx'
 import type { Parent } from './layout.tsx'
@@ -66,16 +68,24 @@ export function Loaded<Data>({
 }
 
 /** Links to what the user may read. */
-export function Grants({ hrefOf }: { hrefOf: (grant: Grant) => string }) {
+export function Grants({ hrefOfPrefix }: { hrefOfPrefix: (prefix: Key) => string }) {
   const { data = [] } = useQuery('grants', { user: login.value?.user ?? null })
   return (
     <>
       <p>Your roles do not include all of these keys. {data.length > 0 && 'You may read:'}</p>
       {data.map((grant) => (
-        <a class="button key" href={hrefOf(grant)}>
-          {grant.key}
+        <a
+          class="button key"
+          href={'prefix' in grant ? hrefOfPrefix(grant.prefix) : hrefOf('keys', grant)}
+        >
+          {labelOf(grant)}
         </a>
       ))}
     </>
   )
+}
+
+function labelOf(grant: Grant): string {
+  if ('key' in grant) return grant.key
+  return 'prefix' in grant ? grant.prefix : keyRange(grant)
 }

@@ -15,13 +15,7 @@ export function UsageView() {
   const { prefix = '' } = route.value
   const [mayReadValues, setMayReadValues] = useState(false)
   const [measure, setMeasure] = useState<Measure>('Bytes')
-  const grants = (
-    <Grants
-      hrefOf={({ key, isPrefix }) =>
-        isPrefix ? hrefOf('usage', { prefix: key }) : hrefOf('keys', { key })
-      }
-    />
-  )
+  const grants = <Grants hrefOfPrefix={(granted) => hrefOf('usage', { prefix: granted })} />
   const unsupported = (
     <Empty icon="usage" title="etcd does not tell sizes">
       <p>They can be counted by reading every value, which puts load on a large cluster.</p>

@@ -1,9 +1,11 @@
 /** Streams the changes below a prefix to the page, in a few small batches a second however many there are. */
-import type { Change, ChangeBatch, Key } from '@coracle/console/api'
+import type { Change, ChangeBatch, ChangesRequest } from '@coracle/console/api'
 import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
+import { ConsoleError } from './failure.ts'
 import type { Response } from './http.ts'
+import { intersect } from './key-range.ts'
 import { keyOfText, textOfKey } from './key-text.ts'
 import type { Caller } from './operations/operation.ts'
 
@@ -12,12 +14,14 @@ const BATCH_CHANGES = 50
 
 /** Ends with the watch. It is not resumed, so that a member that shuts down need not wait for it. */
 export async function streamChanges(
-  prefix: Key,
+  { prefix, range }: ChangesRequest,
   { etcd, options }: Caller,
   response: Response,
 ): Promise<void> {
+  const keys = intersect(keyOfText(prefix), range)
+  if (keys === null) throw new ConsoleError('invalid', 'the prefix is outside the range')
   using watch = await etcd.raw.open('etcdserverpb.Watch/Watch', options)
-  watch.send({ create_request: { ...intervalOf({ prefix: keyOfText(prefix) }), fragment: true } })
+  watch.send({ create_request: { ...intervalOf(keys), fragment: true } })
   const created = await watch.next()
   if (created?.canceled)
     throw new ClientError({ code: Code.UNKNOWN, message: created.cancel_reason })

@@ -1,6 +1,6 @@
 /** Serves the page and its operations, in a member or in `coracle console`. */
 import { setMaxListeners } from 'node:events'
-import type { Operation } from '@coracle/console/api'
+import type { ChangesRequest, Operation } from '@coracle/console/api'
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { ClusterClients } from '../health/survey.ts'
 import { readBody } from '../peers/protocol.ts'
@@ -70,8 +70,7 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
       throw new ConsoleError('denied', 'only the page of the console may ask')
     const caller = { etcd, options: optionsOf(request, response) }
     const body = await readJson(request, 2 * maxRequestBytes + ENVELOPE_BYTES)
-    if (name === 'changes')
-      return streamChanges((body as { prefix: string }).prefix, caller, response)
+    if (name === 'changes') return streamChanges(body as ChangesRequest, caller, response)
     if (!Object.hasOwn(handlers, name))
       throw new ConsoleError('invalid', 'unknown operation: reload the page')
     const result = await handlers[name as Operation](body as never, caller)

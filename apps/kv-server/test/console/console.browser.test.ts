@@ -62,9 +62,8 @@ async function confirm(page: Page, name: string): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' })
 }
 
-describe.each(isInstalled('etcd') ? ['a member', 'etcd'] : ['a member'])(
-  'the console of %s',
-  (target) => {
+for (const target of ['a member', 'etcd'])
+  describe.runIf(target !== 'etcd' || isInstalled('etcd'))(`the console of ${target}`, () => {
     let url: string
     let etcd: EtcdClient
     beforeAll(async () => {
@@ -193,7 +192,7 @@ describe.each(isInstalled('etcd') ? ['a member', 'etcd'] : ['a member'])(
       await sees(page, target === 'etcd' ? 'keeps no statistics' : '/registry/events/production/')
     })
 
-    test('a user with one prefix is led to it, and sees nothing else', async () => {
+    test('a user with a prefix and a range is led to them, and sees nothing else', async () => {
       await etcd.put('/ann/mine', 'hers')
       await etcd.put('/secret', 'hidden')
       for (const name of ['root', 'ann']) {
@@ -202,6 +201,11 @@ describe.each(isInstalled('etcd') ? ['a member', 'etcd'] : ['a member'])(
         await etcd.users.grantRole({ user: name, role: name })
       }
       await etcd.roles.grantPermission('ann', { keys: { prefix: '/ann/' }, access: 'read' })
+      for (const name of ['a', 'b', 'c', 'm']) await etcd.put(`/shard/${name}`, `shard ${name}`)
+      await etcd.roles.grantPermission('ann', {
+        keys: { from: '/shard/b', to: '/shard/m' },
+        access: 'read',
+      })
       await etcd.auth.enable()
       onTestFinished(async () => {
         const { token } = await etcd.raw.call('etcdserverpb.Auth/Authenticate', {
@@ -227,9 +231,13 @@ describe.each(isInstalled('etcd') ? ['a member', 'etcd'] : ['a member'])(
       await press(page, 'Cancel')
       await page.goto(`${url}#/keys?key=/secret`)
       await sees(page, 'Your roles do not include these keys')
+      await follow(page, 'from /shard/b to before /shard/m')
+      await follow(page, 'c')
+      await sees(page, 'shard c')
+      await sees(page, /^Live$/)
+      expect(await page.locator('.tree .leaf').allInnerTexts()).toEqual(['b', 'c'])
     })
-  },
-)
+  })
 
 test('the keyboard alone finds a key', async () => {
   await using etcd = connect()

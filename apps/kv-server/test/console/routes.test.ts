@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
-import type { Operation, RequestOf, ResponseOf } from '@coracle/console/api'
+import type { KeyRange, Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
@@ -108,6 +108,67 @@ test('the pages of a prefix have every child once, with its count', async () => 
   expect(found).toEqual(wanted)
 })
 
+test('a range limits the children and their counts', async () => {
+  await concurrently(150, 50, (i) => etcd.put(`r/a/${100 + i}`, ''))
+  await etcd.put('r/b', '')
+  const within = async (range: KeyRange) =>
+    (await ask('children', { prefix: 'r/', from: 'r/', range })).children
+  expect(await within({ from: 'r/a/110', to: 'r/a/230' })).toEqual([{ key: 'r/a/', count: 120 }])
+  expect(await within({ from: 'r/a/249' })).toEqual([
+    { key: 'r/a/', count: 1 },
+    { key: 'r/b', count: null },
+  ])
+  expect(await within({ from: 's' })).toEqual([])
+})
+
+test('no operation tells or changes more than the roles of its user allow', async () => {
+  await using own = await startCluster({ size: 1, flags: ['--bcrypt-cost=4'] })
+  const { address } = own.members[0]!
+  await using admin = etcdClient({ endpoints: address, timeoutMs: 30_000 })
+  const lease = await admin.leases.grant(600)
+  const { revision } = await admin.put('secret', 'v', { lease })
+  const member = (await admin.members.list()).members[0]!.id.toString(16)
+  for (const name of ['root', 'ann']) {
+    await admin.users.add({ name, password: name })
+    await admin.roles.add(name)
+    await admin.users.grantRole({ user: name, role: name })
+  }
+  // The key `s` is not the prefix `s`.
+  await admin.roles.grantPermission('ann', { keys: 's', access: 'read' })
+  await admin.auth.enable()
+  const base = `http://${address}/console/`
+  const { token } = await ask('signIn', { user: 'ann', password: 'ann' }, base)
+  const key = { key: 'secret', value: '', revision, modRevision: revision }
+  const prefix = { prefix: 's', from: 's', revision, mayReadValues: true }
+  const requests: Record<Exclude<Operation, 'signIn' | 'cluster'> | 'changes', object> = {
+    get: key,
+    put: key,
+    delete: key,
+    history: key,
+    children: prefix,
+    changes: prefix,
+    usage: prefix,
+    deletions: prefix,
+    previewDelete: prefix,
+    deletePrefix: prefix,
+    previewRestore: prefix,
+    restore: prefix,
+    leases: { offset: 0 },
+    lease: { id: lease.id.toString(16) },
+    locks: {},
+    grants: { user: 'root' },
+    activity: {},
+    backup: {},
+    moveLeader: { id: member },
+    disarm: { memberId: member, type: 'NOSPACE' },
+  }
+  for (const [name, request] of Object.entries(requests))
+    for (const headers of [{}, { 'x-etcd-token': token }])
+      expect.soft((await post(`${base}api/${name}`, request, headers)).status, name).toBe(403)
+  expect((await post(`${base}api/cluster`, {})).status).toBe(403)
+  expect((await post(`${base}api/cluster`, {}, { 'x-etcd-token': token })).status).toBe(200)
+})
+
 test('a prefix is deleted only as it was shown, and putting it back overwrites nothing', async () => {
   await etcd.put('d/1', 'old')
   const shown = await ask('previewDelete', { prefix: 'd/' })
@@ -184,6 +245,19 @@ test('coracle console connects with a client certificate, and answers only at it
   for (const path of ['/', `/${'0'.repeat(32)}/`])
     expect((await fetch(new URL(path, local.url))).status).toBe(403)
   expect(await statusAsOtherHost(local.url)).toBe(421)
+})
+
+test('coracle status knows what the page knows of elections, disks and versions', async () => {
+  for (let moves = 0; moves < 5; moves++) {
+    const { members, leaderId } = await ask('cluster', {})
+    await ask('moveLeader', { id: members.find(({ id }) => id !== leaderId)!.id })
+  }
+  await etcd.put('settled', '')
+  const args = ['status', '--write-out=json', `--endpoints=${cluster.members[0]!.address}`]
+  const { stdout } = await promisify(execFile)(process.execPath, [builtProgram('main'), ...args])
+  expect(stdout).toMatch(/has elected a leader \d+ times/)
+  expect(stdout).toMatch(/"fsyncMs":[\d.]*[1-9]/)
+  expect(stdout).toContain(`"version":"${(await ask('cluster', {})).members[0]?.status?.version}"`)
 })
 
 test('a member without a quorum says so, and still shows its keys', async () => {

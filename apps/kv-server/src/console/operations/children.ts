@@ -4,6 +4,7 @@
  */
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
+import { intersect } from '../key-range.ts'
 import { childOf, keyOfText, textOfKey } from '../key-text.ts'
 import type { Caller } from './operation.ts'
 
@@ -16,13 +17,14 @@ export async function children(
   { etcd, options }: Caller,
 ): Promise<Children> {
   const prefix = keyOfText(request.prefix)
-  const to = intervalOf({ prefix }).range_end
   const local = { ...options, serializable: true }
   const deadline = performance.now() + PAGE_MS
   const found: { key: string; count: number | null }[] = []
   let from: Uint8Array = keyOfText(request.from)
   for (let limit = PAGE_CHILDREN; ;) {
-    const { pairs, count } = await etcd.range({ from, to }, { ...local, keysOnly: true, limit })
+    const rest = intersect(prefix, request.range, from)
+    if (rest === null) return { children: found, next: null }
+    const { pairs, count } = await etcd.range(rest, { ...local, keysOnly: true, limit })
     const known = found.length
     for (const { key } of pairs) {
       const { name, isPrefix } = childOf(prefix, key)
@@ -37,8 +39,9 @@ export async function children(
     let left = count - pairs.length
     const last = found.at(-1)
     // The limit may have cut the last prefix short.
-    if (left > 0 && last?.count) {
-      const whole = await etcd.range({ prefix: keyOfText(last.key) }, { ...local, countOnly: true })
+    const ofLast = last && intersect(keyOfText(last.key), request.range)
+    if (left > 0 && ofLast && last.count) {
+      const whole = await etcd.range(ofLast, { ...local, countOnly: true })
       left -= whole.count - last.count
       last.count = whole.count
     }

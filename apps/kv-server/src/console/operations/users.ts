@@ -24,12 +24,10 @@ export function userOperations(ownUser: string | undefined): Handlers<'signIn' |
   }
 }
 
-/** The page has no view for a range that is not a prefix, so that is represented by its first key. */
 function grantsOf({ keys, access }: Permission): Grant[] {
+  const text = (key: string | Uint8Array): string => textOfKey(Buffer.from(key))
   if (access === 'write') return []
-  if (typeof keys === 'string' || keys instanceof Uint8Array)
-    return [{ key: textOfKey(Buffer.from(keys)), isPrefix: false }]
-  return [
-    { key: textOfKey(Buffer.from('prefix' in keys ? keys.prefix : keys.from)), isPrefix: true },
-  ]
+  if (typeof keys === 'string' || keys instanceof Uint8Array) return [{ key: text(keys) }]
+  if ('prefix' in keys) return [{ prefix: text(keys.prefix) }]
+  return [{ from: text(keys.from), to: keys.to && text(keys.to) }]
 }

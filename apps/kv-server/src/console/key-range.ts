@@ -1,0 +1,21 @@
+import type { KeyRange } from '@coracle/console/api'
+import { intervalOf } from '@coracle/etcd-client'
+import { keyOfText } from './key-text.ts'
+
+/** As the end of a range, this means that it has none. */
+const NO_END = Buffer.of(0)
+
+/** The keys of `range` that have the prefix and are not before `start`. Null if there can be none. */
+export function intersect(
+  prefix: Uint8Array,
+  range: KeyRange = {},
+  start: Uint8Array = prefix,
+): { readonly from: Uint8Array; readonly to: Uint8Array } | null {
+  const first = keyOfText(range.from ?? '')
+  const from = first.compare(start) > 0 ? first : start
+  const [to] = [intervalOf({ prefix }).range_end, range.to ? keyOfText(range.to) : NO_END]
+    .filter((end) => !NO_END.equals(end))
+    .sort((a, b) => Buffer.compare(a, b))
+  if (to === undefined) return { from, to: NO_END }
+  return Buffer.compare(from, to) < 0 ? { from, to } : null
+}
