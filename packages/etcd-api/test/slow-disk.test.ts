@@ -68,7 +68,7 @@ async function call<Method extends 'DeleteRange' | 'Put' | 'Range' | 'Txn'>(
 ) {
   const path = `etcdserverpb.KV/${method}` as const
   const { requests, responses } = codecsOf(path)
-  return responses.decode(await harness.client.bytes(`/${path}`, requests.encode(request as never)))
+  return responses.decode(await harness.client.bytes(`/${path}`, requests.encode(request)))
 }
 
 const interval = (from: string, to: string) => ({ key: text(from), range_end: text(to) })
