@@ -45,7 +45,6 @@ export {
   type Cancellable,
   finish,
   type IoTask,
-  mapped,
   type MaybePromise,
   type Task,
   type Wait,
