@@ -27,3 +27,6 @@ export function ioFailed(location: string, cause: unknown, file?: string): Stora
   const message = `cannot be read or written: ${String(cause)}${file === undefined ? '' : ` (${file})`}`
   return new StorageError('IO_FAILED', message, { location, cause })
 }
+
+/** Receives a failure of work that no call waits for. After a fatal one, every write fails. */
+export type OnError = (error: StorageError, details: { readonly isFatal: boolean }) => void

@@ -1,12 +1,14 @@
-import type { Closable, Storage, StorageError } from '@coracle/raft-core'
+import type { Closable, Storage } from '@coracle/raft-core'
 import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { SYSTEM_CALLS } from './disk.ts'
+import type { OnError } from './errors.ts'
 import { FileStorage as AnyFileStorage } from './file-storage.ts'
 import type { WaitForSpace } from './full-disk.ts'
 import { SEGMENT_SIZES } from './write-ahead-log.ts'
 
 export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { isFileStorage } from './directory.ts'
+export type { OnError } from './errors.ts'
 export { syncDirectory } from './files.ts'
 export type { WaitForSpace } from './full-disk.ts'
 export { isDirectoryInUse } from './lock.ts'
@@ -39,7 +41,7 @@ export interface FileStorageOptions {
    */
   readonly waitForSpace?: WaitForSpace | undefined
   /** Receives the failures of background work, which no call waits for. Default: `process.emitWarning`. */
-  readonly onError?: ((error: StorageError) => void) | undefined
+  readonly onError?: OnError | undefined
 }
 
 export interface FileStorage extends Storage {

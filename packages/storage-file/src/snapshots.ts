@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
 import { checkBytes } from '@coracle/raft-core/checks'
-import { attempt, corruption } from './errors.ts'
+import { attempt, corruption, type OnError } from './errors.ts'
 import { BackgroundSync, readFully, syncDirectory, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 
@@ -17,7 +17,7 @@ export interface SnapshotParts {
   readonly location: string
   readonly manifest: Manifest
   readonly fsync: boolean
-  readonly onError: (error: StorageError) => void
+  readonly onError: OnError
 }
 
 /**
@@ -106,7 +106,7 @@ export class SnapshotFiles {
     const chunks = { [Symbol.asyncIterator]: () => this.#chunks(snapshot, release) }
     // If this fails, the next start removes the file.
     this.#dropped.register(chunks, () => {
-      release().catch(this.#parts.onError)
+      release().catch((error: StorageError) => this.#parts.onError(error, { isFatal: false }))
     })
     return { meta, bytes, chunks }
   }

@@ -3,7 +3,7 @@ import { type FileHandle, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
-import { attempt, corruption, ioFailed } from './errors.ts'
+import { attempt, corruption, ioFailed, type OnError } from './errors.ts'
 import { readFully, syncDirectory, syncFile } from './files.ts'
 import {
   hasAmpleSpace,
@@ -64,8 +64,7 @@ export interface LogParts {
   readonly fsync: boolean
   readonly sizes: SegmentSizes
   readonly waitForSpace?: WaitForSpace | undefined
-  /** Receives the failures of work that has no caller. */
-  readonly onError: (error: StorageError) => void
+  readonly onError: OnError
   /** The state after all records so far. */
   readonly checkpoint: () => Checkpoint
 }
@@ -188,7 +187,7 @@ export class WriteAheadLog {
     const lastRecord = this.#lastRecord
     // The records are durable even if this fails.
     if (this.#failure === null && manifest.content.lastRecord < lastRecord)
-      await manifest.update({ lastRecord }).catch(this.#parts.onError)
+      await manifest.update({ lastRecord }).catch((error: StorageError) => this.#report(error))
     await this.#closeFiles()
   }
 
@@ -240,8 +239,12 @@ export class WriteAheadLog {
       if (cause instanceof RaftError && cause.code === 'STOPPED') return
       const error = ioFailed(this.#parts.location, cause)
       if (!isShortage(error)) this.#failure ??= error
-      this.#parts.onError(error)
+      this.#report(error)
     })
+  }
+
+  #report(error: StorageError): void {
+    this.#parts.onError(error, { isFatal: this.#failure !== null })
   }
 
   async #writeToNext(record: LogRecord): Promise<Place> {
@@ -302,7 +305,7 @@ export class WriteAheadLog {
     for (const { file } of released)
       if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE)
         this.#free.push(file)
-      else this.#remove(file).catch(this.#parts.onError)
+      else this.#remove(file).catch((error: StorageError) => this.#report(error))
   }
 
   /** Replaces the list of segments in the manifest. */

@@ -1,8 +1,8 @@
 /** On a file system where the fsync of a file says nothing about any name, not even its own. */
 import { fstatSync, fsync, linkSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { StorageError } from '@coracle/raft-core'
 import { expect, test, vi } from 'vitest'
+import type { OnError } from '../src/errors.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
 vi.mock('node:fs', async (original) => ({ ...(await original<object>()), fsync: vi.fn() }))
@@ -54,7 +54,7 @@ class StrictDisk {
 /** Appends up to `ENTRIES`, and calls `onDurable` for each entry that is acknowledged. */
 async function fill(
   { location }: StrictDisk,
-  { onDurable = (_index: number): void => {}, onError = (_error: StorageError): void => {} } = {},
+  { onDurable = (_index: number): void => {}, onError = (() => {}) as OnError } = {},
 ): Promise<void> {
   await using storage = smallStorage(location, { fsync: true, onError })
   const { lastIndex } = await storage.load()
@@ -88,7 +88,8 @@ test('a power loss loses nothing, whichever fsync a kill has prevented before', 
 
 test('one failed fsync ends all writing; in the background, it is reported with its file', async () => {
   const reported = new Set<string | undefined>()
-  const onError = ({ message }: Error) => void reported.add(/\((.*)\)$/.exec(message)?.[1])
+  const onError: OnError = ({ message }, { isFatal }) =>
+    isFatal && reported.add(/\((.*)\)$/.exec(message)?.[1])
   for (const failing of await everySync()) {
     const disk = new StrictDisk(`failing-${failing}`)
     disk.fails = (nth) => nth === failing

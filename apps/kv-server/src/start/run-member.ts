@@ -116,8 +116,8 @@ async function runUntil(
   const space = diskSpace(config.dataDir, log, stop)
   const state = stateOf(config, { waitForSpace: space, onFault })
   // The log's own writes stop the node if they fail. These are of its work in the background.
-  const onError = (error: Error): void =>
-    state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal: false })
+  const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
+    state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
   const storage = await storageOf(config, { waitForSpace: space, onError })
   const transport = await transportOf(config, {
     log,
