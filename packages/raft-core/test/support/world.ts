@@ -108,14 +108,21 @@ export class TestStorage implements Storage {
     return { meta, bytes: bytes.length, chunks: this.#chunksOf(bytes) }
   }
 
-  async *#chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  /** A reader counts before its first chunk, as one that pins files does. */
+  #chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+    const chunks = [bytes.slice(0, 3), bytes.slice(3)]
+    let isOpen = true
     this.reading += 1
-    try {
-      yield bytes.slice(0, 3)
-      yield bytes.slice(3)
-    } finally {
-      this.reading -= 1
+    const end = async (): Promise<IteratorResult<Uint8Array>> => {
+      if (isOpen) this.reading -= 1
+      isOpen = false
+      return { done: true, value: undefined }
     }
+    const next = async (): Promise<IteratorResult<Uint8Array>> => {
+      const value = isOpen ? chunks.shift() : undefined
+      return value === undefined ? await end() : { done: false, value }
+    }
+    return { [Symbol.asyncIterator]: () => ({ next, return: end }) }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {}

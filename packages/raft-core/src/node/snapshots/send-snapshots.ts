@@ -28,6 +28,9 @@ interface Sending extends Counter {
   isOver: boolean
 }
 
+const REPLACED = 'the announced snapshot was replaced by a newer one'
+const ENDED = 'the transfer ended while the snapshot was being opened'
+
 const UNREAD: Sending['source'] = { hasFailed: () => false, close: () => {} }
 
 /** Sends the stored snapshot to followers that need compacted entries (Fig. 13). */
@@ -140,10 +143,12 @@ export class SnapshotSender {
       sending.source = { ...UNREAD, hasFailed: () => true }
       throw error
     })
-    if (snapshot === null || !isSame(snapshot.meta.position, sending.position))
-      throw new Error('the announced snapshot was replaced by a newer one')
-    if (sending.isOver) throw new Error('the transfer ended while the snapshot was being opened')
+    if (snapshot === null) throw new Error(REPLACED)
     const source = watchFailure(snapshot.chunks, this.#signal)
+    if (sending.isOver || !isSame(snapshot.meta.position, sending.position)) {
+      source.close()
+      throw new Error(sending.isOver ? ENDED : REPLACED)
+    }
     sending.source = source
     sending.totalBytes = snapshot.bytes
     return source.chunks

@@ -143,7 +143,9 @@ export function watchFailure(
   signal: AbortSignal,
 ): WatchedStream {
   let failed = false
+  let isTaken = false
   async function* watched(): AsyncGenerator<Uint8Array> {
+    isTaken = true
     const iterator = source[Symbol.asyncIterator]()
     try {
       for (;;) {
@@ -155,8 +157,7 @@ export function watchFailure(
       failed = true
       throw error
     } finally {
-      // Not awaited, since the source may hang.
-      iterator.return?.().catch(() => {})
+      release(iterator)
     }
   }
   const chunks = watched()
@@ -164,9 +165,17 @@ export function watchFailure(
     chunks,
     hasFailed: () => failed,
     close: () => {
-      chunks.return(undefined).catch(() => {})
+      release(chunks)
+      // A generator that has not started skips its `finally`.
+      if (!isTaken) release(source[Symbol.asyncIterator]())
+      isTaken = true
     },
   }
+}
+
+/** Not awaited, since the source may hang. */
+function release(iterator: AsyncIterator<Uint8Array>): void {
+  iterator.return?.().catch(() => {})
 }
 
 /**
