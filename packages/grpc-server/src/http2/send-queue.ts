@@ -145,8 +145,9 @@ class QueuedMessage {
   #next(): void {
     this.#from = 0
     this.#at += 1
-    if (this.#at < this.#parts.length) return
-    this.#parts = []
+    // A long message gets its next chunk before the last one is sent, so its list is never used up.
+    if (2 * this.#at < this.#parts.length) return
+    this.#parts.splice(0, this.#at)
     this.#at = 0
   }
 }

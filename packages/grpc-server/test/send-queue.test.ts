@@ -1,0 +1,28 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, test } from 'vitest'
+import { SendQueue } from '../src/http2/send-queue.ts'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
+
+test('a long message does not keep the chunks that were sent', async () => {
+  const chunks: WeakRef<Uint8Array>[] = []
+  const next = (): IteratorResult<Uint8Array> => {
+    const value = new Uint8Array(1_000)
+    chunks.push(new WeakRef(value))
+    return { value }
+  }
+  const queue = new SendQueue()
+  queue.push({ byteLength: 100_000, pieces: () => ({ next }) }, undefined)
+  // No frame ends where a chunk does.
+  while (chunks.length < 90) {
+    await queue.prepare(300)
+    queue.take(300, { byte() {}, uint32() {}, bytes() {} })
+  }
+  await setImmediate()
+  collectGarbage()
+  expect(chunks.filter((chunk) => chunk.deref() !== undefined).length).toBeLessThan(5)
+  expect(queue.bytes).toBeGreaterThan(0)
+})
