@@ -5,12 +5,13 @@ import type { Call } from '../call/call.ts'
 /** Fetches the short lists of a result. Long ones stay pinned, and are fetched while they are sent. */
 export function withPairs<Result extends OperationResult>(
   result: Result,
-  call: Call,
+  call: Pick<Call, 'onceOver'>,
 ): MaybePromise<Result> {
   const lists = deferredOf(result)
   if (lists.length === 0) return result
-  for (const pairs of lists) call.onceOver(pairs.pin())
-  return fetchShort(lists).then(
+  const long = lists.filter(({ isShort }) => !isShort)
+  if (long.length > 0) call.onceOver(pinAll(long))
+  return fetchAll(lists.filter(({ isShort }) => isShort)).then(
     () => result,
     (cause: unknown) => {
       // Not Unavailable, after which clients repeat a call.
@@ -31,6 +32,19 @@ function deferredOf(result: OperationResult, lists: PlannedPairs[] = []): Planne
   return lists
 }
 
-async function fetchShort(lists: readonly PlannedPairs[]): Promise<void> {
-  for (const pairs of lists) if (pairs.isShort) await pairs.fetchAll()
+/** Their pins end here, because the call may last for days, as that of a lock does. */
+async function fetchAll(lists: readonly PlannedPairs[]): Promise<void> {
+  const unpin = pinAll(lists)
+  try {
+    for (const pairs of lists) await pairs.fetchAll()
+  } finally {
+    unpin()
+  }
+}
+
+function pinAll(lists: readonly PlannedPairs[]): () => void {
+  const unpins = lists.map((pairs) => pairs.pin())
+  return () => {
+    for (const unpin of unpins) unpin()
+  }
 }
