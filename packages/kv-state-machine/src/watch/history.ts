@@ -1,5 +1,4 @@
 /** Plans and fetches windows of the history, and converts their changes to events. */
-import { assert } from '@coracle/raft-core'
 import { scan } from '../engine/index/tree.ts'
 import { type Bounds, type Key, keyOf } from '../engine/key.ts'
 import { forEachChange, type Located, newestBefore } from '../engine/log/change-log.ts'
@@ -84,7 +83,8 @@ export function planInterval(
     let ref = newestBefore(store.log, page.ref(slot), span.to)
     while (++steps < BATCH_SIZE && sequenceOf(ref) >= span.from) {
       const found = store.locate(ref)
-      assert(found !== null, 'the log has all changes that can be watched')
+      // If the compacted revision has changed a key twice, the first change may be gone.
+      if (found === null) break
       changes.push(found)
       ref = found.segment.previous(found.slot)
     }
