@@ -4,19 +4,19 @@ import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
-import type * as KeyValues from '../src/protocol/key-value.ts'
+import type * as Encoding from '../src/protocol/key-value-encoding.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, startHarness, text } from './harness.ts'
 
-/** Pairs that were converted for encoding. */
+/** Pairs that were encoded. */
 let pairsMade = 0
-vi.mock('../src/protocol/key-value.ts', async (original) => {
-  const { keyValue } = await original<typeof KeyValues>()
-  const counted: typeof keyValue = (pair) => {
-    pairsMade += 1
-    return keyValue(pair)
+vi.mock('../src/protocol/key-value-encoding.ts', async (original) => {
+  const encoding = await original<typeof Encoding>()
+  const encodeEvents: typeof encoding.encodeEvents = (events) => {
+    for (const { prevKv } of events) pairsMade += prevKv === null ? 1 : 2
+    return encoding.encodeEvents(events)
   }
-  return { keyValue: counted }
+  return { ...encoding, encodeEvents }
 })
 
 const KEYS = 3_000
