@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { codecsOf } from '@coracle/etcd-protocol'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { durableKvStateMachine, encodeCommand } from '@coracle/kv-state-machine'
-import { bootstrapMembership, memoryStateFiles } from '@coracle/raft-core'
+import { bootstrapMembership, memoryStateFiles, systemEnvironment } from '@coracle/raft-core'
 import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
@@ -23,6 +23,8 @@ const stateMachine = durableKvStateMachine(files, {
 })
 let harness: Harness
 let isBroken = false
+/** Reads wait for it. */
+let stall = Promise.resolve()
 
 beforeAll(async () => {
   const { signal } = new AbortController()
@@ -47,6 +49,7 @@ beforeAll(async () => {
   files.readNow = () => expect.unreachable('a read blocks the event loop')
   files.read = async (name, offset, length, into) => {
     await setImmediate()
+    await stall
     if (isBroken) throw new Error('EIO')
     const bytes = read(name, offset, length)
     into?.set(bytes)
@@ -118,6 +121,26 @@ test('writes return previous pairs and ranges', async () => {
   expect(shown(responses[0]!.response_range!.kvs)).toEqual(PAIRS.slice(0, 2_000))
   expect(shown([responses[1]!.response_put!.prev_kv!])).toEqual([PAIRS[1]])
   expect(shown(responses[2]!.response_delete_range!.prev_kvs)).toEqual(PAIRS.slice(1_000, 2_000))
+})
+
+test('a progress request is answered after the events that wait for the disk', async () => {
+  using stream = harness.client.duplex('Watch/Watch')
+  const create = { create_request: { key: text('16000'), prev_kv: true } }
+  stream.send(create)
+  await stream.next()
+  let resume = (): void => {}
+  stall = new Promise((resolve) => (resume = resolve))
+  // The fake node would apply it synchronously.
+  const request = { key: text('16000'), rangeEnd: text(''), prevKv: false }
+  await stateMachine
+    .cooperative(systemEnvironment())
+    .apply([{ index: 2, term: 1, data: encodeCommand({ type: 'delete-range', request }) }])
+  stream.send({ progress_request: {} })
+  stream.send(create)
+  expect(await stream.next().finally(resume)).toMatchObject({ created: true })
+  const header = { revision: stateMachine.revision }
+  expect(await stream.next()).toMatchObject({ header, events: [{}] })
+  expect(await stream.next()).toMatchObject({ header, watch_id: -1 })
 })
 
 test('a write whose answer cannot be read is not repeated by the client', async () => {

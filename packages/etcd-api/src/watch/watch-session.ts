@@ -193,8 +193,10 @@ class Session implements WatchSession {
 
   /** Sends nothing while a watcher of the stream is behind: clients ask again. */
   #sendProgress(): void {
-    const { bookmark } = this.#stream
-    if (bookmark !== null) this.respond(bookmark, { watch_id: NO_ID })
+    const stream = this.#stream
+    const send = (bookmark: number): void => this.respond(bookmark, { watch_id: NO_ID })
+    if (stream.requestBookmark !== undefined) stream.requestBookmark(send)
+    else if (stream.bookmark !== null) send(stream.bookmark)
   }
 
   /** Sends periodic progress notifications to idle watchers, with jitter between streams. */

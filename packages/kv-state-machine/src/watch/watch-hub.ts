@@ -3,6 +3,7 @@ import type { Store } from '../engine/mvcc/store.ts'
 import type { Sequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { finish, type IoTask, type Task } from '../tasks/task.ts'
+import { BookmarkRequests } from './bookmark-requests.ts'
 import { eventOf, fetchChanges, type FetchedChange, planAll } from './history.ts'
 import { IntervalIndex } from './interval-index.ts'
 import { type Published, Replay, type ReplayPace } from './replay.ts'
@@ -35,6 +36,7 @@ export class WatchHub implements Hub, Published, TurnWork {
   readonly #streams = new RoundRobin<Stream>()
   /** The watchers that want previous pairs. */
   readonly #withPrevKv = new IntervalIndex<Watch>()
+  readonly #bookmarkRequests = new BookmarkRequests()
   readonly #replay: Replay
   readonly #replaying: Turns
   readonly #publishing: Turns
@@ -107,6 +109,11 @@ export class WatchHub implements Hub, Published, TurnWork {
     return isCurrent ? this.#published : null
   }
 
+  deferBookmark(stream: Stream, listener: (revision: number) => void): void {
+    if (this.hasWork && stream.watches.size > 0)
+      this.#bookmarkRequests.add(stream, this.#store.revision, listener)
+  }
+
   /** Publishes the changes of the last command. Called after each command. */
   publish(): void {
     if (!this.hasWork) return
@@ -173,6 +180,7 @@ export class WatchHub implements Hub, Published, TurnWork {
 
   removeStream(stream: Stream): void {
     this.#streams.delete(stream)
+    this.#bookmarkRequests.delete(stream)
   }
 
   refresh(stream: Stream): void {
@@ -319,6 +327,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     }
     this.#isPublishing = false
     this.#matched.length = 0
+    this.#bookmarkRequests.answer(revision, this.#store.revision)
   }
 }
 

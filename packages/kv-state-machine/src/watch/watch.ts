@@ -75,6 +75,13 @@ export interface Watcher {
 export interface WatchStream extends Disposable {
   /** The {@link Watcher.bookmark} of all watchers together; null if there are none. */
   readonly bookmark: number | null
+  /**
+   * Calls `listener` with a bookmark of at least the current revision: at once, or after the events
+   * that still wait for the disk. Never calls it if a watcher is behind then, or starts in the future.
+   * Requests that wait together may share a call of the last listener. Every stream of this package
+   * has it.
+   */
+  requestBookmark?(listener: (revision: number) => void): void
   /** Starts a watcher. Its sink is not called before this returns. */
   watch(request: WatchRequest, sink: WatchSink): Watcher
   /** The same as disposal. Every stream of this package has it. */

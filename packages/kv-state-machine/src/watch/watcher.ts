@@ -1,4 +1,4 @@
-import { checkMethods } from '@coracle/raft-core/checks'
+import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
 import { requireInterval, requireNumber } from '../commands/arguments.ts'
 import { type Bounds, boundsOf } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
@@ -8,6 +8,8 @@ import type { Watcher, WatchEvent, WatchRequest, WatchSink, WatchStream } from '
 export interface Hub {
   /** The last revision if it was published; null if publishing lags behind. */
   readonly bookmark: number | null
+  /** If publishing lags behind, gives the stream its bookmark when the current revision is published. */
+  deferBookmark(stream: Stream, listener: (revision: number) => void): void
   add(watch: Watch): void
   remove(watch: Watch): void
   removeStream(stream: Stream): void
@@ -40,6 +42,13 @@ export class Stream implements WatchStream {
     if (bookmark === null || this.watches.size === 0) return null
     for (const watch of this.watches) if (watch.bookmark === null) return null
     return bookmark
+  }
+
+  requestBookmark(listener: (revision: number) => void): void {
+    checkFunction('listener', listener)
+    const { bookmark } = this
+    if (bookmark === null) this.hub.deferBookmark(this, listener)
+    else listener(bookmark)
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watcher {

@@ -1,0 +1,67 @@
+/** Watchers whose events wait for a previous pair on a slow disk. */
+import { expect, test, vi } from 'vitest'
+import { applyTo, loop, metaAt, open, rounds, signal, SlowFiles, until } from './on-disk.ts'
+import { applyPut, put } from './requests.ts'
+import { watch, watchRequest } from './watchers.ts'
+
+/** The keys k0 to k39 at revision 41, on a disk that answers a read when the test says so. */
+async function watched() {
+  const files = new SlowFiles()
+  const machine = await open(files, { eventLoop: loop })
+  for (let at = 0; at < 40; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
+  await machine.persist(metaAt(1), { signal })
+  const reads: (() => void)[] = []
+  files.delay = () => new Promise((resolve) => reads.push(resolve))
+  const face = machine.cooperative(loop)
+  const stream = machine.watchStream(loop)
+  const seen: string[] = []
+  watch(stream, watchRequest('k', 'l', { prevKv: true }), ({ revision }) => {
+    seen.push(`events ${revision}`)
+  })
+  return {
+    stream,
+    seen,
+    change: (key: string) => applyTo(face, { type: 'put', request: put(key) }),
+    ask: () => stream.requestBookmark!((revision) => seen.push(`bookmark ${revision}`)),
+    answerRead: async () => {
+      await until(() => reads.length > 0)
+      reads.shift()!()
+      await rounds(100)
+    },
+  }
+}
+
+test('a bookmark follows the events before its request, although later ones still wait', async () => {
+  const { seen, change, ask, answerRead } = await watched()
+  for (const key of ['k0', 'k1']) {
+    await change(key)
+    ask()
+  }
+  expect(seen).toEqual([])
+  await answerRead()
+  expect(seen.splice(0)).toEqual(['events 42', 'bookmark 42'])
+  await answerRead()
+  await change('k40')
+  expect(seen).toEqual(['events 43', 'bookmark 43', 'events 44'])
+})
+
+test('a bookmark is not older than a watcher that was created after its request', async () => {
+  const { stream, seen, change, ask, answerRead } = await watched()
+  await change('k0')
+  ask()
+  await change('k1')
+  watch(stream, watchRequest('other'))
+  await answerRead()
+  await answerRead()
+  expect(seen).toEqual(['events 42', 'events 43', 'bookmark 43'])
+})
+
+test.each(['pause', 'close'] as const)('after %s, no bookmark skips the events', async (end) => {
+  const { stream, change, answerRead } = await watched()
+  const listener = vi.fn()
+  await change('k0')
+  stream.requestBookmark!(listener)
+  stream[end]!()
+  await answerRead()
+  expect(listener).not.toHaveBeenCalled()
+})
