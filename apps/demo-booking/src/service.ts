@@ -33,6 +33,9 @@ const options = {
   storage,
   transport: grpcTransport,
   tickMs: 40,
+  // A restart loads the keys and replays the log since the last snapshot: both stay short.
+  idempotencyMs: 60_000,
+  snapshotEntries: 1_000,
 }
 // A real service has one of the two in each release.
 await using replica = await (VERSION === '2'
