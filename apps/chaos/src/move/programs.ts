@@ -12,6 +12,8 @@ export interface Program extends AsyncDisposable {
 }
 
 const KEPT_CHARACTERS = 4_000
+/** A command that never catches up must fail the run, and show its lag. */
+const LONGEST_COMMAND_MS = 600_000
 
 export function startProgram(path: string, args: readonly string[]): Program {
   const child = spawn(path, args, { stdio: ['pipe', 'ignore', 'pipe'] })
@@ -39,9 +41,11 @@ export function startCoracle(...args: readonly string[]): Program {
   return startProgram(process.execPath, [memberProgram(), ...args])
 }
 
-/** Resolves with the output. Rejects if the program exits with another code. */
+/** Resolves with the output. Rejects if the program exits with another code, or has to be killed. */
 export async function outputOf(program: Program, expected = 0): Promise<string> {
+  const overdue = setTimeout(() => void program[Symbol.asyncDispose](), LONGEST_COMMAND_MS)
   const code = await program.exited
+  clearTimeout(overdue)
   if (code !== expected)
     throw new Error(`exit code ${code} instead of ${expected}:\n${program.output}`)
   return program.output
@@ -61,8 +65,11 @@ export async function started(
     ])
   } catch (cause) {
     await Promise.all(programs.map((program) => program[Symbol.asyncDispose]()))
-    throw new Error(`a server did not start:\n${programs.map(({ output }) => output).join('\n')}`, {
-      cause,
-    })
+    throw new Error(
+      `a program did not start:\n${programs.map(({ output }) => output).join('\n')}`,
+      {
+        cause,
+      },
+    )
   }
 }

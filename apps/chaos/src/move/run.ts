@@ -1,13 +1,14 @@
 /** One live move by the steps of the guide. */
 import { setTimeout } from 'node:timers/promises'
 import { Violation } from '../report.ts'
+import { until } from '../until.ts'
 import { checkEqual, type Clients, measurePause, revisionOf } from './checks.ts'
 import { type Side, startNew, startOld } from './clusters.ts'
 import { fill } from './fill.ts'
 import { kubeApiserver } from './kube-apiserver.ts'
 import { type Application, Load, plainApplication } from './load.ts'
 import { holdLock } from './lock.ts'
-import { outputOf, type Program, startCoracle } from './programs.ts'
+import { outputOf, type Program, startCoracle, started } from './programs.ts'
 import { repeat } from './repeat.ts'
 
 export interface MoveOptions {
@@ -53,11 +54,16 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
 
   // Most kills fall into the time of catching up.
   const share = Math.random() ** 3
+  const restored = await revisionOf(next.client)
   await using killed = migrate()
+  await started(
+    [killed],
+    until('the command copies', async () => (await revisionOf(next.client)) > restored),
+  )
   await wait(share)
   await killed[Symbol.asyncDispose]()
   note(
-    `the command is killed at revision ${await revisionOf(next.client)} of ${await revisionOf(old.client)}`,
+    `the command is killed at revision ${await revisionOf(next.client)} of ${await revisionOf(old.client)}; it began at ${restored}`,
   )
   await using command = migrate()
   await wait(1 - share)
