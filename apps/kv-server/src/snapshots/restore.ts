@@ -15,7 +15,7 @@ import { storageOf } from '../start/storage.ts'
 import { SnapshotError } from './error.ts'
 import { type SnapshotFile, withSnapshot } from './open.ts'
 import { reserveDirectory } from './reservation.ts'
-import { SCRATCH_PREFIX } from './scratch.ts'
+import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
 
 export interface RestoreOptions {
   readonly dataDir: string
@@ -36,6 +36,9 @@ export interface RestoreOptions {
   readonly besides?: readonly string[]
 }
 
+/** Writes a snapshot to this path. It is called once the data directory is reserved. */
+type Download = (path: string) => Promise<void>
+
 const MOST_CHECKSUM_BYTES = 32
 
 /** The position of the restored snapshot. The log of every member starts after it. */
@@ -46,7 +49,10 @@ const BEGINNING: Position = { term: 1, index: 1 }
  * with the same members. An interrupted restore can be repeated. Rejects with a {@link SnapshotError} if the
  * file is corrupt or the directory is not empty; then the directory is as before.
  */
-export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<number> {
+export async function restoreSnapshot(
+  source: string | Download,
+  options: RestoreOptions,
+): Promise<number> {
   const { dataDir } = options
   await checkFree(options)
   await using _ = await reserveDirectory(dataDir)
@@ -55,6 +61,9 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   // Of a restore that was killed.
   for (const name of await readdir(dataDir))
     if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
+  using scratch = scratchIn(dataDir)
+  const path = typeof source === 'string' ? source : scratch.pathOf('snapshot.db')
+  if (typeof source !== 'string') await source(path)
   const log = storageLocation(options)
   const hadLog = existsSync(log)
   const restore = async (file: SnapshotFile): Promise<number> => {

@@ -1,6 +1,5 @@
 /** Creates the data directory of a member from the data of a running cluster. */
-import { mkdir, open, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { open } from 'node:fs/promises'
 import { etcdClient } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type MemberFlags, newMemberOf } from '../../snapshots/member-flags.ts'
@@ -10,25 +9,19 @@ import type { Access } from '../access.ts'
 import { say } from '../say.ts'
 import { giveToOwnerOf } from './owner.ts'
 
-/** Within the data directory, whose parent may be read-only. Hidden, so that the directory counts as empty. */
-const DOWNLOAD = '.snapshot.db'
-
 /** Takes a snapshot of a running cluster, and restores it. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
   const { text, migration = 'copied', ...member } = newMemberOf(flags)
   const { dataDir } = member
-  const file = join(dataDir, DOWNLOAD)
-  let leftover = (await mkdir(dataDir, { recursive: true, mode: 0o700 })) === undefined ? file : dataDir
-  try {
-    await saveSnapshot(from, file)
-    const revision = await restoreSnapshot(file, { ...member, migration, bumpRevision: 0, skipHashCheck: false })
-    leftover = file
-    await giveToOwnerOf(dataDir, dataDir)
-    say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
+  const revision = await restoreSnapshot((path) => saveSnapshot(from, path), {
+    ...member,
+    migration,
+    bumpRevision: 0,
+    skipHashCheck: false,
+  })
+  await giveToOwnerOf(dataDir, dataDir)
+  say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
 Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
-  } finally {
-    await rm(leftover, { recursive: true, force: true })
-  }
 }
 
 async function saveSnapshot(from: Access, path: string): Promise<void> {
@@ -36,7 +29,9 @@ async function saveSnapshot(from: Access, path: string): Promise<void> {
   await using file = await open(path, 'w', 0o600)
   using bar = progressBar(process.stderr)
   let count: ((bytes: number) => void) | null = null
-  for await (const { blob, remaining_bytes: left } of client.raw.stream('etcdserverpb.Maintenance/Snapshot')) {
+  for await (const { blob, remaining_bytes: left } of client.raw.stream(
+    'etcdserverpb.Maintenance/Snapshot',
+  )) {
     count ??= bar.begin('copying', blob.length + toSafeInteger(left))
     count(blob.length)
     await file.appendFile(blob)
