@@ -6,6 +6,8 @@ import type { Access } from '../access.ts'
 export interface Cluster extends AsyncDisposable {
   readonly client: EtcdClient
   readonly id: bigint
+  /** The number of members. */
+  readonly size: number
   /** The client URLs of all members. */
   readonly urls: readonly string[]
 }
@@ -19,7 +21,7 @@ export async function connect(access: Access): Promise<Cluster> {
   try {
     const { clusterId: id, members } = await client.members.list({ waitForReady: false })
     const urls = members.flatMap(({ clientUrls }) => clientUrls).sort()
-    return { client, id, urls, [Symbol.asyncDispose]: () => client.close() }
+    return { client, id, size: members.length, urls, [Symbol.asyncDispose]: () => client.close() }
   } catch (error) {
     await client.close()
     throw error
@@ -41,7 +43,9 @@ export async function oldestRevisionOf(
   let [low, high] = [from, to]
   for (let revision = low; low < high; revision = low + Math.floor((high - low) / 2)) {
     const request = { key: ANY_KEY, count_only: true, revision }
-    const found = await client.raw.call('etcdserverpb.KV/Range', request).catch(nullIf(Code.OUT_OF_RANGE))
+    const found = await client.raw
+      .call('etcdserverpb.KV/Range', request)
+      .catch(nullIf(Code.OUT_OF_RANGE))
     if (found === null) low = revision + 1
     else high = revision
   }

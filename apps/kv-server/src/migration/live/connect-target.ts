@@ -1,25 +1,29 @@
 import { ClientError, Code, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../access.ts'
-import { connect } from './cluster.ts'
+import { connect, nullIf } from './cluster.ts'
 import { coracleTarget, migrationStateOf } from './coracle-target.ts'
 import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'
 
-/** Uses coracle.Migration unless an endpoint lacks it: a member of an earlier release would skip its commands. */
+/** Uses coracle.Migration unless a member lacks it: one of an earlier release would skip its commands. */
 export async function connectTarget(access: Access): Promise<Target> {
   const cluster = await connect(access)
-  const lacking = await Promise.all(access.endpoints.map((endpoint) => lacksService(access, endpoint)))
+  // Log entries also reach the members that the operator has not named.
+  const endpoints = new Set([...access.endpoints, ...(cluster.size > 1 ? cluster.urls : [])])
+  const lacking = await Promise.all(
+    Array.from(endpoints, (endpoint) => lacksService(access, endpoint, cluster.id)),
+  )
   return lacking.includes(true) ? etcdTarget(cluster) : coracleTarget(cluster)
 }
 
-/** False for a member that does not answer. */
-async function lacksService(access: Access, endpoint: string): Promise<boolean> {
+/** False if no member answers there: from this machine, an advertised URL may lead to another cluster. */
+async function lacksService(access: Access, endpoint: string, clusterId: bigint): Promise<boolean> {
   await using client = etcdClient({ ...access, endpoints: endpoint, waitForReady: false })
   try {
-    await migrationStateOf(client)
-    return false
+    if ((await migrationStateOf(client).catch(nullIf(Code.UNIMPLEMENTED))) !== null) return false
+    return access.endpoints.includes(endpoint) || (await client.status()).clusterId === clusterId
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
-    return error.code === Code.UNIMPLEMENTED
+    return false
   }
 }
