@@ -34,6 +34,11 @@ export async function writeApi() {
     groupOrder: ['Functions', 'Classes', 'Interfaces', '*'],
     hideBreadcrumbs: true,
     hidePageHeader: true,
+    useCodeBlocks: true,
+    expandParameters: true,
+    // VitePress numbers equal headings in another way.
+    useHTMLAnchors: true,
+    anchorPrefix: 'api-',
     sanitizeComments: true,
     parametersFormat: 'table',
     interfacePropertiesFormat: 'table',
@@ -51,4 +56,8 @@ export async function writeApi() {
   if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
 }
 
-const isDeprecated = (reflection) => reflection.isDeprecated()
+/** TypeDoc drops the tag of `export { name as oldName }`, so a second name counts as deprecated. */
+function isDeprecated(reflection) {
+  const target = reflection.isReference() ? reflection.tryGetTargetReflection() : reflection
+  return reflection.isDeprecated() || reflection.name !== target?.name
+}

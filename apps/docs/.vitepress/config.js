@@ -43,6 +43,8 @@ export default defineConfig({
     attrs: { disable: true },
     config: (markdown) => markdown.use(linksToRoutes).use(bracketsAsText),
   },
+  // The index of the search is large, and loads only when it is used.
+  vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {
     logo: '/icon.svg',
     outline: [2, 3],
