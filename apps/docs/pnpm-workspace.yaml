@@ -1,5 +1,4 @@
 # A project of its own: `pnpm docs:dev` and `pnpm docs:build` install it when they first run.
-verifyDepsBeforeRun: install
 pmOnFail: ignore
 nodeVersion: 20.19.0
 engineStrict: true
