@@ -2,21 +2,21 @@
 import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
-import type * as Encoding from '../src/protocol/key-value-encoding.ts'
+import * as encoding from '../src/protocol/key-value-encoding.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, startHarness, text } from './harness.ts'
 
 /** Pairs that were encoded. */
 let pairsMade = 0
-vi.mock('../src/protocol/key-value-encoding.ts', async (original) => {
-  const encoding = await original<typeof Encoding>()
-  const encodeEvents: typeof encoding.encodeEvents = (events) => {
+beforeAll(() => {
+  const { encodeEvents } = encoding
+  const counted = vi.spyOn(encoding, 'encodeEvents').mockImplementation((events) => {
     for (const { prevKv } of events) pairsMade += prevKv === null ? 1 : 2
-    return encoding.encodeEvents(events)
-  }
-  return { ...encoding, encodeEvents }
+    return encodeEvents(events)
+  })
+  return () => counted.mockRestore()
 })
 
 const KEYS = 3_000
