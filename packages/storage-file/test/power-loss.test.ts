@@ -51,10 +51,12 @@ class StrictDisk {
   }
 }
 
+const ignore: OnError = () => {}
+
 /** Appends up to `ENTRIES`, and calls `onDurable` for each entry that is acknowledged. */
 async function fill(
   { location }: StrictDisk,
-  { onDurable = (_index: number): void => {}, onError = (() => {}) as OnError } = {},
+  { onDurable = (_index: number): void => {}, onError = ignore } = {},
 ): Promise<void> {
   await using storage = smallStorage(location, { fsync: true, onError })
   const { lastIndex } = await storage.load()

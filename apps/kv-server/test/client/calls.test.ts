@@ -17,7 +17,7 @@ async function take<Item>(items: AsyncIterable<Item>, count = Infinity): Promise
 }
 
 for (const target of TARGETS)
-  describe.runIf(target.canRun)(`${target.name}`, () => {
+  describe.runIf(target.canRun)(`on ${target.name}`, () => {
     callTests(target)
   })
 
