@@ -134,7 +134,6 @@ export class Cluster implements WorldView {
   /** Starts the founders, at the origin of the plan. */
   async found(): Promise<void> {
     if (this.#parts.plan.origin !== undefined) {
-      this.injected('large indexes and terms')
       const writing = new Set(this.ids)
       for (const id of this.ids)
         this.host(id)

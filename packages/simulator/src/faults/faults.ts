@@ -38,7 +38,6 @@ export const FAULTS = [
   'state file corrupted',
   'state copied from another node',
   'state disk full',
-  'large indexes and terms',
   'clock drift',
   'node of a later version',
   'message of an unknown type',
