@@ -9,6 +9,7 @@ export interface Program extends AsyncDisposable {
   /** Resolves with the exit code; null after a signal, or if it did not start. */
   readonly exited: Promise<number | null>
   enter(line: string): void
+  kill(): void
 }
 
 const KEPT_CHARACTERS = 4_000
@@ -30,6 +31,7 @@ export function startProgram(path: string, args: readonly string[]): Program {
     },
     exited,
     enter: (line) => child.stdin.write(`${line}\n`),
+    kill: () => child.kill('SIGKILL'),
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')
       await exited
@@ -43,7 +45,7 @@ export function startCoracle(...args: readonly string[]): Program {
 
 /** Resolves with the output. Rejects if the program exits with another code, or has to be killed. */
 export async function outputOf(program: Program, expected = 0): Promise<string> {
-  const overdue = setTimeout(() => void program[Symbol.asyncDispose](), LONGEST_COMMAND_MS)
+  const overdue = setTimeout(() => program.kill(), LONGEST_COMMAND_MS)
   const code = await program.exited
   clearTimeout(overdue)
   if (code !== expected)

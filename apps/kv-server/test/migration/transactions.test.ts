@@ -5,7 +5,9 @@ import { chainOf } from '../../src/migration/live/transactions.ts'
 
 function permutations<Item>(items: readonly Item[]): Item[][] {
   if (items.length === 0) return [[]]
-  return items.flatMap((item, at) => permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]))
+  return items.flatMap((item, at) =>
+    permutations(items.toSpliced(at, 1)).map((rest) => [item, ...rest]),
+  )
 }
 
 /** `+a` puts a key, and `-a` deletes it. x and y exist before. */
@@ -14,24 +16,33 @@ test.each([
   ['+a -a +b -b', 2],
   ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
-])('of %s, %i transactions are in flight, and no order of arrival reorders them', async (history, length) => {
-  await using server = await startServer()
-  const { client } = server
-  for (const order of permutations(Array.from({ length }, (_, at) => at))) {
-    await client.delete({ prefix: '' })
-    const { revision } = await client.txn({ success: ['x', 'y'].map((put) => ({ put, value: '' })) })
-    const chain = chainOf(
-      history.split(' ').map(([sign, key = ''], at) => {
-        const type = sign === '+' ? Event_EventType.PUT : Event_EventType.DELETE
-        return { number: revision + 1 + at, events: [{ type, kv: { key: Buffer.from(key) } } as unknown as Event], bytes: 0 }
-      }),
-    )
-    expect(chain).toHaveLength(length)
-    let next = 0
-    for (const at of order) {
-      const { succeeded } = await client.raw.call('etcdserverpb.KV/Txn', chain[at])
-      expect(succeeded).toBe(at === next)
-      if (succeeded) next += 1
+])(
+  'of %s, %i transactions are in flight, and no order of arrival reorders them',
+  async (history, length) => {
+    await using server = await startServer()
+    const { client } = server
+    for (const order of permutations(Array.from({ length }, (_, at) => at))) {
+      await client.delete({ prefix: '' })
+      const { revision } = await client.txn({
+        success: ['x', 'y'].map((put) => ({ put, value: '' })),
+      })
+      const chain = chainOf(
+        history.split(' ').map(([sign, key = ''], at) => {
+          const type = sign === '+' ? Event_EventType.PUT : Event_EventType.DELETE
+          return {
+            number: revision + 1 + at,
+            events: [{ type, kv: { key: Buffer.from(key) } } as unknown as Event],
+            bytes: 0,
+          }
+        }),
+      )
+      expect(chain).toHaveLength(length)
+      let next = 0
+      for (const at of order) {
+        const { succeeded } = await client.raw.call('etcdserverpb.KV/Txn', chain[at])
+        expect(succeeded).toBe(at === next)
+        if (succeeded) next += 1
+      }
     }
-  }
-})
+  },
+)

@@ -18,7 +18,9 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
   const names = new Set([...old.keys(), ...copied.keys()])
   const changed = [...names].filter((name) => old.get(name) !== copied.get(name))
   if (changed.length > 0)
-    throw new MigrationError(`users and roles differ: ${changed.join(', ')}. Make the same changes at the new cluster`)
+    throw new MigrationError(
+      `users and roles differ: ${changed.join(', ')}. Make the same changes at the new cluster`,
+    )
 }
 
 /**
@@ -28,7 +30,7 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
 export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
   let revision = await commonRevisionOf(sides)
   if (await haveEqualHashes(sides, revision, signal)) return revision
-  for (let page: Page | null = { key: ANY_KEY, limit: MIN_PAGE_KEYS }; page !== null; ) {
+  for (let page: Page | null = { key: ANY_KEY, limit: MIN_PAGE_KEYS }; page !== null;) {
     try {
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
@@ -36,7 +38,10 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       // The keys before this page stay equal, since both clusters apply the same writes.
       const later = await commonRevisionOf(sides)
       if (later === revision)
-        throw new MigrationError(`the clusters have no revision in common, because ${revision} is compacted: ${START_AGAIN}`, { cause })
+        throw new MigrationError(
+          `the clusters have no revision in common, because ${revision} is compacted: ${START_AGAIN}`,
+          { cause },
+        )
       revision = later
     }
   }
@@ -48,10 +53,16 @@ async function commonRevisionOf({ source, target }: Sides): Promise<number> {
 }
 
 /** etcd 3.4 has no hash of its compacted revision. */
-async function haveEqualHashes({ source, target }: Sides, revision: number, signal: AbortSignal): Promise<boolean> {
+async function haveEqualHashes(
+  { source, target }: Sides,
+  revision: number,
+  signal: AbortSignal,
+): Promise<boolean> {
   const [old, copied] = await Promise.all(
     [source, target].map(({ client }) =>
-      client.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, { signal }).catch(nullIf(Code.OUT_OF_RANGE)),
+      client.raw
+        .call('etcdserverpb.Maintenance/HashKV', { revision }, { signal })
+        .catch(nullIf(Code.OUT_OF_RANGE)),
     ),
   )
   return typeof old?.hash === 'number' && old.hash === copied?.hash
@@ -68,20 +79,38 @@ const PAGE_BYTES = 4 << 20
 const PAGE_TIMEOUT_MS = 60_000
 
 /** Resolves with the next page, or null after the last. */
-async function comparePage({ source, target }: Sides, page: Page & { readonly revision: number }, signal: AbortSignal): Promise<Page | null> {
+async function comparePage(
+  { source, target }: Sides,
+  page: Page & { readonly revision: number },
+  signal: AbortSignal,
+): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
-  const { kvs: copied, more } = await target.client.raw.call('etcdserverpb.KV/Range', { ...page, range_end: ANY_KEY }, options)
+  const { kvs: copied, more } = await target.client.raw.call(
+    'etcdserverpb.KV/Range',
+    { ...page, range_end: ANY_KEY },
+    options,
+  )
   // etcd visits every key of a range whatever the limit, so the range ends with the page.
   const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
-  const { kvs: old } = await source.client.raw.call('etcdserverpb.KV/Range', { ...page, range_end: end, limit: page.limit + 1 }, options)
+  const { kvs: old } = await source.client.raw.call(
+    'etcdserverpb.KV/Range',
+    { ...page, range_end: end, limit: page.limit + 1 },
+    options,
+  )
   for (let at = 0; at < Math.max(old.length, copied.length); at++) {
     const difference = differenceOf(old[at], copied[at])
     if (difference !== null)
-      throw new MigrationError(`the keys differ at revision ${page.revision}: ${difference}; ${START_AGAIN}`)
+      throw new MigrationError(
+        `the keys differ at revision ${page.revision}: ${difference}; ${START_AGAIN}`,
+      )
   }
   if (!more) return null
   const bytes = copied.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
-  const limit = Math.min(Math.ceil((page.limit * PAGE_BYTES) / bytes), 2 * page.limit, MAX_PAGE_KEYS)
+  const limit = Math.min(
+    Math.ceil((page.limit * PAGE_BYTES) / bytes),
+    2 * page.limit,
+    MAX_PAGE_KEYS,
+  )
   return { key: end, limit }
 }
 
@@ -95,7 +124,9 @@ function differenceOf(old: KeyValue | undefined, copied: KeyValue | undefined): 
   const field = NUMBERS.find((name) => toBigInt(old[name]) !== toBigInt(copied[name]))
   if (field !== undefined)
     return `${nameOf(old)} has the ${field} ${toBigInt(old[field])} in the old cluster and ${toBigInt(copied[field])} in the new`
-  return Buffer.compare(old.value, copied.value) === 0 ? null : `${nameOf(old)} has another value in the new cluster`
+  return Buffer.compare(old.value, copied.value) === 0
+    ? null
+    : `${nameOf(old)} has another value in the new cluster`
 }
 
 function nameOf(pair: KeyValue | undefined): string {

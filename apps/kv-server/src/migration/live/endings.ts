@@ -8,14 +8,17 @@ import { unfreeze } from './freeze.ts'
 import { follow, standingOf } from './standing.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
-export const FINISHED = 'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
+export const FINISHED =
+  'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
 
 /** Lets the copied leases expire. Without `from`, the operator vouches that the source is stopped. */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
   if (state.phase === 'none') return say('The cluster has no move to finish.')
   if (state.phase === 'copied' || state.phase === 'following')
-    throw new MigrationError('nothing was changed: the move has not switched yet. Use --switch first')
+    throw new MigrationError(
+      'nothing was changed: the move has not switched yet. Use --switch first',
+    )
   if (state.phase === 'switched') {
     if (from !== null) await checkStopped(from, state)
     await target.enter('finished', { ...state, revision: 0 })

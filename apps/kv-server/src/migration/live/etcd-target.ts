@@ -15,11 +15,14 @@ export function etcdTarget(cluster: Cluster): Target {
   const keepAlives = new KeepAlives(client)
   const grant = async ({ id, ttl }: GrantedLease): Promise<void> => {
     // It may exist after a request without an answer.
-    await client.raw.call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(id), TTL: ttl }).catch(nullIf(Code.FAILED_PRECONDITION))
+    await client.raw
+      .call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(id), TTL: ttl })
+      .catch(nullIf(Code.FAILED_PRECONDITION))
     keepAlives.add(id)
   }
   const remove = async (id: bigint): Promise<void> => {
-    if ((await client.leases.get(id, { keys: true }))?.keys.length === 0) await client.leases.revoke(id)
+    if ((await client.leases.get(id, { keys: true }))?.keys.length === 0)
+      await client.leases.revoke(id)
   }
   return {
     ...cluster,
@@ -27,7 +30,9 @@ export function etcdTarget(cluster: Cluster): Target {
     state: () => Promise.resolve(STATELESS),
     async enter(phase) {
       // Earlier releases of Coracle can reject the writes of clients.
-      await client.raw.call('coracle.Migration/Follow', { following: phase === 'following' }).catch(nullIf(Code.UNIMPLEMENTED))
+      await client.raw
+        .call('coracle.Migration/Follow', { following: phase === 'following' })
+        .catch(nullIf(Code.UNIMPLEMENTED))
       return STATELESS
     },
     async apply({ granted = [], revisions = [], ended = [] }, signal) {

@@ -5,7 +5,14 @@ import type { Event, RequestOp, ResponseHeader, TxnRequest } from '@coracle/etcd
 import { MigrationError, START_AGAIN } from '../error.ts'
 import { keyAfter } from './cluster.ts'
 import type { Revision } from './revisions.ts'
-import { chainOf, isDeletion, keyOf, MAX_OPERATIONS, operationOf, transactionOf } from './transactions.ts'
+import {
+  chainOf,
+  isDeletion,
+  keyOf,
+  MAX_OPERATIONS,
+  operationOf,
+  transactionOf,
+} from './transactions.ts'
 
 const MAX_WINDOW = 1_024
 
@@ -20,14 +27,19 @@ export class EtcdWriter {
 
   /** Rejects with ABORTED if the conditions of the next revision do not hold. */
   async write(revisions: readonly Revision[], signal: AbortSignal): Promise<void> {
-    for (let at = 0; at < revisions.length; ) {
+    for (let at = 0; at < revisions.length;) {
       signal.throwIfAborted()
       const first = revisions[at] as Revision
       const chain = chainOf(revisions.slice(at, at + this.#window))
-      const written = chain.length > 0 ? await this.#send(chain, first) : await this.#sendLarge(first)
+      const written =
+        chain.length > 0 ? await this.#send(chain, first) : await this.#sendLarge(first)
       if (written === 0)
-        throw new ClientError({ code: Code.ABORTED, message: `revision ${first.number} does not apply to the new cluster` })
-      if (written < chain.length || written === this.#window) this.#window = Math.min(2 * written, MAX_WINDOW)
+        throw new ClientError({
+          code: Code.ABORTED,
+          message: `revision ${first.number} does not apply to the new cluster`,
+        })
+      if (written < chain.length || written === this.#window)
+        this.#window = Math.min(2 * written, MAX_WINDOW)
       at += written
     }
   }
@@ -47,27 +59,42 @@ export class EtcdWriter {
     const puts = events.filter((event) => !isDeletion(event)).map(keyOf)
     const isRange = (await this.#rangeOf(events, puts)) !== null
     const lease = isRange || puts.length > 0 ? null : await this.#leaseOf(events)
-    if (lease === null) return this.#send([transactionOf(revision, await this.#operationsOf(events, puts))], revision)
-    const { header } = await this.#client.raw.call('etcdserverpb.Lease/LeaseRevoke', { ID: fromBigInt(lease) })
+    if (lease === null)
+      return this.#send([transactionOf(revision, await this.#operationsOf(events, puts))], revision)
+    const { header } = await this.#client.raw.call('etcdserverpb.Lease/LeaseRevoke', {
+      ID: fromBigInt(lease),
+    })
     checkRevision(number, header)
     return 1
   }
 
-  async #operationsOf(events: readonly Event[], puts: readonly Uint8Array[]): Promise<readonly Init<RequestOp>[]> {
+  async #operationsOf(
+    events: readonly Event[],
+    puts: readonly Uint8Array[],
+  ): Promise<readonly Init<RequestOp>[]> {
     if (events.length <= MAX_OPERATIONS) return events.map(operationOf)
     const range = await this.#rangeOf(events, puts)
     if (range !== null) return [range]
     const half = events.length >> 1
-    return [...(await this.#operationsOf(events.slice(0, half), puts)), ...(await this.#operationsOf(events.slice(half), puts))]
+    return [
+      ...(await this.#operationsOf(events.slice(0, half), puts)),
+      ...(await this.#operationsOf(events.slice(half), puts)),
+    ]
   }
 
   /** The deletion of a range that makes exactly these events. etcd forbids that it covers a put beside it. */
-  async #rangeOf(events: readonly Event[], puts: readonly Uint8Array[]): Promise<Init<RequestOp> | null> {
+  async #rangeOf(
+    events: readonly Event[],
+    puts: readonly Uint8Array[],
+  ): Promise<Init<RequestOp> | null> {
     const keys = events.map(keyOf)
     if (!events.every(isDeletion) || !isAscending(keys)) return null
     const range = { key: keys[0] as Uint8Array, range_end: keyAfter(keys.at(-1) as Uint8Array) }
     if (puts.some((key) => isAscending([range.key, key, range.range_end]))) return null
-    const { count } = await this.#client.raw.call('etcdserverpb.KV/Range', { ...range, count_only: true })
+    const { count } = await this.#client.raw.call('etcdserverpb.KV/Range', {
+      ...range,
+      count_only: true,
+    })
     return toSafeInteger(count) === keys.length ? { request_delete_range: range } : null
   }
 
@@ -77,7 +104,9 @@ export class EtcdWriter {
     const lease = id === 0n ? null : await this.#client.leases.get(id, { keys: true })
     if (lease?.keys.length !== events.length) return null
     const keys = lease.keys.toSorted((a, b) => Buffer.compare(a, b))
-    return keys.every((key, at) => Buffer.compare(key, keyOf(events[at] as Event)) === 0) ? id : null
+    return keys.every((key, at) => Buffer.compare(key, keyOf(events[at] as Event)) === 0)
+      ? id
+      : null
   }
 }
 

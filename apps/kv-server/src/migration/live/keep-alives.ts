@@ -47,7 +47,10 @@ export class KeepAlives {
       for (const id of some) {
         const response = await stream.next()
         if (response === null)
-          throw new ClientError({ code: Code.UNAVAILABLE, message: 'the new cluster has ended the keep-alives' })
+          throw new ClientError({
+            code: Code.UNAVAILABLE,
+            message: 'the new cluster has ended the keep-alives',
+          })
         const ttlMs = 1_000 * toSafeInteger(response.TTL)
         if (ttlMs > 0) this.#due.set(id, sentAt + ttlMs / RENEWALS_PER_TTL)
       }

@@ -25,7 +25,9 @@ export class LeaseCopies {
 
   /** The leases that the target lacks for these revisions. */
   async neededBy(revisions: readonly Revision[]): Promise<readonly GrantedLease[]> {
-    const ids = new Set(revisions.flatMap(({ events }) => events.map(({ kv }) => toBigInt(kv?.lease))))
+    const ids = new Set(
+      revisions.flatMap(({ events }) => events.map(({ kv }) => toBigInt(kv?.lease))),
+    )
     ids.delete(0n)
     const missing = without(ids, this.#copied)
     const ttls = await ttlsOf(this.#clusters.source, missing)
@@ -41,7 +43,10 @@ export class LeaseCopies {
     const doubtful = [...this.#doubtful]
     this.#doubtful.clear()
     const originals = await leasesOf(source)
-    const ttls = await ttlsOf(source, [...without(originals, this.#copied), ...doubtful.filter((id) => originals.has(id))])
+    const ttls = await ttlsOf(source, [
+      ...without(originals, this.#copied),
+      ...doubtful.filter((id) => originals.has(id)),
+    ])
     return { granted: grantsOf(ttls), ended: without(copied, originals) }
   }
 
@@ -55,7 +60,10 @@ export class LeaseCopies {
  * After the switch: copies the leases without keys that came or went since the last survey. A missing lease
  * with keys was copied and has ended at the target, so it must not return.
  */
-export async function settleLeases({ source, target }: Clusters, signal: AbortSignal): Promise<void> {
+export async function settleLeases(
+  { source, target }: Clusters,
+  signal: AbortSignal,
+): Promise<void> {
   await target.renewLeases(signal)
   const [originals, copies] = await Promise.all([leasesOf(source), leasesOf(target)])
   const ttls = await ttlsOf(source, without(originals, copies), { keylessOnly: true })
@@ -71,11 +79,18 @@ async function leasesOf(cluster: Cluster): Promise<Set<bigint>> {
 }
 
 /** The granted TTL of each lease that exists, even if its time is up. */
-async function ttlsOf({ client }: Cluster, ids: readonly bigint[], { keylessOnly = false } = {}): Promise<ReadonlyMap<bigint, number>> {
+async function ttlsOf(
+  { client }: Cluster,
+  ids: readonly bigint[],
+  { keylessOnly = false } = {},
+): Promise<ReadonlyMap<bigint, number>> {
   const ttls = new Map<bigint, number>()
   await inParallel(ids, async (id) => {
     const request = { ID: fromBigInt(id), keys: keylessOnly }
-    const { grantedTTL, keys } = await client.raw.call('etcdserverpb.Lease/LeaseTimeToLive', request)
+    const { grantedTTL, keys } = await client.raw.call(
+      'etcdserverpb.Lease/LeaseTimeToLive',
+      request,
+    )
     const ttl = toSafeInteger(grantedTTL)
     if (ttl > 0 && keys.length === 0) ttls.set(id, ttl)
   })

@@ -40,12 +40,17 @@ export class RevisionQueue {
    */
   async fill({ client }: Cluster, signal: AbortSignal): Promise<never> {
     using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal })
-    watch.send({ create_request: { key: ANY_KEY, range_end: ANY_KEY, start_revision: this.#last + 1 } })
+    watch.send({
+      create_request: { key: ANY_KEY, range_end: ANY_KEY, start_revision: this.#last + 1 },
+    })
     for (;;) {
       const response = await watch.next()
       if (toSafeInteger(response?.compact_revision) > 0) throw this.#compacted()
       if (response === null || response.canceled)
-        throw new ClientError({ code: Code.UNAVAILABLE, message: response?.cancel_reason || 'the old cluster has ended the watch' })
+        throw new ClientError({
+          code: Code.UNAVAILABLE,
+          message: response?.cancel_reason || 'the old cluster has ended the watch',
+        })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')
       while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
@@ -57,7 +62,9 @@ export class RevisionQueue {
     signal.throwIfAborted()
     while (this.#waiting.length === 0) await once(this.#changes, 'added', { signal })
     let bytes = 0
-    const beyond = this.#waiting.findIndex((each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0)
+    const beyond = this.#waiting.findIndex(
+      (each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0,
+    )
     const batch = this.#waiting.splice(0, beyond < 0 ? Infinity : beyond)
     for (const each of batch) this.#bytes -= each.bytes
     this.#changes.emit('taken')
@@ -79,6 +86,8 @@ export class RevisionQueue {
   }
 
   #compacted(): MigrationError {
-    return new MigrationError(`the old cluster has compacted revision ${this.#last + 1}: ${START_AGAIN}`)
+    return new MigrationError(
+      `the old cluster has compacted revision ${this.#last + 1}: ${START_AGAIN}`,
+    )
   }
 }

@@ -27,7 +27,10 @@ export function chainOf(revisions: readonly Revision[]): readonly Init<TxnReques
   let afterPrevious: readonly Init<Compare>[] | null = []
   for (const revision of revisions) {
     if (afterPrevious === null || revision.events.length > MAX_OPERATIONS) break
-    chain.push({ compare: [...afterPrevious, ...isMissing(revision)], success: revision.events.map(operationOf) })
+    chain.push({
+      compare: [...afterPrevious, ...isMissing(revision)],
+      success: revision.events.map(operationOf),
+    })
     afterPrevious = isApplied(revision, touched)
     for (const event of revision.events) touched.add(nameOf(event))
   }
@@ -35,10 +38,15 @@ export function chainOf(revisions: readonly Revision[]): readonly Init<TxnReques
 }
 
 /** The transaction for a revision that is alone in flight, with any number of operations. */
-export function transactionOf(revision: Revision, operations: readonly Init<RequestOp>[]): Init<TxnRequest> {
+export function transactionOf(
+  revision: Revision,
+  operations: readonly Init<RequestOp>[],
+): Init<TxnRequest> {
   let success = operations
   while (success.length > OPERATIONS_PER_LEVEL)
-    success = Array.from(chunksOf(success, OPERATIONS_PER_LEVEL), (some) => ({ request_txn: { success: some } }))
+    success = Array.from(chunksOf(success, OPERATIONS_PER_LEVEL), (some) => ({
+      request_txn: { success: some },
+    }))
   return { compare: isMissing(revision), success }
 }
 
@@ -61,7 +69,10 @@ export function keyOf({ kv }: Event): Uint8Array {
  * Null if no condition proves it. A key that the chain has touched is also absent before its put has arrived,
  * so its absence says nothing of its deletion.
  */
-function isApplied({ number, events }: Revision, touched: ReadonlySet<string>): readonly Init<Compare>[] | null {
+function isApplied(
+  { number, events }: Revision,
+  touched: ReadonlySet<string>,
+): readonly Init<Compare>[] | null {
   const put = events.findLast((event) => !isDeletion(event))
   const witness = put ?? events.find((event) => !touched.has(nameOf(event)))
   if (witness === undefined) return null
