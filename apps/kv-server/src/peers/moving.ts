@@ -1,9 +1,12 @@
 /** Detects changed peer URLs at a restart, and waits until the membership has them. */
+import { setTimeout } from 'node:timers/promises'
 import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import type { Identity } from '../data-dir/identity.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import { addressOfUrls } from './addresses.ts'
+
+const POLL_MS = 100
 
 /**
  * The new address of the member, or null if it is unchanged. An unchanged flag has no effect, because
@@ -18,14 +21,21 @@ export function newAddressOf(
   return address === CLUSTER_FLAGS['initial-advertise-peer-urls'].default ? null : address
 }
 
-/** Resolves with true once the membership has the address; with false if the node stops first. */
+/**
+ * Resolves with true once a committed membership has the address; with false if the node stops first.
+ * It polls, because `watch` reports a membership when it is appended, and not again when it commits.
+ */
 export async function hasMoved(
-  node: Pick<RaftNode, 'id' | 'watch'>,
+  node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,
   address: string,
 ): Promise<boolean> {
-  for await (const { membership, membershipIndex, commitIndex } of node.watch()) {
+  const stopped = new AbortController()
+  const stop = (): void => stopped.abort()
+  node.stopped.then(stop, stop)
+  do {
+    const { membership, membershipIndex, commitIndex } = node.status()
     const isThere = membership.peers.some((peer) => peer.id === node.id && peer.address === address)
     if (isThere && membershipIndex <= commitIndex) return true
-  }
+  } while (await setTimeout(POLL_MS, true, { signal: stopped.signal }).catch(() => false))
   return false
 }

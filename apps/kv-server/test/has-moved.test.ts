@@ -1,0 +1,14 @@
+import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
+import { expect, test } from 'vitest'
+import { hasMoved } from '../src/peers/moving.ts'
+
+test.each([
+  ['commits later', 5, new Promise<null>(() => {}), true],
+  ['has not committed when the node stops', 4, Promise.resolve(null), false],
+])('the wait ends for a new address that %s', async (_, commitIndex, stopped, expected) => {
+  const membership = bootstrapMembership([{ id: 'a', address: 'new' }])
+  const status = { membership, membershipIndex: 5, commitIndex: 4 }
+  const moved = hasMoved({ id: 'a', status: () => status as NodeStatus, stopped }, 'new')
+  status.commitIndex = commitIndex
+  expect(await moved).toBe(expected)
+})
