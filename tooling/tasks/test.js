@@ -9,7 +9,7 @@ import { summary } from './summary-reporter.js'
 const args = process.argv.slice(2)
 const selection = args.includes('--long')
   ? LONG_TESTS
-  : LONG_TESTS.map((ending) => `--exclude=**/*${ending}`)
+  : LONG_TESTS.map((path) => `--exclude=${path}`)
 const counts = await buildAndTest(
   () => turbo('build'),
   () => vitest([...selection, ...args.filter((arg) => arg !== '--long')]),
