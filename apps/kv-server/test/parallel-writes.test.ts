@@ -54,6 +54,7 @@ async function buildFollower(): Promise<string> {
     outfile,
     bundle: true,
     platform: 'node',
+    target: 'node20',
     format: 'esm',
     conditions: ['@coracle/source'],
   })
