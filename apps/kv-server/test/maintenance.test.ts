@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { etcdClient } from '@coracle/etcd-client'
 import { isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
@@ -142,8 +143,17 @@ test('a member above its quota raises NOSPACE for all, until space is freed and 
   expect(alarm?.alarm).toBe(1)
   await expect(member(1).client.put('small', 'x')).rejects.toThrow('database space exceeded')
   await admin.deletePrefix('fill/')
-  const { revision } = await member(1).client.status()
+  // Only the member that has answered is sure to have applied the deletion.
+  const { revision } = await member(0).client.status()
   await admin.compact(revision)
+  // Each member frees the space at its own pace, and would raise the alarm again until then.
+  for (const { address } of cluster.members) {
+    await using etcd = etcdClient({ endpoints: address })
+    await until('the space is free', async () => {
+      const status = await etcd.status()
+      return status.revision >= revision && status.dbSizeInUseBytes < 2_000_000
+    })
+  }
   for (const each of await admin.alarms()) await admin.disarm(each)
   expect(await admin.alarms()).toEqual([])
   await member(1).client.put('small', 'x')
