@@ -11,6 +11,10 @@ test('replicas keep their properties in every scenario', async () => {
   expect(scenarios.size).toBe(5)
 }, 180_000)
 
+test('a leader of old code that is leaving does not attempt the upgrade of the others', async () => {
+  expect((await simulateReplicas({ seed: 109_405, traceLines: 0 })).violation).toBeNull()
+})
+
 test('a seed replays', async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())

@@ -104,6 +104,8 @@ export class Maintenance {
     this.#upgradeSinceMs = null
     alarms.clear('upgrade-waiting')
     if (role !== 'leader' || behind.length > 0 || !interpreter.canUpgrade) return
+    // A leader that is removing itself (§6) was not counted, and may lack the version.
+    if (!peers.some(({ id }) => id === this.#node.id)) return
     this.#start('upgrade', PAUSE_TIMEOUTS, async () => {
       // A dry run keeps a failing migration out of the log, so that it can be corrected.
       if (interpreter.tryMigration() !== null)
