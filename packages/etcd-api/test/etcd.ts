@@ -199,6 +199,8 @@ function comparable(body: string | undefined): unknown {
       JSON.parse(line, (name, value: unknown) => {
         if (['cluster_id', 'member_id', 'raft_term'].includes(name)) return typeof value
         if (['clientURLs', 'peerURLs'].includes(name)) return (value as string[]).length
+        // etcd sorts them by the time that remains, which it reads anew for each comparison.
+        if (name === 'leases') return new Set(value as object[])
         if (name === 'members') return (value as object[]).map((each) => ({ ...each, ID: 'any' }))
         return value
       }) as unknown,
