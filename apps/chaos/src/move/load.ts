@@ -28,21 +28,24 @@ const MAX_IN_FLIGHT = 200
 const OBJECTS = 499
 
 export class Load implements AsyncDisposable {
-  acknowledged = 0
-  failed = 0
   readonly #application: Application
   readonly #revisions = new Map<string, number>()
-  readonly #inFlight = new Set<Promise<void>>()
+  readonly #inFlight = new Set<Promise<unknown>>()
   readonly #begun = performance.now()
   readonly #timer = setInterval(() => this.#sendDue(), INTERVAL_MS)
+  readonly #failures: unknown[] = []
+  #acknowledged = 0
   #count = 0
 
   constructor(application: Application) {
     this.#application = application
   }
 
-  get perSecond(): number {
-    return Math.round((1_000 * this.acknowledged) / (performance.now() - this.#begun))
+  get summary(): string {
+    const rate = Math.round((1_000 * this.#acknowledged) / (performance.now() - this.#begun))
+    const { length } = this.#failures
+    const example = length > 0 ? `, the first with ${String(this.#failures[0]).trim()}` : ''
+    return `${rate} writes/s; ${length} have failed${example}`
   }
 
   /** Rejects unless this application sees every acknowledged write, or a later one. */
@@ -55,14 +58,12 @@ export class Load implements AsyncDisposable {
   #sendDue(): void {
     for (; this.#count * INTERVAL_MS < performance.now() - this.#begun; this.#count++) {
       if (this.#inFlight.size >= MAX_IN_FLIGHT) continue
-      const count = (outcome: 'acknowledged' | 'failed') => (): void => {
-        this[outcome] += 1
-        this.#inFlight.delete(write)
-      }
-      const write: Promise<void> = this.#write(this.#count).then(
-        count('acknowledged'),
-        count('failed'),
-      )
+      const write: Promise<unknown> = this.#write(this.#count)
+        .then(
+          () => (this.#acknowledged += 1),
+          (error: unknown) => this.#failures.push(error),
+        )
+        .finally(() => this.#inFlight.delete(write))
       this.#inFlight.add(write)
     }
   }

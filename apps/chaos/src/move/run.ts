@@ -68,7 +68,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   await using command = migrate()
   await wait(1 - share)
 
-  note(`switching under ${load.perSecond} writes/s; ${load.failed} have failed`)
+  note(`switching under ${load.summary}`)
   const pauseMs = await measurePause(clients, () => {
     command.enter('switch')
     return outputOf(command)
@@ -88,9 +88,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   await old.stop()
   await outputOf(migrate('--finish'))
   await lock.handedOver()
-  note(
-    `finished under ${movedLoad.perSecond} writes/s; ${movedLoad.failed} have failed; the lock had one holder at a time`,
-  )
+  note(`finished under ${movedLoad.summary}; the lock had one holder at a time`)
   await after.write('last', 'write')
   if (pauseMs > options.maxPauseMs)
     throw new Violation('the pause is short', `it was ${pauseMs} ms`)
