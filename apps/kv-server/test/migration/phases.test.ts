@@ -133,7 +133,7 @@ describe('a switch', () => {
       if (path.endsWith('/Alarm')) throw new Error('no answer')
       return response
     }
-    await expect(move()).rejects.toThrow('clients continue at the old')
+    await expect(move()).rejects.toThrow(/clients continue at the old.* had no answer.*--abort/)
     expect(await writable()).toEqual(['old'])
   })
 

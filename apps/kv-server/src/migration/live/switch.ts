@@ -14,6 +14,10 @@ const LONGEST_PAUSE_MS = 5_000
 const WHILE_FROZEN =
   'Repeat the command to complete the switch, or add --abort to continue at the old cluster'
 
+/** etcd has no condition for an alarm, so a request without an answer cannot be fenced. */
+const LATE_FREEZE =
+  '. The request to stop its writes had no answer: if it takes effect after all, add --abort'
+
 export interface SwitchOptions {
   readonly follower: Pick<Follower, 'reached'>
   /** An earlier attempt has left the source frozen. */
@@ -34,9 +38,11 @@ export async function switchOver(
   const state = await follow(clusters, await followingState(target))
   const alarm = freezeFor(target, state)
   const begun = performance.now()
+  let isFrozen = false
   let isRequested = false
   try {
     await freeze(source, alarm)
+    isFrozen = true
     const revision = await revisionOf(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
     if (!target.hasPhases) await revisionsOf(clusters)
@@ -56,7 +62,7 @@ export async function switchOver(
       throw new MigrationError(`${reason}. Both clusters reject writes. ${WHILE_FROZEN}`, { cause })
     await unfreeze(source, alarm).catch(inDoubt)
     throw new MigrationError(
-      `${reason}; clients continue at the old cluster. Repeat the command to try again`,
+      `${reason}; clients continue at the old cluster. Repeat the command to try again${isFrozen ? '' : LATE_FREEZE}`,
       { cause },
     )
   }
