@@ -15,6 +15,11 @@ test('a leader of old code that is leaving does not attempt the upgrade of the o
   expect((await simulateReplicas({ seed: 109_405, traceLines: 0 })).violation).toBeNull()
 })
 
+test('the successor of a member that is removed after the faults reaches the final state', async () => {
+  for (const seed of [2_361, 7_888])
+    expect((await simulateReplicas({ seed, traceLines: 0 })).violation).toBeNull()
+})
+
 test('a seed replays', async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())

@@ -1,5 +1,6 @@
 import { ReplicaError } from '@coracle/replica'
 import type { Fleet } from './fleet.ts'
+import type { Host } from './host.ts'
 import type { LedgerReplica, Operation } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -31,16 +32,7 @@ export class Clients {
     const { hosts, ledger } = this.#fleet
     this.#isStopped = true
     let unfinished = hosts.length
-    const follow = async (replica: LedgerReplica): Promise<void> => {
-      const progress = replica.watch(({ ids, timers }) => ({
-        applied: ids.length,
-        timers: timers.size,
-      }))
-      for await (const { applied, timers } of progress)
-        if (applied >= this.#acknowledged && timers === 0) break
-      unfinished -= 1
-    }
-    for (const { replica } of hosts) if (replica !== null) world.spawn(follow(replica))
+    for (const host of hosts) world.spawn(this.#follow(host).then(() => (unfinished -= 1)))
     await world.eventually(
       'all replicas have every operation, and every timer has fired',
       () => unfinished === 0,
@@ -48,6 +40,23 @@ export class Clients {
     const applied = this.#refused.find((id) => ledger.history.includes(id))
     if (applied !== undefined)
       world.violated('call outcome', `operation ${applied} was refused, but applied`)
+  }
+
+  /** Resolves when the host has the final state. A removal may still be under way: then its successor must. */
+  async #follow(host: Host): Promise<void> {
+    const { replica } = host
+    const progress = replica?.watch(({ ids, timers }) => ({
+      applied: ids.length,
+      timers: timers.size,
+    }))
+    try {
+      for await (const { applied, timers } of progress ?? [])
+        if (applied >= this.#acknowledged && timers === 0) return
+    } catch (error) {
+      if (!(error instanceof ReplicaError && error.code === 'UNAVAILABLE')) throw error
+    }
+    await this.#world.clock.sleep(ELECTION_MS)
+    return this.#follow(host)
   }
 
   async #run(): Promise<void> {
