@@ -1,4 +1,4 @@
 /** What the tests, benchmarks and demos of several packages need. */
-export { freeAddresses } from './ports.ts'
+export { freeAddresses, freePorts } from './ports.ts'
 export { hasTerminals, isInstalled } from './programs.ts'
 export { eventually, until } from './waiting.ts'

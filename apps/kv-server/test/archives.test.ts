@@ -14,10 +14,9 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
-import { freePorts } from '../src/processes/index.ts'
 import { NotifySocket } from './notify-socket.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')

@@ -16,7 +16,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { eventually } from '@coracle/tooling-test-support'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { adminOf } from './admin.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
@@ -95,10 +96,7 @@ describe('a restore in progress', () => {
     const child = spawn(process.execPath, [builtProgram('main'), ...args])
     onTestFinished(() => void child.kill())
     const exited = once(child, 'exit')
-    await vi.waitFor(
-      async () => expect(String(await readdir(dataDir))).toContain('scratch'),
-      60_000,
-    )
+    await eventually(async () => expect(String(await readdir(dataDir))).toContain('scratch'))
     return async (file) => {
       child.stdin.end(file)
       return (await exited)[0]

@@ -1,7 +1,6 @@
 /** Operations of clients and operators that are interrupted by kills, with checks of their results. */
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
-import { freePorts } from '../src/processes/index.ts'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { adminOf } from './admin.ts'
 import { type TestCluster, TestMember } from './members.ts'
 

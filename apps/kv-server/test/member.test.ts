@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memberClient } from '../src/client.ts'
-import { freePorts, type LogLine, startMember } from '../src/processes/index.ts'
+import { type LogLine, startMember } from '../src/processes/index.ts'
 import { builtProgram, expectAllHold, startCluster } from './members.ts'
 
 let directory: string

@@ -4,21 +4,19 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { type ClientTls, type MemberClient, memberClient } from '../src/client.ts'
 import {
   addressOf,
   agreedLeader,
   type ClusterPlan,
   flagsOf,
-  freePorts,
   type LogLine,
   type MemberPlan,
   type MemberProcess,
   planCluster,
   type Secure,
   startMember,
-  StartError,
 } from '../src/processes/index.ts'
 
 export function builtProgram(name: 'main' | 'local-cluster'): string {
@@ -110,17 +108,15 @@ export interface ClusterOptions {
   readonly options?: (place: number) => StartOptions
 }
 
-/** Starts a cluster, and retries with other ports if one is in use. Resolves when all members are ready. */
+/** Resolves when all members are ready. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  for (;;) {
-    const cluster = await createCluster(options)
-    try {
-      await Promise.all(cluster.members.map((member) => member.process.ready))
-      return cluster
-    } catch (error) {
-      await cluster[Symbol.asyncDispose]()
-      if (!(error instanceof StartError && error.message.includes('is already in use'))) throw error
-    }
+  const cluster = await createCluster(options)
+  try {
+    await Promise.all(cluster.members.map((member) => member.process.ready))
+    return cluster
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]()
+    throw error
   }
 }
 

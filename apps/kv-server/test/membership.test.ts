@@ -1,9 +1,8 @@
 /** Membership changes while clients write: no acknowledged write may be lost. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
-import { freePorts } from '../src/processes/index.ts'
 import { adminOf, type Member } from './admin.ts'
 import {
   concurrently,

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
+import { freePorts } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePorts } from '../src/processes/index.ts'
 import { forwardCall } from '../src/peers/peer-client.ts'
 
 let asked = 0

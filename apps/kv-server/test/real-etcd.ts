@@ -1,6 +1,6 @@
 /** Members of etcd itself, if it is installed. */
 import { spawn } from 'node:child_process'
-import { setTimeout } from 'node:timers/promises'
+import { eventually } from '@coracle/tooling-test-support'
 import { etcdctl } from './etcdctl.ts'
 
 export interface EtcdMember {
@@ -49,16 +49,11 @@ export async function startEtcd(members: readonly EtcdMember[]): Promise<Running
     },
     [Symbol.asyncDispose]: () => running.stop('SIGKILL'),
   }
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await etcdctl(endpoints, ['endpoint', 'health'])
-      return running
-    } catch (error) {
-      if (attempt === 100) {
-        await running.stop('SIGKILL')
-        throw error
-      }
-    }
-    await setTimeout(100)
+  try {
+    await eventually(() => etcdctl(endpoints, ['endpoint', 'health']))
+    return running
+  } catch (error) {
+    await running.stop('SIGKILL')
+    throw error
   }
 }

@@ -5,8 +5,9 @@ import { mkdir, readdir, rename, rm, truncate, writeFile } from 'node:fs/promise
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { fileStorage } from '@coracle/storage-file'
+import { freePorts } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
-import { freePorts, startMember, StartError } from '../src/processes/index.ts'
+import { startMember, StartError } from '../src/processes/index.ts'
 import {
   builtProgram,
   createCluster,

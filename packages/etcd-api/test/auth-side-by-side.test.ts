@@ -212,7 +212,7 @@ function sideBySide(): void {
       etcd = await startRealEtcd(['--bcrypt-cost=4'])
       ours = await startHarness({ auth: FAST })
       sides = [new Side(etcd.client), new Side(ours.client)]
-    }, 30_000)
+    })
     afterAll(async () => {
       await ours[Symbol.asyncDispose]()
       await etcd[Symbol.asyncDispose]()

@@ -237,7 +237,7 @@ describe('an election', () => {
       seen.push((message['kv'] as { value: string }).value)
     })
     const sees = async (wanted: readonly string[]): Promise<void> => {
-      while (seen.length < wanted.length) await new Promise((resolve) => setTimeout(resolve, 5))
+      await until(() => seen.length >= wanted.length)
       expect(seen).toEqual(wanted)
     }
     const first = await campaign(await grant(1), 'one')

@@ -1,6 +1,6 @@
 /** The same requests change the same counters by the same amounts in etcd and in this server. */
-import { isInstalled } from '@coracle/tooling-test-support'
-import { expect, test, vi } from 'vitest'
+import { eventually, isInstalled } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
 import { startHarness, text } from './harness.ts'
 import { post } from './http-client.ts'
 import { startRealEtcd } from './real-etcd.ts'
@@ -99,7 +99,7 @@ test.runIf(isInstalled('etcd'))(
     }
     // etcd completes some work after the response.
     const agree = (what: string): Promise<void> =>
-      vi.waitFor(async () => expect(await growth(0), what).toEqual(await growth(1)), 5_000)
+      eventually(async () => expect(await growth(0), what).toEqual(await growth(1)))
     for (const [what, path, body] of REQUESTS) {
       for (const { address } of both) await post(address, `/v3/${path}`, body)
       await agree(what)

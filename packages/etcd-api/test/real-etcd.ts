@@ -2,10 +2,9 @@
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { type RawClient, rawClient } from './harness.ts'
 
 export interface RealEtcd extends AsyncDisposable {
@@ -20,7 +19,7 @@ const FOLDER = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 /** A single member on free ports, with a temporary data directory. */
 export async function startRealEtcd(flags: readonly string[] = []): Promise<RealEtcd> {
   const directory = await mkdtemp(join(FOLDER, 'real-etcd-'))
-  const [client, peer] = await Promise.all([freePort(), freePort()])
+  const [client, peer] = await freePorts(2)
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`]
   const child = spawn(
     'etcd',
@@ -49,34 +48,13 @@ export async function startRealEtcd(flags: readonly string[] = []): Promise<Real
     },
   }
   try {
-    await untilItServes(raw, () => child.exitCode !== null)
+    await until('etcd serves', () => {
+      if (child.exitCode !== null) throw new Error(`etcd exited with ${child.exitCode}`)
+      return raw.call('KV/Range', { key: Uint8Array.of(1) }).catch(() => null)
+    })
   } catch (error) {
     await etcd[Symbol.asyncDispose]()
     throw error
   }
   return etcd
-}
-
-async function untilItServes(client: RawClient, hasExited: () => boolean): Promise<void> {
-  const giveUp = performance.now() + 20_000
-  for (;;) {
-    try {
-      await client.call('KV/Range', { key: Uint8Array.of(1) }, { deadline: Date.now() + 1_000 })
-      return
-    } catch (error) {
-      if (hasExited() || performance.now() > giveUp) throw error
-      await setTimeout(50)
-    }
-  }
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once('error', reject)
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo
-      server.close(() => resolve(port))
-    })
-  })
 }

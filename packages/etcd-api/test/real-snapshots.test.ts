@@ -37,7 +37,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     const dataDir = `--data-dir=${join(directory, 'etcd')}`
     await etcdctl('snapshot', 'restore', path, dataDir)
     etcd = await startRealEtcd([dataDir])
-  }, 40_000)
+  })
   afterAll(async () => {
     await etcd?.[Symbol.asyncDispose]()
     await own[Symbol.asyncDispose]()

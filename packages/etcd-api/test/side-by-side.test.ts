@@ -1,5 +1,4 @@
-import { setTimeout } from 'node:timers/promises'
-import { isInstalled } from '@coracle/tooling-test-support'
+import { eventually, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer } from '../src/index.ts'
 import { rawClient, text, wireId } from './harness.ts'
@@ -74,6 +73,8 @@ const LIMITS: Readonly<Record<string, Step>> = {
     request: { success: [{ request_txn: { failure: [put('x')] } }, put('x')] },
   },
   'the longest lease': { method: 'Lease/LeaseGrant', request: { ID: 77, TTL: 9_000_000_000 } },
+  'what is left of that': { method: 'Lease/LeaseTimeToLive', request: { ID: 77, keys: true } },
+  'its end': { method: 'Lease/LeaseRevoke', request: { ID: 77 } },
   'a lease that is too long': {
     method: 'Lease/LeaseGrant',
     request: { ID: 78, TTL: 9_000_000_001 },
@@ -83,8 +84,6 @@ const LIMITS: Readonly<Record<string, Step>> = {
     request: { ID: 79, TTL: wireId(2n ** 63n - 1n) },
   },
   'a lease of less than no time': { method: 'Lease/LeaseGrant', request: { ID: 80, TTL: -7 } },
-  'what is left of that': { method: 'Lease/LeaseTimeToLive', request: { ID: 80, keys: true } },
-  'its end': { method: 'Lease/LeaseRevoke', request: { ID: 80 } },
   'a lease of no id': { method: 'Lease/LeaseRevoke', request: {} },
   'a renewal of no id': { method: KEEP_ALIVE, request: {} },
   'the hash of the future': { method: 'Maintenance/HashKV', request: { revision: 999_999 } },
@@ -118,7 +117,7 @@ function sideBySide(): void {
   let pairs: readonly Pair[]
   beforeAll(async () => {
     pairs = await Promise.all(Array.from({ length: PAIRS }, startPair))
-  }, 30_000)
+  })
   afterAll(async () => {
     await Promise.all(pairs.map((pair) => pair[Symbol.asyncDispose]()))
   })
@@ -168,17 +167,12 @@ async function expectSameStories(
   steps: readonly Step[],
 ): Promise<void> {
   await Promise.all(sides.map((side) => side.settle()))
-  const giveUp = performance.now() + 3_000
-  for (;;) {
+  await eventually(() => {
     const [theirs, ours] = sides.map(({ watched }) => watched)
-    try {
-      expect({ seed, watched: ours }).toEqual({ seed, watched: theirs })
-      return
-    } catch (error) {
-      if (performance.now() > giveUp) throw new Error(readable(steps), { cause: error })
-      await setTimeout(10)
-    }
-  }
+    expect({ seed, watched: ours }).toEqual({ seed, watched: theirs })
+  }).catch((cause: unknown) => {
+    throw new Error(readable(steps), { cause })
+  })
 }
 
 function readable(steps: readonly Step[]): string {

@@ -1,6 +1,6 @@
 /** One of two servers that get the same requests, and the part of its responses that must be equal. */
-import { setTimeout } from 'node:timers/promises'
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
+import { until } from '@coracle/tooling-test-support'
 import { type RawClient, type RawDuplex, text, wireId } from './harness.ts'
 import { refusalIn } from './guarded.ts'
 import { KEEP_ALIVE, LEASES, type Step, WATCH } from './random-requests.ts'
@@ -177,12 +177,11 @@ class WatchStream implements Disposable {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    const giveUp = performance.now() + 10_000
-    while (!holds()) {
+    await until('the watch stream answers', () => {
+      if (holds()) return true
       if (this.#failure !== null) throw this.#failure
-      if (performance.now() > giveUp) throw new Error('a watch stream waited in vain')
-      await setTimeout(2)
-    }
+      return false
+    })
   }
 
   async #read(): Promise<void> {
@@ -227,12 +226,19 @@ class WatchStream implements Disposable {
 }
 
 function comparable(method: string, answer: unknown): unknown {
-  const { header, ...rest } = answer as { header?: Header; keys?: string[]; TTL?: string }
+  const { header, ...rest } = answer as {
+    header?: Header
+    keys?: string[]
+    TTL?: string
+    grantedTTL?: string
+  }
   const same = { ...rest, header: header?.revision }
   if (method !== 'Lease/LeaseTimeToLive') return same
-  // A second may pass between the two servers, and etcd returns the keys of a lease in no order.
-  const { TTL, keys } = rest
-  return { ...same, TTL: Math.ceil(Number(TTL ?? 0) / 10), keys: keys?.toSorted() }
+  // The servers count down by their own clocks, and etcd returns the keys of a lease in no order.
+  const { TTL, grantedTTL, keys } = rest
+  const elapsed = Number(grantedTTL) - Number(TTL)
+  const isRecent = Number(TTL) > 0 && elapsed >= 0 && elapsed < 60
+  return { ...same, TTL: isRecent ? 'nearly all' : TTL, keys: keys?.toSorted() }
 }
 
 /** Bytes as Latin-1 and 64-bit integers in decimal, without loss. */

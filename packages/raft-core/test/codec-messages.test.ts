@@ -307,7 +307,7 @@ describe('a message of an earlier version', () => {
   test('has no cluster id before version 4', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
-        if (!NAMED.includes(message.type)) return
+        fc.pre(NAMED.includes(message.type))
         const addedBytes = CLUSTER_ID_BYTES + Number(message.type === 'install-snapshot')
         const earlier = encodeMessage(message).slice(0, -addedBytes).with(0, version)
         const { clusterId: _, ...rest } = { clusterId: 0, ...message }
@@ -319,7 +319,7 @@ describe('a message of an earlier version', () => {
   test('of any other type is decoded as today', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
-        if (message.type === 'heartbeat-reply' || NAMED.includes(message.type)) return
+        fc.pre(message.type !== 'heartbeat-reply' && !NAMED.includes(message.type))
         expect(decodeMessage(encodeMessage(message).with(0, 1), message)).toEqual(message)
       }),
     )

@@ -1,6 +1,6 @@
 /** What the tests of a live server share: nodes that remember, and callers that do as they like. */
 import type { Message, Transport } from '@coracle/raft-core'
-import { until } from '@coracle/tooling-test-support'
+import { freeAddresses, until } from '@coracle/tooling-test-support'
 import {
   Client,
   type ClientWritableStream,
@@ -8,9 +8,7 @@ import {
   type Metadata,
   type StatusObject,
 } from '@grpc/grpc-js'
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
@@ -65,12 +63,7 @@ export async function startNode(
 
 /** A port at which nobody listens. */
 export async function vacantAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const bound = server.address()
-  server.close()
-  await once(server, 'close')
-  return `127.0.0.1:${typeof bound === 'object' ? bound?.port : ''}`
+  return (await freeAddresses(1))[0]!
 }
 
 /** Where a socket can be; its directory is gone when the test is over. */

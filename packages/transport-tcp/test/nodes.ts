@@ -1,11 +1,10 @@
 /** What the tests of a live listener share: nodes that remember, and callers that do as they like. */
 import type { Message, Transport } from '@coracle/raft-core'
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { connect, createServer, type Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
+import { freeAddresses, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 import { FRAME_HEADER_BYTES, MAGIC, seal } from '../src/frame.ts'
 import { encodeHello, type Purpose } from '../src/handshake.ts'
@@ -57,12 +56,7 @@ export async function startNode(
 
 /** A port at which nobody listens. */
 export async function vacantAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const bound = server.address()
-  server.close()
-  await once(server, 'close')
-  return `127.0.0.1:${typeof bound === 'object' ? bound?.port : ''}`
+  return (await freeAddresses(1))[0]!
 }
 
 /** Where a socket can be; its directory is gone when the test is over. */

@@ -1,9 +1,8 @@
 /** All that the client offers, against a single member of each target. */
 import { setTimeout } from 'node:timers/promises'
 import { Code, type EtcdClient, etcdClient, type Pair, type WatchBatch } from '@coracle/etcd-client'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { freePorts } from '../../src/processes/index.ts'
 import { concurrently } from '../members.ts'
 import { startProxy } from './proxy.ts'
 import { type Cluster, type Target, TARGETS } from './targets.ts'

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePorts } from '../../src/processes/index.ts'
+import { freePorts } from '@coracle/tooling-test-support'
 
 /** It keeps its limit of 128 streams, and sends GOAWAY after 200 requests rather than 1,000. */
 export async function startNginx(

@@ -1,7 +1,7 @@
 /** Locks while members and the network fail, the history is compacted and logins are voided. */
 import { coordination, type Grant, LockLostError } from '@coracle/coordination'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
-import { until } from '@coracle/tooling-test-support'
+import { eventually, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type Fault, TARGETS } from '../client/targets.ts'
 
@@ -25,16 +25,25 @@ function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   }
 }
 
+/** Repeats a write, since an election on a busy machine may leave its outcome unknown. */
+function surely(write: () => Promise<void>): Promise<void> {
+  return eventually(() =>
+    write().catch((error: Error) => {
+      if (!error.message.includes('already exists')) throw error
+    }),
+  )
+}
+
 /** It comes last, since the other faults are injected without a login. */
 function voidLogins(admin: EtcdClient): Fault {
   return {
     name: 'logins are voided',
     async inject() {
-      await admin.users.add(ROOT)
-      await admin.roles.add('root')
-      await admin.users.grantRole({ user: ROOT.name, role: 'root' })
-      await admin.auth.enable()
-      return () => admin.users.changePassword(ROOT)
+      await surely(() => admin.users.add(ROOT))
+      await surely(() => admin.roles.add('root'))
+      await surely(() => admin.users.grantRole({ user: ROOT.name, role: 'root' }))
+      await surely(() => admin.auth.enable())
+      return () => surely(() => admin.users.changePassword(ROOT))
     },
   }
 }

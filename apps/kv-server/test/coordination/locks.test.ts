@@ -168,6 +168,7 @@ describe('lock', () => {
       const release = await take()
       const other = startProgram('etcdctl', line.split(' '), {
         ETCDCTL_ENDPOINTS: server.addresses[0],
+        ETCDCTL_DIAL_TIMEOUT: '30s',
       })
       const [, its] = await queued(2)
       expect(await other.printed('')).toBe('')

@@ -2,9 +2,8 @@
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually, isInstalled } from '@coracle/tooling-test-support'
+import { eventually, freePorts, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { freePorts } from '../../src/processes/index.ts'
 import { blocksOf, pageOf, shell } from './guide.ts'
 import { Machine } from './machine.ts'
 
