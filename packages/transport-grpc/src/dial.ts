@@ -1,17 +1,28 @@
 /** Opening a gRPC channel to a peer. */
 import { formatAddress, placeToCall } from '@coracle/raft-core/transport'
 import { type ChannelOptions, Client, credentials, type ChannelCredentials } from '@grpc/grpc-js'
-import { createSecureContext } from 'node:tls'
+import { isIP } from 'node:net'
+import { checkServerIdentity, createSecureContext } from 'node:tls'
 import type { Resolved, TlsMaterial } from './options.ts'
+
+/**
+ * grpc-js always sends a server name, and TLS allows no IP address as one (RFC 6066, section 3). This is
+ * sent instead, and the certificate is still checked against the address.
+ */
+const NO_SERVER_NAME = 'address.invalid'
 
 /** Throws if the address is invalid. Each client has its own connection. */
 export function openClient(options: Resolved, address: string): Client {
   const place = placeToCall(address, options)
-  return new Client(
-    'path' in place ? `unix:${place.path}` : `dns:${formatAddress(place.host, place.port)}`,
-    credentialsOf(place.secure ? options.tls : null),
-    channelOptions(options),
-  )
+  const target =
+    'path' in place ? `unix:${place.path}` : `dns:${formatAddress(place.host, place.port)}`
+  const tls = place.secure ? options.tls : null
+  if (tls === null) return new Client(target, credentials.createInsecure(), channelOptions(options))
+  const name = tls.servername || ('path' in place ? 'localhost' : place.host)
+  return new Client(target, credentialsOf(tls, name), {
+    ...channelOptions(options),
+    'grpc.ssl_target_name_override': isIP(name) === 0 ? name : NO_SERVER_NAME,
+  })
 }
 
 /** The options of both clients and servers. */
@@ -26,7 +37,6 @@ export function sharedOptions(options: Resolved): ChannelOptions {
 }
 
 function channelOptions(options: Resolved): ChannelOptions {
-  const { tls } = options
   return {
     ...sharedOptions(options),
     'grpc.keepalive_permit_without_calls': 1,
@@ -39,16 +49,14 @@ function channelOptions(options: Resolved): ChannelOptions {
     'grpc.enable_retries': 0,
     'grpc.enable_http_proxy': 0,
     'grpc.service_config_disable_resolution': 1,
-    ...(tls?.servername === undefined ? {} : { 'grpc.ssl_target_name_override': tls.servername }),
   }
 }
 
-function credentialsOf(tls: TlsMaterial | null): ChannelCredentials {
-  if (tls === null) return credentials.createInsecure()
+function credentialsOf(tls: TlsMaterial, expectedName: string): ChannelCredentials {
   const outbound = { ...tls, ...tls.whenCalling }
-  const { checkServerIdentity, rejectUnauthorized } = outbound
+  const { checkServerIdentity: check = checkServerIdentity, rejectUnauthorized } = outbound
   return credentials.createFromSecureContext(createSecureContext(outbound), {
-    ...(checkServerIdentity === undefined ? {} : { checkServerIdentity }),
+    checkServerIdentity: (_, certificate) => check(expectedName, certificate),
     ...(rejectUnauthorized === undefined ? {} : { rejectUnauthorized }),
   })
 }

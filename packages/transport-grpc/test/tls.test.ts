@@ -40,6 +40,29 @@ test('a peer that completed its handshake is not replaced at the connection limi
   expect(peer.events).toMatchObject([{ type: 'peer-connected' }])
 })
 
+test('an IP address is not sent as the server name', async () => {
+  const names: unknown[] = []
+  const node = await startNode('b', {
+    tls: { ...tls, checkCaller: async ({ servername }) => void names.push(servername) },
+  })
+  const peer = await startNode('a', { tls })
+  peer.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => names.length > 0)
+  expect(names[0]).toBe('address.invalid')
+})
+
+test('a trusted certificate for another IP address is rejected', async () => {
+  const other = certify('b', '127.0.0.2')
+  const node = await startNode('b', { tls: { ...tls, ...other } })
+  const peer = await startNode('a', { tls: { ...tls, ca: other.cert } })
+  peer.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => peer.events.length > 0)
+  expect(peer.events[0]).toMatchObject({
+    type: 'peer-unreachable',
+    why: expect.stringContaining('IP: 127.0.0.1 is not in'),
+  })
+})
+
 test('a port with TLS also serves HTTP', async () => {
   const server = createServer((_request, response) => response.end('hello'))
   const node = await startNode('b', {
