@@ -1,8 +1,8 @@
 /** What a start finds in a data directory: it is verified, and made durable. */
+import { open } from 'node:fs'
 import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { syncDirectory } from '@coracle/storage-file'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
 import {
@@ -14,7 +14,7 @@ import {
 import { parseCommandLine } from '../src/flags/parse.ts'
 import { createLog } from '../src/log/log.ts'
 
-vi.mock('@coracle/storage-file', { spy: true })
+vi.mock('node:fs', { spy: true })
 
 const log = createLog('error', process.stderr)
 let root = ''
@@ -33,9 +33,10 @@ afterEach(() => rm(root, { recursive: true }))
 test('a start syncs the name of member.json, and all names that lead to it', async () => {
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
-  vi.mocked(syncDirectory).mockClear()
+  // Directories are opened only to be synced.
+  vi.mocked(open).mockClear()
   await claimDirectory({ ...config, dataDir }, log)
-  expect(vi.mocked(syncDirectory).mock.calls.flat()).toEqual(
+  expect(vi.mocked(open).mock.calls.flat()).toEqual(
     expect.arrayContaining([dataDir, dirname(config.dataDir), root, dirname(root)]),
   )
 })

@@ -2,9 +2,9 @@ import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { attempt, corruption } from './errors.ts'
-import { syncPath } from './files.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
+import { syncPath } from './sync-directory.ts'
 
 /** Files of the storage; those with a number are in use only if they are in the manifest. */
 const OWN_FILE = /^(?:manifest(?:\.new)?|(?:log|snapshot)-\d+)$/

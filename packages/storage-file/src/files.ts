@@ -1,13 +1,9 @@
 /** Durable and complete operations on files. */
-import { close, fsync, open } from 'node:fs'
-import { open as openHandle, type FileHandle, realpath, rename } from 'node:fs/promises'
+import { fsync } from 'node:fs'
+import { open, type FileHandle, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-
-/** Errors of platforms and file systems that do not support fsync of a directory. Windows: EPERM. */
-const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
-/** Errors for a directory in which this process cannot have created anything. */
-const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
+import { syncDirectory } from './sync-directory.ts'
 
 /**
  * Flushes a file's content and size. Not `FileHandle.sync()`, which Yarn's Plug'n'Play does not
@@ -51,33 +47,6 @@ export class BackgroundSync {
   }
 }
 
-/** Fsyncs the entries of a directory: until then, a power loss may undo created and renamed files. */
-export async function syncDirectory(path: string): Promise<void> {
-  const descriptor = await promisify(open)(path, 'r')
-  try {
-    await promisify(fsync)(descriptor)
-  } catch (error) {
-    if (!UNSUPPORTED.includes((error as NodeJS.ErrnoException).code)) throw error
-  } finally {
-    await promisify(close)(descriptor)
-  }
-}
-
-/**
- * Fsyncs a directory and all above it. A process that was killed may have created or renamed any of
- * these entries without syncing it, and its successor cannot tell.
- */
-export async function syncPath(location: string): Promise<void> {
-  let path = await realpath(location)
-  await syncDirectory(path)
-  while (dirname(path) !== path) {
-    path = dirname(path)
-    await syncDirectory(path).catch((error: NodeJS.ErrnoException) => {
-      if (!OF_OTHERS.includes(error.code)) throw error
-    })
-  }
-}
-
 /** Writes all of `bytes`: a single write may be partial. */
 export async function writeFully(
   file: FileHandle,
@@ -113,7 +82,7 @@ export async function replaceFile(
   { fsync: isSynced }: { readonly fsync: boolean },
 ): Promise<void> {
   const temporary = `${path}.new`
-  const file = await openHandle(temporary, 'w', 0o600)
+  const file = await open(temporary, 'w', 0o600)
   try {
     await writeFully(file, bytes, 0)
     if (isSynced) await syncFile(file)

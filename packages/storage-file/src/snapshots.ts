@@ -4,8 +4,9 @@ import { crc32 } from 'node:zlib'
 import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
 import { checkBytes } from '@coracle/raft-core/checks'
 import { attempt, corruption, type OnError } from './errors.ts'
-import { BackgroundSync, readFully, syncDirectory, writeFully } from './files.ts'
+import { BackgroundSync, readFully, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
+import { syncDirectory } from './sync-directory.ts'
 
 /** The part of a snapshot that has one checksum, and is read at once. */
 const PIECE_BYTES = 256 << 10

@@ -2,11 +2,12 @@ import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
 import { attempt, ioFailed } from './errors.ts'
-import { BackgroundSync, syncDirectory, syncPath, writeFully } from './files.ts'
+import { BackgroundSync, writeFully } from './files.ts'
 import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { Latency } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { OpenFile } from './open-file.ts'
+import { syncDirectory, syncPath } from './sync-directory.ts'
 
 export interface FileStateFilesOptions {
   /** The directory. Created if it is missing; used by one process at a time. */

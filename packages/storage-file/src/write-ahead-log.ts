@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { attempt, corruption, ioFailed, type OnError } from './errors.ts'
-import { readFully, syncDirectory, syncFile } from './files.ts'
+import { readFully, syncFile } from './files.ts'
 import {
   hasAmpleSpace,
   isFull,
@@ -23,6 +23,7 @@ import {
   recordsIn,
   type StoredRecord,
 } from './records.ts'
+import { syncDirectory } from './sync-directory.ts'
 
 /** The number of free segments that are kept for reuse: a new one is written twice. */
 const MAX_FREE = 20

@@ -1,10 +1,11 @@
+/** The same file in storage-file and storage-level, which share only raft-core, and that has no I/O. */
 import { close, fsync, open } from 'node:fs'
 import { realpath } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 
 /** Errors of platforms and file systems that do not support fsync of a directory. Windows: EPERM. */
-const CANNOT: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
+const UNSUPPORTED: readonly unknown[] = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']
 /** Errors for a directory in which this process cannot have created anything. */
 const OF_OTHERS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ERR_ACCESS_DENIED']
 
@@ -19,23 +20,27 @@ export async function syncDirectory(path: string): Promise<void> {
   try {
     await promisify(fsync)(descriptor)
   } catch (error) {
-    if (!CANNOT.includes((error as NodeJS.ErrnoException).code)) throw error
+    if (!UNSUPPORTED.includes((error as NodeJS.ErrnoException).code)) throw error
   } finally {
     await promisify(close)(descriptor)
   }
 }
 
 /**
- * Fsyncs a directory and all above it. A process that was killed may have created or renamed any of
- * these entries without syncing it, and its successor cannot tell.
+ * Syncs a directory and all above it, on both sides of a symbolic link. A process that was killed may have
+ * created or renamed any of these entries without syncing it, and its successor cannot tell.
+ *
+ * @internal
  */
 export async function syncPath(location: string): Promise<void> {
-  let path = await realpath(location)
-  await syncDirectory(path)
-  while (dirname(path) !== path) {
-    path = dirname(path)
-    await syncDirectory(path).catch((error: NodeJS.ErrnoException) => {
+  await syncDirectory(location)
+  for (const parent of new Set([resolve(location), await realpath(location)].flatMap(parentsOf)))
+    await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
       if (!OF_OTHERS.includes(error.code)) throw error
     })
-  }
+}
+
+function parentsOf(path: string): readonly string[] {
+  const parent = dirname(path)
+  return parent === path ? [] : [parent, ...parentsOf(parent)]
 }

@@ -13,7 +13,8 @@ interface Manifest {
   readonly devDependencies: Readonly<Record<string, string>>
 }
 
-const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(root, ...path), 'utf8'))
+const textOf = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8')
+const read = (...path: string[]): unknown => JSON.parse(textOf(...path))
 const exists = (...path: string[]): boolean => existsSync(join(root, ...path))
 
 const folders = ['packages', 'apps', 'tooling']
@@ -62,6 +63,11 @@ test('every library says under which terms and for which Node', () => {
       engines: { node: '>=20.19' },
     })
   }
+})
+
+test('both storages sync directories by the same code', () => {
+  const file = 'src/sync-directory.ts'
+  expect(textOf('packages/storage-level', file)).toBe(textOf('packages/storage-file', file))
 })
 
 test('npm, which knows no catalog, installs the same by the URL of the repository', () => {

@@ -1,7 +1,7 @@
 /** Small files and directories that survive a power loss, and that only the user of the process can read. */
-import { mkdir, realpath, rename, writeFile } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
-import { syncDirectory } from '@coracle/storage-file'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { syncDirectory, syncPath } from '@coracle/storage-file'
 
 /** Writes and syncs a temporary file, then renames it: after a crash, either the old or the new file exists. */
 export async function replaceFile(path: string, text: string): Promise<void> {
@@ -23,16 +23,6 @@ export function newNameOf(path: string): string {
  */
 export async function durableDirectory(path: string): Promise<string | undefined> {
   const created = await mkdir(path, { recursive: true, mode: 0o700 })
-  await syncDirectory(path)
-  for (const parent of new Set([resolve(path), await realpath(path)].flatMap(parentsOf)))
-    await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      // The member has made no name in such a directory.
-      if (error.code !== 'EACCES' && error.code !== 'EROFS') throw error
-    })
+  await syncPath(path)
   return created
-}
-
-function parentsOf(path: string): readonly string[] {
-  const parent = dirname(path)
-  return parent === path ? [] : [parent, ...parentsOf(parent)]
 }
