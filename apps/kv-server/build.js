@@ -17,7 +17,7 @@ const { metafile } = await build({
   entryPoints: {
     main: 'src/main.ts',
     'local-cluster': 'src/local-cluster.ts',
-    client: 'src/client.ts',
+    client: 'src/deprecated.ts',
     colors: 'src/colors.ts',
     processes: 'src/processes/index.ts',
   },

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { NotifySocket } from './notify-socket.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')

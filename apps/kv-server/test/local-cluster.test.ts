@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { blocksOf, CORACLE, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { type LogLine, startMember } from '../src/processes/index.ts'
 import { builtProgram, expectAllHold, startCluster } from './members.ts'
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts, until } from '@coracle/tooling-test-support'
-import { type ClientTls, type MemberClient, memberClient } from '../src/client.ts'
+import { type ClientTls, type MemberClient, memberClient } from '../src/deprecated.ts'
 import {
   addressOf,
   agreedLeader,

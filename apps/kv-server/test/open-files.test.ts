@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { OpenFilesError, connectionLimits } from '../src/listen/connection-limits.ts'
 import { createCluster, type TestMember } from './members.ts'
 

@@ -5,7 +5,7 @@ import { get as getSecurely } from 'node:https'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { adminOf } from './admin.ts'
 import { createCluster, TestMember } from './members.ts'
 

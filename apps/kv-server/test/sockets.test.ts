@@ -6,7 +6,7 @@ import { request } from 'node:http'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { memberClient } from '../src/client.ts'
+import { memberClient } from '../src/deprecated.ts'
 import { StartError } from '../src/processes/index.ts'
 import { createCluster, type TestCluster, type TestMember } from './members.ts'
 

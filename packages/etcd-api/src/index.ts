@@ -27,7 +27,6 @@ export {
 } from './embedded/start-cluster.ts'
 export type { InProcessClient } from './embedded/client.ts'
 export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
-export type * from './embedded/released-types.ts'
 export { createEtcdServices, type EtcdServices } from './services.ts'
 export type { AutoCompaction } from './maintenance/auto-compaction.ts'
 export type { Call, DuplexCall, Receiver } from './call/call.ts'
@@ -46,7 +45,6 @@ export {
   decodeSnapshotInfo,
   SNAPSHOT_BLOCK_BYTES,
   type SnapshotInfo,
-  snapshotPieces,
 } from './maintenance/earlier-snapshot.ts'
 export {
   SNAPSHOT_DIGEST_BYTES,
@@ -63,3 +61,4 @@ export {
 } from './backend/read-database.ts'
 export { ETCD_STORAGE_VERSION, ETCD_VERSION } from './protocol/version.ts'
 export { describeMigration } from './call/following.ts'
+export * from './deprecated.ts'

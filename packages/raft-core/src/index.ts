@@ -47,14 +47,7 @@ export {
   type ProtocolOptions,
   resolveOptions,
 } from './options.ts'
-export {
-  consoleTrace,
-  describeEvent,
-  formatMembership,
-  formatPosition,
-  /** @deprecated Use {@link describeEvent}. */ describeEvent as narrate,
-  /** @deprecated Use {@link formatMembership}. */ formatMembership as tellMembership,
-  /** @deprecated Use {@link formatPosition}. */ formatPosition as tellPosition,
-} from './describe-event.ts'
+export { consoleTrace, describeEvent, formatMembership, formatPosition } from './describe-event.ts'
 export type { RaftEvent, Role, Trace } from './trace.ts'
 export * from './types.ts'
+export { narrate, tellMembership, tellPosition } from './deprecated.ts'

@@ -23,6 +23,7 @@ const folders = ['packages', 'apps', 'tooling']
 const libraries = folders
   .filter((folder) => dirname(folder) === 'packages')
   .map((folder) => ({ folder, manifest: read(folder, 'package.json') as Manifest }))
+const published = ['apps/kv-server', ...libraries.map(({ folder }) => folder)]
 
 // An app stands on top: nothing may import it, since it names no layer, and it may import anything.
 test('what others may import names its layer, so that the arrows are checked', () => {
@@ -65,6 +66,19 @@ test('every library says under which terms and for which Node', () => {
   }
 })
 
+test('deprecated names stand in deprecated.ts, except for members of a type', () => {
+  const member = /^(readonly )?\w+\??[:(<]/
+  const misplaced = published
+    .flatMap(sourcesOf)
+    .filter((file) => !file.endsWith(join('src', 'deprecated.ts')))
+    .flatMap((file) =>
+      [...textOf(file).matchAll(/@deprecated[^]*?\*\/\s*(.*)/g)]
+        .filter(([, line = '']) => !member.test(line))
+        .map(([, line]) => `${file}: ${line}`),
+    )
+  expect(misplaced).toEqual([])
+})
+
 test('both storages sync directories by the same code', () => {
   const file = 'src/sync-directory.ts'
   expect(textOf('packages/storage-level', file)).toBe(textOf('packages/storage-file', file))
@@ -89,21 +103,17 @@ test('npm, which knows no catalog, installs the same by the URL of the repositor
 
 /** What others publish and the server imports, or a package that is bundled into it. */
 function importsOfServer(): string[] {
-  const sources = folders
-    .filter((folder) => folder === 'apps/kv-server' || dirname(folder) === 'packages')
-    .filter((folder) => folder !== 'packages/replica')
-    .flatMap((folder) =>
-      readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' }).map((file) =>
-        join(root, folder, 'src', file),
-      ),
-    )
-    .filter((file) => file.endsWith('.ts'))
+  const sources = published.filter((folder) => folder !== 'packages/replica').flatMap(sourcesOf)
   const imports = sources.flatMap((file) =>
     [
-      ...readFileSync(file, 'utf8').matchAll(
-        /(?:from |import\()'(?!node:|@coracle\/|\.)((?:@[^/']+\/)?[^/']+)/g,
-      ),
+      ...textOf(file).matchAll(/(?:from |import\()'(?!node:|@coracle\/|\.)((?:@[^/']+\/)?[^/']+)/g),
     ].map(([, name = '']) => name),
   )
   return [...new Set(imports)]
+}
+
+function sourcesOf(folder: string): string[] {
+  return readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => join(folder, 'src', file))
 }

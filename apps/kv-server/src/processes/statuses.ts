@@ -1,6 +1,6 @@
 /** Queries the status of members. */
 import type { Status } from '@coracle/etcd-client'
-import type { MemberStatus } from '../client.ts'
+import type { MemberStatus } from '../deprecated.ts'
 
 /** A client of one member: of `etcdClient`, or of the deprecated `memberClient`. */
 interface Asked<Answer = Status | MemberStatus> {

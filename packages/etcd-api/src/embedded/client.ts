@@ -3,7 +3,7 @@ import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { type CarriedClientOptions, type Carrier, clientOver } from '@coracle/etcd-client/carrier'
 import { codecsOf, complete, type Halves, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import type * as released from './released-types.ts'
+import type * as released from '../deprecated.ts'
 
 /** The client of `@coracle/etcd-client`, without sockets. */
 export interface InProcessClient extends EtcdClient, Pick<released.EtcdClient, 'call'> {}

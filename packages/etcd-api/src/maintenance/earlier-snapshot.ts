@@ -57,10 +57,8 @@ function encodeSnapshotInfo({
 /**
  * The current state as a file that {@link decodeSnapshotInfo} describes. `turn` is awaited regularly
  * while it is measured.
- *
- * @deprecated etcd cannot read this format: use {@link etcdSnapshotPieces}.
  */
-export async function* snapshotPieces(
+export async function* earlierSnapshotPieces(
   stateMachine: KvStateMachine,
   turn: () => Promise<void>,
 ): AsyncGenerator<SnapshotPiece> {

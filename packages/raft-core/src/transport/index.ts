@@ -3,10 +3,7 @@
  */
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
-export {
-  Reconnector,
-  /** @deprecated Use {@link Reconnector}. */ Reconnector as Calling,
-} from './reconnector.ts'
+export { Reconnector } from './reconnector.ts'
 export type { TransportEvent } from './event.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
@@ -16,3 +13,4 @@ export {
   resolveNumbers,
 } from './options.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
+export { Calling } from '../deprecated.ts'

@@ -1,9 +1,13 @@
 /**
- * The types of the client as this package released them. Those of `@coracle/etcd-client` have more
- * members, which a program's own implementation of these would lack.
+ * Names of earlier releases. The types of the client are no aliases: those of `@coracle/etcd-client` have
+ * more members, which a program's own implementation of these would lack.
  */
 import type * as current from '@coracle/etcd-client'
 import type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
+import { earlierSnapshotPieces } from './maintenance/earlier-snapshot.ts'
+
+/** @deprecated etcd cannot read this format: use `etcdSnapshotPieces`. */
+export const snapshotPieces: typeof earlierSnapshotPieces = earlierSnapshotPieces
 
 /** @deprecated Use `CallOptions` of `@coracle/etcd-client`. */
 export interface InProcessOptions {
