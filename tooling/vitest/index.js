@@ -11,4 +11,8 @@ export const shared = {
  * Properties are computed, and processes start, elect and stop: how long that takes is the machine's
  * business. A test that hangs is given up all the same.
  */
-export const patience = { testTimeout: 60_000, hookTimeout: 60_000 }
+export const patience = {
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
+  expect: { poll: { timeout: 50_000 } },
+}

@@ -21,8 +21,7 @@ test('the log is written to every output, and appended to existing files', async
   const messages = (path: string): string[] =>
     [...readFileSync(path, 'utf8').matchAll(/"msg":"(\w+)"/g)].map(([, msg = '']) => msg)
   // Another thread may still be writing a line when the log is flushed.
-  for (const path of [a, b])
-    await expect.poll(() => messages(path), { timeout: 10_000 }).toEqual(['first', 'second'])
+  for (const path of [a, b]) await expect.poll(() => messages(path)).toEqual(['first', 'second'])
 })
 
 test('an unwritable log output is an error in one line', () => {
