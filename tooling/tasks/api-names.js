@@ -10,13 +10,16 @@ const OURS = /\/packages\/[^/]+\/dist\//
 export function namesOf(program, file) {
   const checker = program.getTypeChecker()
   const module = checker.getSymbolAtLocation(program.getSourceFile(file))
+  const isInternal = (symbol) =>
+    symbol.getJsDocTags(checker).some(({ name }) => name === 'internal')
   return checker.getExportsOfModule(module).flatMap((exported) => {
     const isAlias = (exported.flags & ts.SymbolFlags.Alias) !== 0
     const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported
-    if (symbol.getJsDocTags(checker).some(({ name }) => name === 'internal')) return []
+    if (isInternal(symbol)) return []
     const members = checker
       .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
       .filter(({ declarations = [] }) => declarations.some((each) => isOurs(each)))
+      .filter((member) => !isInternal(member))
       .map(({ name }) => name)
     if (symbol.members?.has(ts.InternalSymbolName.Constructor)) members.push('constructor')
     return [exported.name, ...members.map((member) => `${exported.name}.${member}`)]

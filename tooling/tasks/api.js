@@ -16,7 +16,7 @@ import {
   ExtractorLogLevel,
 } from '@microsoft/api-extractor'
 import { namesOf } from './api-names.js'
-import { libraries } from './libraries.js'
+import { libraries, publicExports } from './libraries.js'
 
 const isRelease = process.argv.includes('--release')
 const isUpdate = isRelease || process.argv.includes('--update')
@@ -24,7 +24,7 @@ const work = mkdtempSync(join(tmpdir(), 'coracle-api-'))
 try {
   const packages = libraries().map(({ folder, manifest }) => ({
     folder,
-    entries: Object.entries(manifest.exports).map(([path, { types }]) =>
+    entries: publicExports({ folder, manifest }).map(([path, { types }]) =>
       entryOf(folder, path, types),
     ),
   }))

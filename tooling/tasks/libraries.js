@@ -12,3 +12,11 @@ export function libraries(root = '.') {
     }))
     .filter(({ manifest }) => manifest.private !== true)
 }
+
+/** The `exports` of a library as entries, without those whose first comment marks them as internal. */
+export function publicExports({ folder, manifest }, root = '.') {
+  return Object.entries(manifest.exports).filter(([, conditions]) => {
+    const source = readFileSync(join(root, folder, conditions['@coracle/source']), 'utf8')
+    return !/@internal\s+\* @packageDocumentation/.test(source)
+  })
+}

@@ -1,7 +1,7 @@
 /** The API reference: a page for each entry point, from its types and docstrings. */
 import { join, posix } from 'node:path'
 import { Application, Converter } from 'typedoc'
-import { libraries } from '../../../tooling/tasks/libraries.js'
+import { libraries, publicExports } from '../../../tooling/tasks/libraries.js'
 import { ROOT, SITE } from './routes.js'
 
 /** These repeat the .proto files, which document them better. */
@@ -9,7 +9,7 @@ const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
 
 const ENTRY_POINTS = libraries(ROOT)
   .flatMap(({ folder, manifest }) =>
-    Object.entries(manifest.exports).map(([path, conditions]) => ({
+    publicExports({ folder, manifest }, ROOT).map(([path, conditions]) => ({
       name: posix.join(posix.basename(manifest.name), path),
       file: join(ROOT, folder, conditions['@coracle/source']),
     })),
@@ -27,6 +27,7 @@ export async function writeApi() {
     // `pnpm check` does that.
     skipErrorChecking: true,
     excludeExternals: true,
+    excludeInternal: true,
     disableSources: true,
     readme: 'none',
     router: 'module',

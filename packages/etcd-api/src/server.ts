@@ -104,7 +104,11 @@ export interface EtcdServer
 /** What {@link etcdServer} returns. */
 export interface RunningEtcdServer extends EtcdServer {
   readonly client: InProcessClient
-  /** For further clients in this process: `clientOver(server.carrier, { user })`. */
+  /**
+   * For further clients in this process: `clientOver(server.carrier, { user })`.
+   *
+   * @internal
+   */
   readonly carrier: Carrier
   /** The same as disposal. */
   close(): Promise<void>

@@ -1,6 +1,7 @@
 /**
  * The client over another carrier than the network, such as a server in the same process.
  *
+ * @internal
  * @packageDocumentation
  */
 export {

@@ -3,7 +3,11 @@
  * tells such an alarm from real corruption, and who raised it.
  */
 
-/** The origin of an alarm that stops the writes at the source of a migration. */
+/**
+ * The origin of an alarm that stops the writes at the source of a migration.
+ *
+ * @internal
+ */
 export interface Freeze {
   /** The lower 32 bits of the target's cluster id. */
   readonly target: number
@@ -13,12 +17,20 @@ export interface Freeze {
 
 const MARK = 0xc0acn
 
-/** The member id for the alarm. */
+/**
+ * The member id for the alarm.
+ *
+ * @internal
+ */
 export function freezeId({ target, attempt }: Freeze): bigint {
   return (MARK << 48n) | (BigInt(target) << 16n) | BigInt(attempt)
 }
 
-/** Null if no migration has raised the alarm with this unsigned member id. */
+/**
+ * Null if no migration has raised the alarm with this unsigned member id.
+ *
+ * @internal
+ */
 export function freezeOf(memberId: bigint): Freeze | null {
   if (memberId >> 48n !== MARK) return null
   return {

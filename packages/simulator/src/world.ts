@@ -1,4 +1,9 @@
-/** The parts of a simulation, for protocols above a node. They may change in a minor release. */
+/**
+ * The parts of a simulation, from which apps/sim simulates replicas.
+ *
+ * @internal
+ * @packageDocumentation
+ */
 export type { DiskConditions } from './disk/conditions.ts'
 export { VirtualDisk } from './disk/virtual-disk.ts'
 export { createRandom, type Random } from './environment/random.ts'

@@ -26,7 +26,11 @@ export function isCopy(stateMachine: KvStateMachine): boolean {
   return phase === 'copied' || phase === 'following'
 }
 
-/** What an operator must know of an unfinished migration into this cluster; null if there is none. */
+/**
+ * What an operator must know of an unfinished migration into this cluster; null if there is none.
+ *
+ * @internal
+ */
 export function describeMigration(stateMachine: KvStateMachine): string | null {
   switch (migrationOf(stateMachine).phase) {
     case 'following':

@@ -16,7 +16,11 @@ import {
 } from '../commands/command-codec.ts'
 import type { LeaseGrantRequest, Operation } from '../commands/types.ts'
 
-/** Enters a phase, unless the migration has another epoch or the store another revision. */
+/**
+ * Enters a phase, unless the migration has another epoch or the store another revision.
+ *
+ * @internal
+ */
 export interface MigrationTransition {
   readonly type: 'transition'
   readonly phase: 'following' | 'switched' | 'finished'
@@ -27,7 +31,11 @@ export interface MigrationTransition {
   readonly sourceUrls: readonly string[]
 }
 
-/** Changes of the source. They take effect in the order of the fields. */
+/**
+ * Changes of the source. They take effect in the order of the fields.
+ *
+ * @internal
+ */
 export interface MigrationReplay {
   readonly type: 'replay'
   /** Leases to create, or whose time to live is corrected. */
@@ -65,6 +73,8 @@ const PART_HEADER_BYTES = 18
  * Encodes a command as log entries of at most `maxBytes`, to be proposed one after the other. It takes
  * effect with the last one, without a permission check. The result of each is a failure, or that of a
  * transaction that tells whether the conditions held. Throws a RangeError if `maxBytes` is below 19.
+ *
+ * @internal
  */
 export function encodeMigrationCommand(
   command: MigrationTransition | MigrationReplay,

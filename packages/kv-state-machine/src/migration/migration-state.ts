@@ -11,10 +11,16 @@ import type { Lease, MemberAttributes } from '../commands/types.ts'
  * - `following`: only revisions of the source change the keys.
  * - `switched`: clients write here, and the source may still renew leases.
  * - `finished`: the source is stopped.
+ *
+ * @internal
  */
 export type MigrationPhase = 'none' | 'copied' | 'following' | 'switched' | 'finished'
 
-/** Where a migration into this cluster stands. */
+/**
+ * Where a migration into this cluster stands.
+ *
+ * @internal
+ */
 export interface Migration {
   readonly phase: MigrationPhase
   /** The number of transitions. Each names the epoch it expects, so a delayed one has no effect. */
@@ -29,7 +35,11 @@ export interface Migration {
   readonly copiedRenewal: number
 }
 
-/** The ids of the attributes that hold a migration. Ids of members consist of hexadecimal digits. */
+/**
+ * The ids of the attributes that hold a migration. Ids of members consist of hexadecimal digits.
+ *
+ * @internal
+ */
 export const MIGRATION_RECORDS = {
   /** Present while the cluster follows. Earlier releases know only this one. */
   following: 'following',
@@ -47,7 +57,11 @@ export const NO_MIGRATION: Migration = {
   copiedRenewal: 0,
 }
 
-/** The migration as of the last command that this state machine has applied. */
+/**
+ * The migration as of the last command that this state machine has applied.
+ *
+ * @internal
+ */
 export function migrationOf(state: {
   readonly revision: number
   member(id: string): MemberAttributes | null
@@ -60,7 +74,11 @@ export function migrationOf(state: {
   return isWritten ? NO_MIGRATION : migration
 }
 
-/** Whether a lease must not expire, because its holder may be renewing it at the source. */
+/**
+ * Whether a lease must not expire, because its holder may be renewing it at the source.
+ *
+ * @internal
+ */
 export function isLeaseHeld({ phase, copiedRenewal }: Migration, { renewal }: Lease): boolean {
   if (phase === 'following') return true
   return (phase === 'copied' || phase === 'switched') && renewal <= copiedRenewal
