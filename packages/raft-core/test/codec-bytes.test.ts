@@ -77,6 +77,14 @@ describe('bytes', () => {
     expect(() => write(new Writer())).toThrow(RangeError)
   })
 
+  test('a small field after a large one does not copy it again', () => {
+    const writer = new Writer()
+    writer.bytes(new Uint8Array(100_000))
+    const { buffer } = writer.since(0)
+    writer.string('key')
+    expect(writer.finish().buffer).toBe(buffer)
+  })
+
   test('patchU32 overwrites a length that is known later', () => {
     const writer = new Writer(2)
     writer.u32(0)

@@ -14,6 +14,8 @@ export class CodecError extends Error {
 const TWO_32 = 2 ** 32
 const MAX_HIGH = 2 ** 21 - 1
 const SHORT_TEXT_BYTES = 24
+/** Room for the small fields after a large one, which would otherwise copy it into twice the space. */
+const SPARE_BYTES = 256
 
 /**
  * Reads values in sequence and throws a {@link CodecError} at the first invalid one. Every length
@@ -230,7 +232,7 @@ export class Writer {
   }
 
   #grow(least: number): void {
-    const larger = new Uint8Array(Math.max(least, this.#bytes.byteLength * 2))
+    const larger = new Uint8Array(Math.max(least + SPARE_BYTES, this.#bytes.byteLength * 2))
     larger.set(this.#bytes.subarray(0, this.#length))
     this.#bytes = larger
     this.#view = new DataView(larger.buffer)
