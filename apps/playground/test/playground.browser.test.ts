@@ -85,16 +85,21 @@ test('clicks propose, drop, crash, restart, partition and change the members', a
   }
   await step(page, 15)
   await page.getByLabel('Speed').selectOption('16')
-  await press(page, 'Remove', 'Play')
+  await press(page, 'Remove')
+  await page.keyboard.press('Space')
   await button(page, /^S3,.*removed/).waitFor()
   await press(page, 'Pause')
   await page.getByRole('slider').fill('0')
   expect(await textOf(page, 'Logs')).toContain('no leader')
 })
 
-test('a link that is no run says why', async () => {
-  const page = await open('#moves=fly')
+test('a link that is no run says why, until the run goes on', async () => {
+  const page = await open('#story=election')
+  await page.goto(`${url}#moves=fly`)
   expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
+  await press(page, 'Step')
+  await page.waitForURL(/story=election&at=1/)
+  expect(await page.getByRole('alert').count()).toBe(0)
 })
 
 test.each([

@@ -59,6 +59,22 @@ test('the file of every rule exists', () => {
   ).toEqual([])
 })
 
+test.each([
+  ['election', 'The first entry commits', 'commit'],
+  ['follower-forwards', 'S2 applies', 'apply'],
+  ['figure-8', '(c)', 'earlierTerm'],
+  ['figure-8', '(d)', 'truncate'],
+  ['figure-8-commits', '(e)', 'commit'],
+  ['figure-8-commits', 'S5 can no longer win', 'upToDate'],
+  ['pre-vote-after-isolation', 'S3 returns', 'noPreVote'],
+  ['joint-needs-both', 'Three of five', 'joint'],
+  ['joint-needs-both', 'Both majorities', 'change'],
+] as const)('in %s, "%s" rests on the rule %s', (name, chapter, rule) => {
+  const timeline = open(`#story=${name}`)
+  const { end } = timeline.story.chapters.find(({ title }) => title.startsWith(chapter))!
+  expect(rulesAt(timeline, end)).toContain(RULES[rule])
+})
+
 test('an isolated leader steps down by CheckQuorum', () => {
   const timeline = open('#moves=advance*20,partition S1 | S2 S3 S4 S5,advance*50')
   const at = timeline.frames.findLastIndex(({ nodes }) => nodes[0]!.role === 'leader') + 1

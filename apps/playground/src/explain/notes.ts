@@ -4,7 +4,7 @@ import type { NodeView, ScenarioEvent } from '@coracle/simulator/scenario'
 import type { Frame } from '../run/story.ts'
 import { type Rule, RULES } from './rules.ts'
 
-/** A rule and what it did in a step. Faults and refused requests have no rule. */
+/** A rule and what it did in a step. Faults, refused requests and late replies have no rule. */
 export interface Note {
   readonly rule: Rule | null
   readonly facts: readonly string[]
@@ -17,12 +17,25 @@ const IGNORED_BY: Readonly<Record<string, Rule>> = {
   'its term is over': RULES.term,
   'the leader is alive': RULES.liveLeader,
   'no election is in progress': RULES.majority,
+  'its sender was removed': RULES.removedSender,
 }
+
+/** By the reason that the protocol gives for refusing a vote or a pre-vote. */
+const REFUSED_BY: Readonly<Record<string, Rule>> = {
+  'its log is behind': RULES.upToDate,
+  'its term is over': RULES.staleCandidate,
+  'the term is over': RULES.staleCandidate,
+  'the leader is alive': RULES.noPreVote,
+}
+
+/** By the type of the entry that a leader appends. */
+const APPENDED_BY = { command: RULES.propose, 'no-op': RULES.noOp, membership: RULES.change }
 
 export function notesOf(frame: Frame, before: Frame): readonly Note[] {
   const facts = [
     factOfMove(frame),
     ...frame.events.map((event) => factOf(event, frame, before)),
+    ...frame.nodes.map((node) => factOfApplying(node, nodeOf(before, node.id))),
   ].filter((fact) => fact !== null)
   if (facts.length === 0) return [{ rule: RULES.timer, facts: ['no timer runs out'] }]
   // Rules come first, in the order in which they fired.
@@ -47,6 +60,11 @@ function factOfMove({ move, events }: Frame): Fact | null {
   return null
 }
 
+function factOfApplying({ id, applied }: NodeView, before: NodeView | undefined): Fact | null {
+  const commands = applied.slice(before?.applied.length)
+  return commands.length === 0 ? null : [RULES.apply, `${id} applied ${commands.join(', ')}`]
+}
+
 function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null {
   if (event.type === 'request-refused') return [null, event.why]
   if (!('node' in event)) {
@@ -56,10 +74,10 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   }
   if (event.type === 'message-sent')
     return event.message === 'heartbeat' ? [RULES.heartbeat, `${event.node} sent heartbeats`] : null
+  if (event.type === 'message-ignored')
+    return [IGNORED_BY[event.why] ?? null, `${event.node} ignored ${event.message}: ${event.why}`]
   const rule = ruleOf(event, nodeOf(frame, event.node), nodeOf(before, event.node))
   if (rule === null) return null
-  if (event.type === 'message-ignored')
-    return [rule, `${event.node} ignored ${event.message}: ${event.why}`]
   if (event.type !== 'entries-appended') return [rule, describeEvent(event)]
   const { node, from, last } = event
   const entries =
@@ -80,7 +98,7 @@ function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
 function factOfMessage(message: Message, receiver: NodeView | undefined): Fact | null {
   const { type, from, to } = message
   if (type === 'heartbeat') return [RULES.heartbeat, `${to} heard from ${from}`]
-  if (type === 'heartbeat-reply') return [RULES.heartbeat, `${from} answered`]
+  if (type === 'heartbeat-reply') return [RULES.heartbeatReply, `${from} answered ${to}`]
   if (type === 'propose') return [RULES.forward, `${to} received the proposal of ${from}`]
   if (type === 'propose-reply')
     return [
@@ -94,17 +112,22 @@ function factOfMessage(message: Message, receiver: NodeView | undefined): Fact |
       `${to} got a ${message.granted ? 'yes' : 'no'} from ${from}`,
     ]
   if (type === 'append-entries')
-    return [RULES.append, `${to} checked index ${message.prevLog.index}`]
+    return [
+      RULES.append,
+      `${to} looked for index ${message.prevLog.index} of term ${message.prevLog.term}`,
+    ]
   if (type !== 'append-entries-reply' || receiver?.role !== 'leader') return null
   if (!message.accepted) return [RULES.probe, `${from} has no match at index ${message.index}`]
   const stored = `${to} learned that ${from} stores index ${message.index}`
   const entry = receiver.log.find(({ index }) => index === message.index)
-  return entry !== undefined && entry.term < receiver.term && entry.index > receiver.commitIndex
-    ? [
-        RULES.earlierTerm,
-        `${stored}, but that entry is of term ${entry.term} and ${to} leads term ${receiver.term}: the commit index stays ${receiver.commitIndex}`,
-      ]
-    : [RULES.acknowledge, stored]
+  if (entry === undefined || entry.index <= receiver.commitIndex) return [RULES.acknowledge, stored]
+  const stays = `the commit index stays ${receiver.commitIndex}`
+  if (entry.term < receiver.term)
+    return [
+      RULES.earlierTerm,
+      `${stored}, but that entry is of term ${entry.term} and ${to} leads term ${receiver.term}: ${stays}`,
+    ]
+  return isJoint(receiver) ? [RULES.joint, `${stored}, but ${stays}`] : [RULES.acknowledge, stored]
 }
 
 function ruleOf(
@@ -115,17 +138,21 @@ function ruleOf(
   const { type } = event
   const leads = [node, before].some((view) => view?.role === 'leader' && view.term === event.term)
   if (type === 'election-started') return event.preVote ? RULES.preVote : RULES.campaign
-  if (type === 'vote-refused' && event.why === 'its log is behind') return RULES.upToDate
-  if (type === 'vote-granted' || type === 'vote-refused')
-    return event.preVote ? RULES.preVote : RULES.vote
+  if (type === 'vote-granted' || type === 'vote-refused') {
+    const refusal = type === 'vote-refused' ? REFUSED_BY[event.why] : undefined
+    return refusal ?? (event.preVote ? RULES.preVote : RULES.vote)
+  }
   if (type === 'role-changed') return ruleOfRole(event, node, before)
   if (type === 'entries-appended' && !leads) return RULES.append
-  if (type === 'entries-appended') return before?.role === 'leader' ? RULES.propose : RULES.noOp
+  if (type === 'entries-appended') {
+    const entry = node?.log.find(({ index }) => index === event.from)
+    return APPENDED_BY[entry?.type ?? 'command']
+  }
   if (type === 'entries-truncated') return RULES.truncate
-  if (type === 'entries-committed') return leads ? RULES.commit : RULES.learnCommit
+  if (type === 'entries-committed' && !leads) return RULES.learnCommit
+  if (type === 'entries-committed') return isJoint(before) ? RULES.joint : RULES.commit
   if (type === 'membership-changed') return RULES.membership
   if (type === 'node-removed') return RULES.removal
-  if (type === 'message-ignored') return IGNORED_BY[event.why] ?? null
   return null
 }
 
@@ -140,7 +167,12 @@ function ruleOfRole(
   if (term !== before?.term) return RULES.term
   if (leader !== null) return RULES.follow
   if (node?.role === 'removed') return RULES.removal
+  if (before.role === 'pre-candidate') return RULES.preVote
   return before.role === 'leader' ? RULES.checkQuorum : RULES.majority
+}
+
+function isJoint(node: NodeView | undefined): boolean {
+  return node !== undefined && node.membership.outgoing.length > 0
 }
 
 function nodeOf({ nodes }: Frame, id: NodeId): NodeView | undefined {

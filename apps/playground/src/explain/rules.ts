@@ -26,6 +26,16 @@ export const RULES = {
     'A candidate whose log is behind gets no vote',
   ),
   majority: rule('§5.2', 'protocol/request-vote.ts', 'A majority decides an election'),
+  noPreVote: rule(
+    'thesis 9.6',
+    'protocol/request-vote.ts',
+    'A node that hears from a leader grants no pre-vote',
+  ),
+  staleCandidate: rule(
+    '§5.1',
+    'protocol/request-vote.ts',
+    'A candidate of an earlier term gets no vote',
+  ),
   liveLeader: rule(
     'thesis 4.2.3',
     'protocol/step.ts',
@@ -39,6 +49,11 @@ export const RULES = {
     'A leader that hears from no majority steps down',
   ),
   heartbeat: rule('§5.2', 'protocol/heartbeat.ts', 'Heartbeats reset the election timers'),
+  heartbeatReply: rule(
+    'thesis 6.2',
+    'protocol/heartbeat.ts',
+    'Replies tell the leader who still follows it',
+  ),
   noOp: rule('§8', 'protocol/roles.ts', 'A new leader appends an entry of its own term'),
   propose: rule('§5.3', 'protocol/propose.ts', 'The leader appends to its own log first'),
   forward: rule('thesis 6.2', 'node/forwarding.ts', 'A follower forwards proposals to the leader'),
@@ -61,7 +76,7 @@ export const RULES = {
   earlierTerm: rule(
     '§5.4.2',
     'protocol/commit.ts',
-    'Replicas alone commit no entry of an earlier term',
+    'Counting replicas commits no entry of an earlier term',
   ),
   commit: rule(
     '§5.3, §5.4.2',
@@ -69,6 +84,17 @@ export const RULES = {
     "An entry of the leader's term commits on a majority, with all before it",
   ),
   learnCommit: rule('§5.3', 'protocol/commit.ts', "Followers adopt the leader's commit index"),
+  apply: rule('§5.3', 'node/applier.ts', 'Every node applies committed commands in order'),
+  joint: rule(
+    '§6',
+    'protocol/quorum.ts',
+    'A joint membership needs a majority of the old and of the new voters',
+  ),
+  change: rule(
+    '§6',
+    'protocol/membership-change.ts',
+    'The leader appends a membership when the one before is committed',
+  ),
   membership: rule(
     '§6',
     'protocol/log-changes.ts',
@@ -79,6 +105,7 @@ export const RULES = {
     'protocol/removal.ts',
     'A node leaves when its removal is committed',
   ),
+  removedSender: rule('thesis 4.2.3', 'protocol/removal.ts', 'Members ignore a removed node'),
   transfer: rule(
     'thesis 3.10',
     'protocol/transfer.ts',

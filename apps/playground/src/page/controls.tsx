@@ -17,11 +17,21 @@ function onKey(event: KeyboardEvent): void {
   event.preventDefault()
 }
 
+/** After a click, Space must pause, and not press that button again. Keys click with detail 0. */
+function releaseFocus({ detail, target }: MouseEvent): void {
+  if (detail > 0 && target instanceof Element)
+    target.closest<HTMLElement | SVGElement>('button, [role=button]')?.blur()
+}
+
 export function Controls() {
   const { timeline, at } = place.value
   useEffect(() => {
     addEventListener('keydown', onKey)
-    return () => removeEventListener('keydown', onKey)
+    addEventListener('click', releaseFocus)
+    return () => {
+      removeEventListener('keydown', onKey)
+      removeEventListener('click', releaseFocus)
+    }
   }, [])
   return (
     <section class="card controls row" aria-label="Time">

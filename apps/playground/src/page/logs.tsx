@@ -6,6 +6,8 @@ import { leaderOf } from '../run/moves.ts'
 import { frame, frameBefore } from './player.ts'
 
 const MIN_COLUMNS = 5
+/** So many fit on a phone. A longer log scrolls to its end. */
+const VISIBLE_COLUMNS = 3
 
 export function Logs() {
   const { nodes } = frame.value
@@ -13,7 +15,9 @@ export function Logs() {
   const columns = Array.from({ length: Math.max(MIN_COLUMNS, length) }, (_, at) => at)
   const scroller = useRef<HTMLDivElement>(null)
   useEffect(() => {
-    if (length > MIN_COLUMNS) scroller.current?.scrollTo({ left: scroller.current.scrollWidth })
+    scroller.current?.scrollTo({
+      left: length > VISIBLE_COLUMNS ? scroller.current.scrollWidth : 0,
+    })
   }, [length])
   return (
     <section class="card logs" aria-label="Logs">
@@ -32,7 +36,9 @@ export function Logs() {
               {columns.map((at) => (
                 <th key={at}>#{at + 1}</th>
               ))}
-              <th class="number">commit index</th>
+              <th class="number" title="Commit index">
+                commit
+              </th>
             </tr>
           </thead>
           <tbody>
@@ -56,18 +62,21 @@ function Copies({ columns }: { columns: readonly number[] }) {
     return (
       <tr>
         <th scope="row">no leader</th>
-        <td colSpan={columns.length + 1} />
+        <td colSpan={columns.length} />
+        <td />
       </tr>
     )
   const { voters, outgoing } = leader.membership
   const halves =
-    outgoing.length === 0 ? { voters } : { 'old voters': outgoing, 'new voters': voters }
+    outgoing.length === 0
+      ? { 'stored on': voters }
+      : { 'old voters': outgoing, 'new voters': voters }
   const holders = (at: number) =>
     frame.value.nodes.filter(({ log }) => log[at]?.term === leader.log[at]?.term)
   return Object.entries(halves).map(([name, ids]) => (
     <tr key={name}>
-      <th scope="row" title={`How many store the entry of ${leader.id}`}>
-        on {name}
+      <th scope="row" title={`How many voters store the entry of ${leader.id}`}>
+        {name}
       </th>
       {columns.map((at) => (
         <td key={at}>
@@ -75,7 +84,7 @@ function Copies({ columns }: { columns: readonly number[] }) {
             `${holders(at).filter(({ id }) => ids.includes(id)).length} of ${ids.length}`}
         </td>
       ))}
-      <td class="number">{ids.join(' ')}</td>
+      <td class="number">{outgoing.length > 0 && ids.join(' ')}</td>
     </tr>
   ))
 }

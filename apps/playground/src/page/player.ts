@@ -41,6 +41,7 @@ export function pause(): void {
 
 export function playTo(end: number): void {
   batch(() => {
+    problem.value = null
     goal.value = end
     stepForward()
   })
@@ -56,6 +57,7 @@ export function togglePlaying(): void {
 export function seek(at: number): void {
   batch(() => {
     pause()
+    problem.value = null
     place.value = { ...place.value, at: Math.max(0, at) }
   })
 }
