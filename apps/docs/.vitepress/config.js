@@ -57,6 +57,14 @@ export default defineConfig({
     search: {
       provider: 'local',
       options: {
+        miniSearch: {
+          searchOptions: {
+            combineWith: 'AND',
+            // Who searches for "downgrade" wants the guide, and not the types of that name.
+            boostDocument: (id) =>
+              id.startsWith('/operate/') ? 3 : id.startsWith('/api/') ? 0.5 : 1,
+          },
+        },
         _render: (source, env, markdown) =>
           markdown.render(searchable(source, env.relativePath), env),
       },
