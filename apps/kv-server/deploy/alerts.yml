@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota.'
 
+      - alert: CoracleDiskFull
+        expr: coracle_disk_full{job=~"coracle.*"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} rejects puts until its disk has space.'
+
       - alert: CoracleDiskFault
         expr: increase(coracle_disk_faults_total{job=~"coracle.*"}[15m]) > 0
         labels: { severity: critical }

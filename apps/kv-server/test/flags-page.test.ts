@@ -14,7 +14,8 @@ test('flags.md is up to date', async () => {
 function page(): string {
   return `# Flags of a member
 
-Names, defaults and values are etcd's. Each flag has an environment variable (\`--data-dir\` is
+Names and values are etcd's, and so are [most defaults](differences.md).
+Each flag has an environment variable (\`--data-dir\` is
 \`ETCD_DATA_DIR\`), which the flag overrides; an empty variable counts as unset. \`--config-file\`
 (\`ETCD_CONFIG_FILE\`) names a YAML file that replaces flags and variables; those that are set are ignored with
 a warning. Its keys are the names of flags and etcd's sections \`client-transport-security\`,

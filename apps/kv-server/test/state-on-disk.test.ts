@@ -88,6 +88,8 @@ describe('a member with a full disk', () => {
     const { member, acknowledged, makeSpace } = await fillDisk(cluster)
     await member.logged(({ level, msg }) => level === 'error' && msg.includes('the disk is full'))
     expect(await (await fetch(`http://${member.address}/health`)).text()).toContain('NOSPACE')
+    const metrics = await fetch(`http://${member.address}/metrics`)
+    expect(await metrics.text()).toMatch(/^coracle_disk_full 1$/m)
     await expectAllHold([member], 'key/', acknowledged)
     await makeSpace()
     await member.logged(({ msg }) => msg === 'the disk has space again')

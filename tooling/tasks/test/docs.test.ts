@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -61,6 +61,19 @@ test('the first page of the manual leads to all others', () => {
 test('the table of packages has them all', () => {
   const links = linksOf(read('apps/docs/start/choosing.md'))
   for (const { folder } of libraries(root)) expect(links).toContain(`../../../${folder}`)
+})
+
+test('the page on troubleshooting quotes texts that the server has', () => {
+  const [symptoms = ''] = read('apps/docs/operate/troubleshooting.md').split(
+    '## The cluster is slow',
+  )
+  const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
+  const sources = ['apps/kv-server/src', 'packages/*/src/*']
+  // Some lines of the log are the types of events, which have hyphens.
+  const search = (text: string) => ['grep', '-q', text.replaceAll(' ', '[ -]'), '--', ...sources]
+  expect(
+    texts.filter((text) => spawnSync('git', search(text), { cwd: root }).status !== 0),
+  ).toEqual([])
 })
 
 test('the page of errors quotes texts that the server has', () => {

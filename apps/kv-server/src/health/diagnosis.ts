@@ -88,7 +88,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
     const count = `The cluster needs ${quorum} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
     yield critical(
       [...silent.map(silence), count].join(' '),
-      'Start the missing members, or repair the network. If their data is lost, restore a backup with `coracle snapshot restore`.',
+      'Start the missing members, or repair the network. If their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
     )
     return
   }

@@ -21,6 +21,8 @@ tests:
         values: 70x30 90x30
       - series: etcd_server_quota_backend_bytes{job="coracle"}
         values: 100x61
+      - series: coracle_disk_full{job="coracle"}
+        values: 0x30 1x30
       - series: coracle_disk_faults_total{job="coracle"}
         values: 0x55 1x5
       - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="coracle",le="0.128"}
@@ -39,4 +41,4 @@ tests:
         exp_samples: []
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 60m
-        exp_samples: [{ labels: '{}', value: 10 }]
+        exp_samples: [{ labels: '{}', value: 11 }]

@@ -40,14 +40,18 @@ const repeat = (block: string | undefined): Promise<string> => eventually(() => 
 const greetingAt = (host: number): Promise<string> =>
   own.run(`coracle get app/greeting --print-value-only --endpoints=https://10.0.0.${host}:2379`)
 
-describe.runIf(isInstalled('etcdctl') && isInstalled('openssl'))('the guide', () => {
+const hasTools = process.platform === 'linux' && isInstalled('etcdctl') && isInstalled('openssl')
+
+describe.runIf(hasTools)('the guide', () => {
   const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')
   const [save, stop, restore] = blocksOf('operate/backup')
   const [remove, add, startLearner, promote] = blocksOf('operate/replace-member')
 
   async function addC(): Promise<void> {
     await repeat(add)
-    await copy('added.txt', c)
+    // Typed twice, it keeps what the first one printed.
+    await expect(own.run(add)).rejects.toThrow('coracle: etcdserver:')
+    await copy('added-c.txt', c)
     await c.run(startLearner)
     await repeat(promote)
   }
@@ -66,9 +70,11 @@ describe.runIf(isInstalled('etcdctl') && isInstalled('openssl'))('the guide', ()
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
   })
 
-  test('to monitoring alerts on metrics that a member has', async () => {
+  test('to monitoring and troubleshooting name metrics that a member has', async () => {
     const metrics = await (await fetch(own.here('http://10.0.0.1:2381/metrics'))).text()
-    for (const name of rules.match(/\b(etcd|coracle|os)_\w+/g)!)
+    for (const name of (rules + pageOf('operate/troubleshooting')).match(
+      /\b(etcd|coracle|os|process)_\w+/g,
+    )!)
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
@@ -109,6 +115,7 @@ describe.runIf(isInstalled('etcdctl') && isInstalled('openssl'))('the guide', ()
     await Promise.all([b.kill(), c.kill()])
     await own.run(save)
     await a.run(blocksOf('operate/lost-quorum')[0])
+    expect(await a.run('cat /etc/coracle.env')).not.toContain('FORCE')
     await own.run('coracle put app/greeting again')
     await addC()
     expect(await greetingAt(3)).toBe('again\n')
@@ -121,6 +128,16 @@ describe.runIf(isInstalled('etcdctl') && isInstalled('openssl'))('the guide', ()
     expect(await greetingAt(2)).toBe('hello\n')
     expect(await own.run('coracle get any -w fields')).toMatch(/"Revision" : 10{8}\d/)
   })
+
+  test('to recovery grows a cluster from a damaged directory', async () => {
+    const [examine, salvage] = blocksOf('operate/recovery')
+    await onEach(stop)
+    await a.run('rm /var/lib/coracle/data/state/index-*')
+    await expect(a.run(examine)).rejects.toThrow('index-')
+    await a.run(salvage)
+    await addC()
+    expect(await greetingAt(3)).toBe('hello\n')
+  })
 })
 
 test('the guide to monitoring explains every alert', () => {
@@ -130,7 +147,7 @@ test('the guide to monitoring explains every alert', () => {
 test.runIf(isInstalled('promtool'))('promtool accepts the rules, and each one fires', async () => {
   await cp(ALERTS, join(directory, 'alerts.yml'))
   await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
-  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('10 rules found')
+  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('11 rules found')
   expect(await shell('promtool test rules alerts.test.yml', import.meta.dirname)).toContain(
     'SUCCESS',
   )

@@ -95,7 +95,9 @@ function proposals(registry: Registry, context: ServiceContext): void {
 }
 
 function state(registry: Registry, context: ServiceContext): void {
-  const { stateMachine: store, limits } = context.options
+  const { stateMachine: store, limits, isDiskFull } = context.options
+  const full = { name: 'coracle_disk_full', help: '1 while this member waits for disk space.' }
+  gauge(registry, full, () => Number(isDiskFull()))
   const numbers: readonly [name: string, help: string, read: () => number][] = [
     [
       'server_quota_backend_bytes',
