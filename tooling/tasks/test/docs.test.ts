@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -70,10 +70,9 @@ test('the page on troubleshooting quotes texts that the server has', () => {
   const texts = symptoms.match(/(?<=^\| (`[^`]+`, )?`)[^`]+/gm)!
   const sources = ['apps/kv-server/src', 'packages/*/src/*']
   // Some lines of the log are the types of events, which have hyphens.
-  const search = (text: string) => ['grep', '-q', text.replaceAll(' ', '[ -]'), '--', ...sources]
-  expect(
-    texts.filter((text) => spawnSync('git', search(text), { cwd: root }).status !== 0),
-  ).toEqual([])
+  const patterns = texts.flatMap((text) => ['-e', text.replaceAll(' ', '[ -]')])
+  const found = execFileSync('git', ['grep', '-ho', ...patterns, '--', ...sources], { cwd: root })
+  for (const text of texts) expect(String(found).replaceAll('-', ' ')).toContain(text)
 })
 
 test('the page of errors quotes texts that the server has', () => {
