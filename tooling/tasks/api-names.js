@@ -19,8 +19,9 @@ export function namesOf(program, file) {
     const members = checker
       .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
       .filter(({ declarations = [] }) => declarations.some((each) => isOurs(each)))
-      .filter((member) => !isInternal(member))
-      .map(({ name }) => name)
+      .filter((member) => !isInternal(member) && !member.name.startsWith('#'))
+      // The compiler's name for `[Symbol.dispose]` ends with a number that differs between runs.
+      .map(({ name }) => name.replace(/^__@(\w+)@\d+$/, '[Symbol.$1]'))
     if (symbol.members?.has(ts.InternalSymbolName.Constructor)) members.push('constructor')
     return [exported.name, ...members.map((member) => `${exported.name}.${member}`)]
   })

@@ -9,5 +9,5 @@ import { run, vitest } from './steps.js'
 const { version } = JSON.parse(readFileSync('packages/raft-core/package.json', 'utf8'))
 process.env.CORACLE_PROMISE = version
 const names = await run(process.execPath, ['tooling/tasks/api.js', '--release'], 'inherit')
-const data = await vitest(['--project', 'kv-server', 'test/released-data.test.ts'])
+const data = await vitest(['--project', 'kv-server', '--project', 'replica', 'test/released-'])
 if (!names.ok || !data.ok) process.exitCode = 1

@@ -1,22 +1,20 @@
 /** Data of every release opens in this version. */
-import { spawnSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
+import { execFile, spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { startServer } from '@coracle/etcd-api'
+import { etcdClient } from '@coracle/etcd-client'
 import { levelStorage } from '@coracle/storage-level'
-import { freePorts } from '@coracle/tooling-test-support'
+import { freePorts, ReleasedData } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { flagsOf, planCluster, type ClusterPlan } from '../src/processes/index.ts'
 import { builtProgram, TestMember } from './members.ts'
-import { pack, readArchive, unpack, writeArchive } from './released/archive.ts'
 import { backupOf, inventory, writeContents } from './released/contents.ts'
 
-const ARCHIVES = fileURLToPath(new URL('released/', import.meta.url))
-const releases = readdirSync(ARCHIVES)
-  .filter((name) => name.endsWith('.json.gz'))
-  .map((name) => name.slice(0, -'.json.gz'.length))
+const ofMembers = new ReleasedData(join(import.meta.dirname, 'released'))
+const ofMoves = new ReleasedData(join(import.meta.dirname, 'released/moves'))
 
 let directory: string
 beforeEach(async () => {
@@ -47,31 +45,25 @@ test('this version writes data for the tests of later versions', async () => {
   await using member = await start(await planOne())
   await writeContents(member.address)
   const lines = await inventory(member.address)
+  expect(lines).toContain('user guest: ["reader"]')
   await writeFile(join(directory, 'backup.db'), await backupOf(member.address))
   await stop(member)
-  const archive = { inventory: lines, files: await pack(directory) }
-  // `pnpm promise` has it kept.
-  const { CORACLE_PROMISE: version } = process.env
-  const file = version === undefined ? join(directory, 'unreleased') : join(ARCHIVES, version)
-  await writeArchive(`${file}.json.gz`, archive)
-  expect(await readArchive(`${file}.json.gz`)).toEqual(archive)
+  await ofMembers.maybeRecord(directory, lines)
 })
 
-describe.each(releases)('what %s has written', (release) => {
-  const archive = readArchive(join(ARCHIVES, `${release}.json.gz`))
-
+describe.each(ofMembers.releases())('what %s has written', (release) => {
   test('opens with all its data, and accepts writes', async () => {
-    await unpack(await archive, directory)
+    const written = await ofMembers.unpack(release, { into: directory })
     const plan = await planOne()
     await using member = await start(plan)
-    expect(await inventory(member.address)).toEqual((await archive).inventory)
+    expect(await inventory(member.address)).toEqual(written)
     await stop(member)
     await member.restart()
-    expect(await inventory(member.address)).toEqual((await archive).inventory)
+    expect(await inventory(member.address)).toEqual(written)
   })
 
   test('is restored from the backup', async () => {
-    await unpack(await archive, directory)
+    const written = await ofMembers.unpack(release, { into: directory })
     await rm(join(directory, 'infra1'), { recursive: true })
     const plan = await planOne()
     const wanted = /^--(name|data-dir|initial-cluster|initial-advertise-peer-urls)=/
@@ -80,12 +72,51 @@ describe.each(releases)('what %s has written', (release) => {
     const args = [builtProgram('main'), 'snapshot', 'restore', backup, ...flags]
     expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({ status: 0 })
     await using member = await start(plan)
-    expect(await inventory(member.address)).toEqual((await archive).inventory)
+    expect(await inventory(member.address)).toEqual(written)
   })
 })
 
+describe('the new cluster of an unfinished move', () => {
+  const migrate = (...args: string[]) =>
+    promisify(execFile)(process.execPath, [builtProgram('main'), 'migrate', ...args])
+
+  async function inventoryOfMove({ address }: TestMember): Promise<string[]> {
+    await using client = etcdClient({ endpoints: address, timeoutMs: 30_000 })
+    const { pairs } = await client.range({ prefix: '' })
+    expect((await client.status()).errors).toEqual([expect.stringContaining('--finish')])
+    return pairs.map(
+      (pair) => `${pair.keyText}=${pair.text} at ${pair.modRevision}, lease ${pair.lease}`,
+    )
+  }
+
+  test('is written by this version', async () => {
+    await using old = await startServer({ listen: ['127.0.0.1:0'] })
+    const from = `--from=${old.addresses[0]}`
+    for (const key of ['copied', 'deleted']) await old.client.put(key, '1')
+    await migrate(from, `--data-dir=${join(directory, 'infra1')}`, '--follow')
+    await using member = await start(await planOne())
+    await old.client.put('replayed', '2', { lease: await old.client.leases.grant(600) })
+    await old.client.delete('deleted')
+    await migrate(from, `--to=${member.address}`, '--switch')
+    const lines = await inventoryOfMove(member)
+    expect(lines).toHaveLength(2)
+    // After a kill, the next start reads the move from the log.
+    await member.kill()
+    await ofMoves.maybeRecord(directory, lines)
+  })
+
+  test.each(ofMoves.releases())(
+    'of %s has its keys, and waits for the last step',
+    async (release) => {
+      const written = await ofMoves.unpack(release, { into: directory })
+      await using member = await start(await planOne())
+      expect(await inventoryOfMove(member)).toEqual(written)
+    },
+  )
+})
+
 test('storage-level reads the log, the snapshot and the hard state of b8cb77c', async () => {
-  await unpack(await readArchive(join(ARCHIVES, 'b8cb77c.json.gz')), directory)
+  await ofMembers.unpack('b8cb77c', { into: directory })
   await using storage = levelStorage({ location: join(directory, 'infra1/raft') })
   const { hardState, snapshot, compacted, lastIndex } = await storage.load()
   expect(hardState.term).toBeGreaterThan(0)

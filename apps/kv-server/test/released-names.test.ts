@@ -1,11 +1,15 @@
-/** Flags, environment variables, routes, gRPC methods and metrics of a release still exist. */
-import { readFileSync } from 'node:fs'
+/** Commands, flags, environment variables, routes, gRPC methods and metrics of a release still exist. */
+import { appendFileSync, readFileSync } from 'node:fs'
+import { METHODS } from '@coracle/etcd-protocol'
+import { PROMISED_VERSION } from '@coracle/tooling-test-support'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { parseCommandLine, variableOf } from '../src/flags/parse.ts'
+import { COMMANDS } from '../src/command-line/commands.ts'
+import { FLAGS, parseCommandLine, variableOf } from '../src/flags/parse.ts'
 import { startCluster, type TestCluster, type TestMember } from './members.ts'
 
-const names = readFileSync(new URL('released/names.txt', import.meta.url), 'utf8')
+const FILE = new URL('released/names.txt', import.meta.url)
+const names = readFileSync(FILE, 'utf8')
   .split('\n')
   .filter((line) => line !== '' && !line.startsWith('#'))
 
@@ -18,8 +22,30 @@ let member: TestMember
 beforeAll(async () => {
   cluster = await startCluster({ size: 1 })
   member = cluster.members[0] as TestMember
+  if (PROMISED_VERSION !== undefined) await recordNames()
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
+
+async function metrics(): Promise<string[]> {
+  await member.client.put('a', 'b')
+  const text = await (await fetch(`http://${member.address}/metrics`)).text()
+  return text.match(/(?<=^# TYPE )\S+/gm) ?? []
+}
+
+async function recordNames(): Promise<void> {
+  const present = [
+    ...[...COMMANDS.keys()].map((name) => `command ${name}`),
+    ...Object.keys(FLAGS).map((name) => `flag --${name}`),
+    ...METHODS.map(({ service, method }) => `grpc /${service}/${method}`),
+    // The others depend on the system, and on the version of Node.
+    ...(await metrics())
+      .filter((name) => /^(coracle|etcd|grpc)_/.test(name))
+      .map((name) => `metric ${name}`),
+  ]
+  const added = present.filter((line) => !names.includes(line)).sort()
+  names.push(...added)
+  appendFileSync(FILE, added.map((line) => `${line}\n`).join(''))
+}
 
 /** Those of a kind that the question finds unknown. */
 async function unknown(
@@ -80,7 +106,10 @@ test('every gRPC method exists', async () => {
 })
 
 test('every metric exists', async () => {
-  await member.client.put('a', 'b')
-  const text = await (await fetch(`http://${member.address}/metrics`)).text()
-  expect(released('metric').filter((name) => !text.includes(`# TYPE ${name} `))).toEqual([])
+  const present = await metrics()
+  expect(await unknown('metric', async (name) => !present.includes(name))).toEqual([])
+})
+
+test('every command exists', async () => {
+  expect(await unknown('command', async (name) => !COMMANDS.has(name))).toEqual([])
 })

@@ -1,0 +1,73 @@
+/**
+ * Data that releases wrote, for later versions to open. Each archive is one small file of compressed JSON,
+ * so that Node alone can read it.
+ */
+import { existsSync, readdirSync } from 'node:fs'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join, relative } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
+
+/** The version that `pnpm promise` records; undefined in any other run. */
+export const PROMISED_VERSION: string | undefined = process.env['CORACLE_PROMISE']
+
+interface Archive {
+  /** What the release itself read from the data. */
+  readonly inventory: unknown
+  /** By their paths, in base64. */
+  readonly files: Readonly<Record<string, string>>
+}
+
+const EXTENSION = '.json.gz'
+/** What LevelDB notes for people, and the lock that nobody holds. */
+const USELESS = /\/(?:LOG|LOG\.old|LOCK)$/
+
+/** A folder with an archive for each release. */
+export class ReleasedData {
+  readonly #folder: string
+
+  constructor(folder: string) {
+    this.#folder = folder
+  }
+
+  /** Throws if there are none, so that their tests cannot vanish. */
+  releases(): string[] {
+    const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
+    const archives = names.filter((name) => name.endsWith(EXTENSION))
+    if (archives.length === 0 && PROMISED_VERSION === undefined)
+      throw new Error(`${this.#folder} has no archive: run pnpm promise`)
+    return archives.map((name) => name.slice(0, -EXTENSION.length))
+  }
+
+  /** Under `pnpm promise`, keeps the files of a directory, with any JSON that says what is in them. */
+  async maybeRecord(directory: string, inventory: unknown): Promise<void> {
+    if (PROMISED_VERSION === undefined) return
+    const archive: Archive = { inventory, files: await filesIn(directory) }
+    await mkdir(this.#folder, { recursive: true })
+    await writeFile(this.#fileOf(PROMISED_VERSION), gzipSync(JSON.stringify(archive), { level: 9 }))
+  }
+
+  /** Resolves with the inventory. */
+  async unpack(release: string, { into }: { readonly into: string }): Promise<unknown> {
+    const json = gunzipSync(await readFile(this.#fileOf(release))).toString()
+    const { inventory, files } = JSON.parse(json) as Archive
+    for (const [path, content] of Object.entries(files)) {
+      await mkdir(dirname(join(into, path)), { recursive: true, mode: 0o700 })
+      await writeFile(join(into, path), content, { encoding: 'base64', mode: 0o600 })
+    }
+    return inventory
+  }
+
+  #fileOf(release: string): string {
+    return join(this.#folder, release + EXTENSION)
+  }
+}
+
+async function filesIn(directory: string): Promise<Archive['files']> {
+  const found = await readdir(directory, { recursive: true, withFileTypes: true })
+  const paths = found
+    .filter((each) => each.isFile())
+    .map((each) => join(each.parentPath, each.name))
+  const wanted = paths.filter((path) => !USELESS.test(path)).sort()
+  const contents = await Promise.all(wanted.map((path) => readFile(path, 'base64')))
+  return Object.fromEntries(wanted.map((path, i) => [relative(directory, path), contents[i] ?? '']))
+}
