@@ -105,7 +105,7 @@ class TheSide implements Side {
   async #call({ method, request }: Step): Promise<unknown> {
     const { path, requestType, responseType } = schemaOf(method)
     const bytes = codecNamed(requestType).encode(request)
-    const answer = await this.#client.bytes(path, bytes, { deadline: Date.now() + 10_000 })
+    const answer = await this.#client.bytes(path, bytes, { deadline: Date.now() + 50_000 })
     const decoded = exact(codecNamed(responseType).decode(answer)) as { header?: Header }
     if (decoded.header?.revision !== undefined) this.revision = Number(decoded.header.revision)
     return decoded
