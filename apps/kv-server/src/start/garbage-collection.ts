@@ -6,10 +6,10 @@ const MIN_GROWTH_BYTES = 64 << 20
 const ADJUSTMENT_INTERVAL_MS = 5_000
 
 /**
- * Leaves short-lived buffers to minor collections. Call it when the program is loaded, because V8 rejects
- * code that was cached under other flags.
+ * Leaves short-lived buffers to minor collections while `serve` runs. Call it when the program is loaded,
+ * because V8 rejects code that was cached under other flags.
  */
-export function tuneGarbageCollection(): Disposable {
+export async function tuningGarbageCollection(serve: () => Promise<void>): Promise<void> {
   const { flushCompileCache } = nodeModule as { readonly flushCompileCache?: () => void }
   const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8')
   flushCompileCache?.()
@@ -24,7 +24,7 @@ export function tuneGarbageCollection(): Disposable {
   }
   adjust()
   const timer = setInterval(adjust, ADJUSTMENT_INTERVAL_MS).unref()
-  return { [Symbol.dispose]: () => clearInterval(timer) }
+  await serve().finally(() => clearInterval(timer))
 }
 
 /**

@@ -27,7 +27,7 @@ import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { startFirst } from './first-start.ts'
-import { tuneGarbageCollection } from './garbage-collection.ts'
+import { tuningGarbageCollection } from './garbage-collection.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
@@ -149,8 +149,9 @@ async function runUntil(
     try {
       logStart(config, log)
       using _ = await reportToServiceManager(server.ready, { log })
-      using _tuning = tuneGarbageCollection()
-      await untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() })
+      await tuningGarbageCollection(() =>
+        untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() }),
+      )
     } finally {
       space[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
