@@ -76,6 +76,8 @@ export interface Settings {
 /** The address of a member that runs alone. */
 export const NO_ADDRESS = ''
 
+const FOR_PEERS = ['secret', 'tls', 'insecure', 'listen'] as const
+
 /** Throws a TypeError or a RangeError that names the invalid option. */
 export function resolveSettings(options: ClusterOptions): Settings {
   const { name = 'coracle', address = NO_ADDRESS, log = consoleLog } = options
@@ -87,6 +89,12 @@ export function resolveSettings(options: ClusterOptions): Settings {
   const isAlone = address === NO_ADDRESS
   if (isAlone && founders.length + join.length > 0)
     throw new TypeError('founders and join require the address of this member')
+  // Otherwise members that miss their address would each run alone, and seem to be a cluster.
+  const forPeers = FOR_PEERS.find((option) => options[option])
+  if (isAlone && forPeers !== undefined)
+    throw new TypeError(
+      `${forPeers} requires the address of this member: without one it runs alone`,
+    )
   // A member that runs alone has no leader to wait for.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
   const node = resolveOptions(isAlone ? { ...shortest, ...options } : options)

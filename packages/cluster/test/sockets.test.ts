@@ -67,6 +67,7 @@ test.each<[ClusterOptions, string]>([
   [{ secret: undefined, tls: certified }, 'tls requires ca'],
   [{ address: '0.0.0.0:1' }, 'pass it as listen'],
   [{ address: '', join: 'a:1' }, 'require the address'],
+  [{ address: '' }, 'secret requires the address'],
   [{ founders: ['a'] }, 'expected host:port'],
   [{ founders: 'a:1,b:1' as never }, 'must be a list'],
   [{ founders: ['a:1', 'a:1'] }, 'twice'],
