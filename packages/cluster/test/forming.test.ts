@@ -120,3 +120,13 @@ test('a member that ran alone gets an address, and grows into a cluster', async 
   await expect(start({ storage: disk.open() })).rejects.toThrow('address is required')
   await expect(start({ network, address: 'a' })).rejects.toThrow('requires founders or join')
 })
+
+test('the only founder returns to its cluster after the loss of its disk', async () => {
+  const shared = { network: inProcessNetwork(memoryNetwork()), founders: ['a'] }
+  const [a, b, c] = await Promise.all(founders.map((address) => start({ ...shared, address })))
+  await a!.close()
+  await eventually(() => b!.node.propose(COMMAND))
+  // It waits longer, so that the announcement of the leader is in time on a slow machine, too.
+  const successor = await start({ ...shared, address: 'a', electionTicks: 200 })
+  expect(votersOf(successor)).toEqual(idsOf(successor, b!, c!))
+})

@@ -1,9 +1,11 @@
 /** Races that need several lost disks or crashes within one request, with the other founder scripted. */
+import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
+import { admissionOf, foundingMembership } from '../src/protocol/founding.ts'
 import type { Reply } from '../src/protocol/messages.ts'
 import { start } from './support.ts'
 
@@ -44,4 +46,32 @@ test('a founder tells of the founding only when it is durable', async () => {
   const ask = startFirstFounder(nextId, { storage: memoryDisk({ sync }).open() })
   await eventually(async () => expect((await ask()).state).toBe('member'))
   expect(states[0]).toBe('starting')
+})
+
+const [a, b] = [
+  { id: 'a', address: 'a' },
+  { id: 'b', address: 'b' },
+]
+const EMPTY: Reply = { state: 'empty', id: 'b', founders }
+const byAddress = (replies: Record<string, Reply>) => new Map(Object.entries(replies))
+
+test('no cluster is founded with a founder that has another list', () => {
+  expect(foundingMembership(a, founders, byAddress({ b: EMPTY }))).not.toBeNull()
+  const other = { ...EMPTY, founders: ['b', 'c'] }
+  expect(foundingMembership(a, founders, byAddress({ b: other }))).toBeNull()
+})
+
+test('no cluster is founded while a contact that is no founder has one', () => {
+  const replies = byAddress({ b: EMPTY, c: { state: 'starting' } })
+  expect(foundingMembership(a, founders, replies)).toBeNull()
+})
+
+test('a learner is admitted only by a committed entry', () => {
+  const membership = { ...bootstrapMembership([a]), learners: ['b'], peers: [a, b] }
+  const admission = (isCommitted: boolean) =>
+    admissionOf(
+      'b',
+      byAddress({ a: { state: 'member', membership, membershipIndex: 5, isCommitted } }),
+    )
+  expect([admission(false), admission(true)]).toEqual([null, { contacts: [a, b] }])
 })

@@ -17,11 +17,17 @@ export class Contacts {
   readonly #lifetime: Lifetime
   /** The members in the latest replies: the leader may be at none of the configured addresses. */
   #learned: readonly Peer[] = []
+  #announced: readonly Peer[] = []
 
   constructor(port: Port, settings: Settings, lifetime: Lifetime) {
     this.#port = port
     this.#settings = settings
     this.#lifetime = lifetime
+  }
+
+  /** The last member that has announced itself is a contact, too. */
+  heardFrom(member: Peer): void {
+    this.#announced = [member]
   }
 
   /** Resolves when every request has a reply or has failed. */
@@ -35,7 +41,7 @@ export class Contacts {
     const resolved = await this.#lifetime.wait(() =>
       Promise.all(join.map((each) => this.#resolve(each))),
     )
-    const known = [...members, ...this.#learned].map(({ address }) => address)
+    const known = [...members, ...this.#learned, ...this.#announced].map(({ address }) => address)
     const addresses = [...new Set([...founders, ...resolved.flat(), ...known])].filter(
       (each) => each !== own,
     )

@@ -2,6 +2,7 @@ import {
   type Admission,
   admissionOf,
   awaitedByEmpty,
+  foundingDelayMs,
   foundingMembership,
   isSameList,
 } from '../protocol/founding.ts'
@@ -20,17 +21,20 @@ import { WaitingLog } from './waiting-log.ts'
  */
 export class Newcomer {
   readonly #parts: Parts
+  readonly #foundsFromMs: number
   #isAdmitted = false
   /** The replies in flight are void. */
   #isFenced = false
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#foundsFromMs = parts.settings.environment.now() + foundingDelayMs(parts.settings)
   }
 
-  reply({ type }: Request): Reply {
+  reply({ type, peer }: Request): Reply {
     if (this.#isAdmitted) return { state: 'starting' }
     if (type === 'found') this.#isFenced = true
+    if (type === 'announce') this.#parts.contacts.heardFrom(peer)
     return { state: 'empty', id: this.#parts.self.id, founders: this.#parts.settings.founders }
   }
 
@@ -57,7 +61,8 @@ export class Newcomer {
 
   async #found(replies: Replies): Promise<Admission | null> {
     const { self, settings, contacts } = this.#parts
-    const { founders, log } = settings
+    const { founders, environment, log } = settings
+    if (environment.now() < this.#foundsFromMs) return null
     const membership = foundingMembership(self, founders, replies)
     if (membership === null) return null
     const confirmed = foundingMembership(self, founders, await contacts.broadcast('found', self))

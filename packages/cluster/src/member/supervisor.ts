@@ -9,7 +9,7 @@ import {
 } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
 import { awaitedByMember } from '../protocol/founding.ts'
-import { isSettled, nextRepair, requestedChange } from '../protocol/healing.ts'
+import { isInTouch, isSettled, nextRepair, requestedChange } from '../protocol/healing.ts'
 import { isRemoved, type Replies, type Reply, type Request } from '../protocol/messages.ts'
 import { type Parts, throwIfRemoved } from './parts.ts'
 import { describePeer, WaitingLog } from './waiting-log.ts'
@@ -87,16 +87,19 @@ export class Supervisor {
 
   /**
    * A learner sends nothing unasked. Without announcements, it would not learn that it was removed,
-   * and the leader would not learn that it has moved.
+   * and the leader would not learn that it has moved. A founder that lost its disk learns from them
+   * that its cluster still exists.
    */
   async #announce(): Promise<never> {
     const { self, settings, lifetime } = this.#parts
     let waiting: WaitingLog | null = new WaitingLog(self, settings)
     for (;;) {
       await lifetime.sleep(ANNOUNCE_TIMEOUTS * settings.electionMs)
-      const { leader, membership } = this.#node.status()
-      const isInTouch = leader !== null && membership.voters.includes(self.id)
-      const replies: Replies = isInTouch ? new Map() : await this.#broadcast('announce', self)
+      const status = this.#node.status()
+      const { leader, membership } = status
+      const replies: Replies = isInTouch(status, settings)
+        ? new Map()
+        : await this.#broadcast('announce', self)
       throwIfRemoved(self, replies)
       const awaited = leader === null ? awaitedByMember(membership, replies) : this.#awaited
       if (awaited === null) waiting = null

@@ -1,5 +1,6 @@
 /** The rules by which a member with an empty storage founds a cluster or enters one. */
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
+import { NO_ADDRESS, type Settings } from '../options.ts'
 import { membersAmong, type Replies, type Reply } from './messages.ts'
 
 /** What `startNode` needs for an empty storage. */
@@ -7,6 +8,18 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 
 /** The index of the founding membership in the log. */
 const FOUNDING_INDEX = 1
+
+/** In this many election timeouts, a cluster elects a leader and announces it to a silent member. */
+const ANNOUNCED_TIMEOUTS = 4
+
+/**
+ * How long the first founder listens before it founds. Founders that are a minority of the voters
+ * can lose all their disks while the cluster runs on, and know no address at which to ask for it.
+ */
+export function foundingDelayMs({ address, founders, voters, electionMs }: Settings): number {
+  const isMinority = address !== NO_ADDRESS && 2 * founders.length < voters
+  return isMinority ? ANNOUNCED_TIMEOUTS * electionMs : 0
+}
 
 /**
  * The membership that `self` may found, or null. Only the first founder founds, and only if all
@@ -53,8 +66,9 @@ export function awaitedByEmpty(self: Peer, founders: readonly string[], replies:
       : [],
   )
   const obstacles = [...unreachable(replies), ...differing]
-  return obstacles.length > 0
-    ? `all founders${listed(obstacles)}`
+  if (obstacles.length > 0) return `all founders${listed(obstacles)}`
+  return founders[0] === self.address
+    ? 'any member of an earlier cluster, before it founds one'
     : `${founders[0]} to found the cluster`
 }
 

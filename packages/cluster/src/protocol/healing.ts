@@ -81,6 +81,13 @@ export function isSettled(status: NodeStatus, policy: Policy): boolean {
   )
 }
 
+/** Whether the member votes, knows a leader, and as the leader hears from all others. */
+export function isInTouch(status: NodeStatus, policy: Policy): boolean {
+  const { id, leader, membership, peers } = status
+  if (leader === null || !membership.voters.includes(id)) return false
+  return peers.every((peer) => isResponsive(peer, policy))
+}
+
 /** A voter leaves only if a majority of the remaining ones replies: they must commit its removal. */
 function removal(id: NodeId, status: NodeStatus, policy: Policy): Changes {
   const { voters } = status.membership

@@ -5,7 +5,7 @@ export interface Request {
   /**
    * - `join`: the peer has an empty storage, and a leader adds it as a learner.
    * - `found`: the peer founds the cluster if all founders reply that they are still empty.
-   * - `announce`: the peer is a member, and a leader corrects its address.
+   * - `announce`: the peer is a member. A leader corrects its address; an empty member asks it to join.
    * - `remove`: a leader removes the peer.
    */
   readonly type: 'join' | 'found' | 'announce' | 'remove'
