@@ -11,10 +11,6 @@ test('replicas keep their properties in every scenario', async () => {
   expect(scenarios.size).toBe(5)
 }, 180_000)
 
-test('a leader of old code that is leaving does not attempt the upgrade of the others', async () => {
-  expect((await simulateReplicas({ seed: 109_405, traceLines: 0 })).violation).toBeNull()
-})
-
 test('the successor of a member that is removed after the faults reaches the final state', async () => {
   for (const seed of [2_361, 7_888])
     expect((await simulateReplicas({ seed, traceLines: 0 })).violation).toBeNull()

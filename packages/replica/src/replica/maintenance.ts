@@ -51,9 +51,10 @@ export class Maintenance {
   #tick({ appliedIndex }: NodeStatus): void {
     const local = this.#local
     const { nextTickInMs, replicated } = local.interpreter
-    const elapsedMs = Math.floor(this.#nowMs - local.tickedAtMs)
-    if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
     const measuredAtMs = this.#nowMs
+    // Not rounded: a long timer would be late by the remainders of all ticks.
+    const elapsedMs = measuredAtMs - local.tickedAtMs
+    if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
     this.#start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
       const { index } = await this.#propose({ type: 'tick', ...tick, ...this.#settings.stamp() })
