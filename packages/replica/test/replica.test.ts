@@ -127,6 +127,18 @@ test('watch yields what differs, until it is aborted or the replica is closed', 
   expect((await Promise.all([values.next(), replica.close()]))[0].done).toBe(true)
 })
 
+test('a read without a majority ends after timeoutMs, and further ones are refused', async () => {
+  const run = clusterOf(['a', 'b'], { requestTimeoutTicks: 1_000, maxPendingReads: 2 })
+  const [a, b] = await Promise.all([run('a', counter, { timeoutMs: 50 }), run('b', counter)])
+  await b.close()
+  const reads = [1, 2, 3].map(() => a.read(({ count }) => count).catch((error) => error))
+  const [first, , third] = await Promise.all(reads)
+  expect(first).toMatchObject({ code: 'UNAVAILABLE', message: 'no majority replied within 50 ms' })
+  expect(first.cause, 'the node has not given up yet').toBeUndefined()
+  expect(third.message).toContain('2 reads are already pending')
+  expect(await a.read(({ count }) => count, { consistency: { atLeast: 0 } })).toBe(0)
+})
+
 test('a state that is invalid or large raises an alarm, and stops no replica', async () => {
   const run = clusterOf(['a'], { snapshotEntries: 1, electionTicks: 2, warnStateBytes: 5_000 })
   await (await run('a', box)).commands.spoil()

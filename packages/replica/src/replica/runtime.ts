@@ -10,6 +10,7 @@ import { sessionOf } from '../state/sessions.ts'
 import type { LocalState } from './local-state.ts'
 import { Maintenance } from './maintenance.ts'
 import { Notifier } from './notifier.ts'
+import { Reads } from './reads.ts'
 import type { ReplicaStatus } from './replica.ts'
 import { Session } from './session.ts'
 
@@ -23,9 +24,9 @@ export class Runtime<State> {
   readonly #local: LocalState
   readonly #settings: Settings
   readonly #maintenance: Maintenance
+  readonly #reads: Reads
   readonly #ticks = new Notifier()
   #session: Session | null = null
-  #reads = 0
   #isClosing = false
   #isStopped = false
   #failure: Error | null = null
@@ -34,6 +35,7 @@ export class Runtime<State> {
     this.#member = member
     this.#local = local
     this.#settings = settings
+    this.#reads = new Reads(member.node, settings)
     this.#maintenance = new Maintenance({
       node: member.node,
       local,
@@ -52,7 +54,7 @@ export class Runtime<State> {
     const { node } = this.#member
     const { idempotencyMs, maxIdempotencyBytes } = this.#settings
     while (this.#session === null) {
-      const { index, result } = await this.#retry(Infinity, waiting, () => {
+      const { index, result } = await this.#retry(waiting, () => {
         const replaces = sessionOf(this.#local.interpreter.replicated.sessions, node.id)?.id ?? 0
         const entry: Register = {
           type: 'register',
@@ -75,12 +77,7 @@ export class Runtime<State> {
 
   async read<Value>(selector: (state: State) => Value, options: ReadOptions): Promise<Value> {
     if (this.#isClosing) throw this.#refusal()
-    this.#reads += 1
-    try {
-      await this.#retry(this.#settings.timeoutMs, options, () => this.#member.node.read(options))
-    } finally {
-      this.#reads -= 1
-    }
+    await this.#reads.wait(options)
     return copy(selector(this.#local.interpreter.view() as State), 'selection')
   }
 
@@ -134,7 +131,7 @@ export class Runtime<State> {
   }
 
   get #isBusy(): boolean {
-    return !this.#isStopped && (this.#reads > 0 || this.#session?.isIdle === false)
+    return !this.#isStopped && (!this.#reads.isIdle || this.#session?.isIdle === false)
   }
 
   #tick(): void {
@@ -142,27 +139,18 @@ export class Runtime<State> {
     if (this.#session === null) return
     const status = this.#member.node.status()
     this.#session.retry(status)
+    this.#reads.retry()
     this.#maintenance.run(status)
   }
 
-  /** Repeats a request to the node after an operational error. */
-  async #retry<Value>(
-    timeoutMs: number,
-    { signal }: Waiting,
-    request: () => Promise<Value>,
-  ): Promise<Value> {
-    const { environment } = this.#settings
-    const deadlineMs = environment.now() + timeoutMs
+  /** Repeats a proposal after an operational error. */
+  async #retry<Value>({ signal }: Waiting, propose: () => Promise<Value>): Promise<Value> {
     for (;;) {
       try {
-        return await request()
+        return await propose()
       } catch (cause) {
         if (!(cause instanceof RaftError) || cause.code === 'PROPOSAL_TOO_LARGE') throw cause
         if (this.#isStopped) throw this.#refusal()
-        if (environment.now() >= deadlineMs)
-          throw new ReplicaError('UNAVAILABLE', `no majority replied within ${timeoutMs} ms`, {
-            cause,
-          })
       }
       await this.#ticks.next(signal)
     }
@@ -180,6 +168,7 @@ export class Runtime<State> {
     this.#isClosing = true
     this.#isStopped = true
     this.#session?.stop()
+    this.#reads.stop(this.#refusal())
     this.#ticks.notify()
     this.#local.changes.notify()
     if (this.#failure !== null && this.#session !== null)
