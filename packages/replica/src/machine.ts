@@ -37,7 +37,7 @@ export interface Machine<State extends object = object, Own = unknown> {
   readonly initial: () => State
   readonly commands: Own
   /** Runs like a command when a timer expires. */
-  onTimer?(context: Context<State>, name: string): void
+  onTimer?(context: Context<NoInfer<State>>, name: string): void
 }
 
 /** The upgrade from the version before. It can be dropped in the release after the upgrade. */
@@ -48,7 +48,7 @@ export interface Upgrade<Previous extends object, State> {
    * Turns the state of `previous` into that of this version, deterministically. Omit it if the state
    * stays as it is: then reads need no migrated copy during the rollout.
    */
-  readonly migrate?: (state: Previous) => State
+  readonly migrate?: ((state: Previous) => State) | undefined
 }
 
 /** A machine as the library sees it. */
@@ -125,6 +125,11 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
   if (previous === undefined && migrate === undefined) return
   if (previous === undefined) throw new TypeError('migrate requires previous')
   if (migrate !== undefined) checkFunction('migrate', migrate)
+  if (migrate !== undefined && migrate === (previous as AnyMachine).migrate)
+    throw new TypeError(
+      'migrate is that of previous, and would run a second time: after a spread, ' +
+        'set your own or `migrate: undefined`',
+    )
   if (version !== versionOf(previous) + 1)
     throw new RangeError(
       `version must be ${versionOf(previous) + 1}, one more than that of previous`,

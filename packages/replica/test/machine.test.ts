@@ -35,6 +35,21 @@ test('types are inferred', async () => {
   defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
+test('a version that reuses the functions of the previous one has the type of its own state', async () => {
+  const counted = defineMachine({
+    ...jobs,
+    version: 2,
+    previous: jobs,
+    migrate: (state) => ({ ...state, count: 0 }),
+    initial: () => ({ ...jobs.initial(), count: 0 }),
+    commands: { ...jobs.commands, next: ({ state }) => ++state.count },
+  })
+  expectTypeOf(await testReplicas(counted).read(({ count }) => count)).toEqualTypeOf<number>()
+  const third = { ...counted, version: 3, previous: counted }
+  expect(() => defineMachine(third)).toThrow('would run a second time')
+  defineMachine({ ...third, migrate: undefined })
+})
+
 test('timers fire at their time, unless they are canceled or set anew', async () => {
   const { commands, advance, read } = testReplicas(jobs, { now: 1_000 })
   for (const [job, ms] of Object.entries({ a: 30, 'after a': 30, b: 10, c: 20, d: 20 }))
