@@ -86,6 +86,7 @@ test.each<[string, unknown]>([
   ['value.get("k")["a b"] is a symbol', new Map([['k', { 'a b': Symbol() }]])],
   ['value.keys()[0] is an instance of RegExp', new Map([[/a/, 1]])],
   ['value.values()[0] is an instance of Index', new Set([new (class Index extends Map {})()])],
+  ['value.a is a proxy of a Map', { a: new Proxy(new Map([[1, 2]]), {}) }],
   ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
   ['value is an object without a prototype', Object.create(null)],
   ['value is an object with a symbol as key', { [Symbol()]: 1 }],

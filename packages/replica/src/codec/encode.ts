@@ -2,6 +2,7 @@
  * Values as CBOR. cborg writes the bytes; this file chooses the tokens, since a restored state must
  * behave exactly like the original: with its order, its shared references, -0 and 1n.
  */
+import { types } from 'node:util'
 import { encode as encodeCbor, type EncodeOptions, Token, Type } from 'cborg'
 import { childrenOf, stepTo } from './children.ts'
 import { TAGS } from './tags.ts'
@@ -124,7 +125,11 @@ class Encoder {
       this.#numbers.set(value, this.#numbers.size)
       this.#add(Type.tag, TAGS.shared)
     }
-    switch (builtInOf(value)) {
+    const type = builtInOf(value)
+    // Only objects and arrays show their content through a proxy.
+    if (type !== 'Object' && type !== 'Array' && types.isProxy(value))
+      this.#refuse(`a proxy of a ${type || 'class instance'}`)
+    switch (type) {
       case 'Object':
         if (Object.getOwnPropertySymbols(value).length > 0)
           this.#refuse('an object with a symbol as key')
