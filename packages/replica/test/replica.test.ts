@@ -150,6 +150,21 @@ test('a state that is invalid or large raises an alarm, and stops no replica', a
   await eventually(() => expect(replica.status().alarms).toEqual([]))
 })
 
+test('a start does not log the alarms that have ended in its log', async () => {
+  const run = clusterOf(['a'], { electionTicks: 2, warnStateBytes: 5_000 })
+  const first = await run('a', box)
+  await first.commands.set('x'.repeat(5_000))
+  await alarmOf(first, 'state-large')
+  await first.commands.set(null)
+  await eventually(() => expect(first.status().alarms).toEqual([]))
+  const logged: string[] = []
+  const log: ReplicaOptions['log'] = ({ type }) => void logged.push(type)
+  await run('a', box, { log })
+  expect(logged).not.toContain('state-large')
+  await run('a', box, { log, warnStateBytes: 1 })
+  expect(logged).toContain('state-large')
+})
+
 test('an upgrade waits for all members, while new code reads and calls the old version', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))

@@ -14,11 +14,13 @@ const WARNINGS: readonly Alarm['type'][] = ['state-large', 'upgrade-waiting']
 
 /** Logs an alarm when it is raised or its message changes, and when it ends. */
 export class Alarms {
-  readonly #log: Log
+  #log: Log = () => {}
   readonly #raised = new Map<Alarm['type'], Alarm>()
 
-  constructor(log: Log) {
+  /** Called after the start: its replay raises the alarms of the past again, and ends them. */
+  logTo(log: Log): void {
     this.#log = log
+    for (const alarm of this.raised) log(alarm)
   }
 
   get raised(): readonly Alarm[] {

@@ -21,7 +21,7 @@ const RETRY_TIMEOUTS = 10
 export class LocalState implements StateMachine<Result> {
   readonly durableIndex = 0
   readonly interpreter: Interpreter
-  readonly alarms: Alarms
+  readonly alarms: Alarms = new Alarms()
   readonly changes: Notifier = new Notifier()
   /** The encoded size at the last check or snapshot. */
   stateBytes = 0
@@ -36,7 +36,6 @@ export class LocalState implements StateMachine<Result> {
   constructor(versions: Versions, settings: Settings) {
     this.#settings = settings
     this.tickedAtMs = settings.environment.now()
-    this.alarms = new Alarms(settings.log)
     this.interpreter = new Interpreter(versions, (type, message) => {
       if (type === 'migration-failed') this.alarms.raise(type, message)
       else settings.log({ level: 'error', type, message })

@@ -41,6 +41,7 @@ export async function startReplica<State extends object, Own>(
     await close()
     throw (await runtime.stopped) ?? error
   }
+  local.alarms.logTo(settings.log)
   return {
     commands: callsOf(newest, (call, signal) => runtime.submit(call, signal)),
     read: (selector, how = {}) => runtime.read(selector, how),
