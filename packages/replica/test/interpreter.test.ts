@@ -69,6 +69,17 @@ test('an upgrade is void after a rollback, and after itself', () => {
   expect([results[2], ...results.slice(-2)]).toEqual([false, true, false])
 })
 
+test('a digest counts only for its own check', () => {
+  const check: Entry = { type: 'check', voters: ['a'] }
+  const report = (index: number): Entry => ({
+    type: 'report',
+    check: index,
+    member: 'a',
+    digest: '',
+  })
+  expect(replay(check, check, report(2), report(3)).results).toEqual([true, true, false, true])
+})
+
 test('a full table of keys refuses new ones until old ones expire', () => {
   const tick = (after: number): Entry => ({
     type: 'tick',
@@ -88,6 +99,39 @@ test('a full table of keys refuses new ones until old ones expire', () => {
     keyed(3, 'l'),
   )
   expect(results).toMatchObject([[1], [{ code: 'UNAVAILABLE' }], [1], true, true, [2]])
+})
+
+test('a tick looks only at the keys that expire, and at the next', () => {
+  const tick = (after: number, elapsedMs: number): Entry => ({
+    type: 'tick',
+    after,
+    elapsedMs,
+    seen: 99,
+    now: 0,
+    seed: 0,
+  })
+  const keyed = (sequence: number, keys: string[]) =>
+    ({ ...batch(sequence, 0), session: 2, calls: keys.map((key) => ['add', null, key]) }) as Entry
+  const { interpreter } = replay(
+    { ...register('b', 0, 1), maxIdempotencyBytes: 1e6 } as Entry,
+    keyed(0, ['old']),
+    tick(0, 0),
+    keyed(
+      1,
+      Array.from({ length: 100 }, (_, at) => `new ${at}`),
+    ),
+    tick(4, 5),
+  )
+  const { calls, expiry } = interpreter.replicated.keys
+  const entries = [...expiry.running]
+  let seen = 0
+  expiry.running.forEach = () => expect.unreachable()
+  expiry.running[Symbol.iterator] = function* () {
+    while (seen < entries.length) yield entries[seen++]!
+    return undefined
+  }
+  interpreter.apply(tick(6, 5), 7)
+  expect([calls.size, seen, interpreter.nextTickInMs]).toEqual([100, 2, 5])
 })
 
 test('the same entries give the same snapshot in every release', () => {

@@ -11,7 +11,17 @@ import type { Entry } from '../src/state/entries.ts'
 import type { Result } from '../src/state/interpreter.ts'
 import { counter } from './support.ts'
 
-/** The leader is a. Its session is 1, and it has started with version 1. */
+const START: Entry = {
+  type: 'batch',
+  session: 1,
+  sequence: 0,
+  floor: 0,
+  now: 0,
+  seed: 0,
+  calls: [['start', null]],
+}
+
+/** The member a, which leads. */
 function leaderOf(machine: Machine) {
   let nowMs = 0
   let index = 0
@@ -44,7 +54,8 @@ function leaderOf(machine: Machine) {
     await settled()
     expect(failures).toEqual([])
   }
-  return { replicated: local.interpreter.replicated, append, register, tick }
+  const sleep = (ms: number): void => void (nowMs += ms)
+  return { local, sleep, replicated: local.interpreter.replicated, append, register, tick }
 }
 
 test('a long timer is not late because short ones tick the clock', async () => {
@@ -64,19 +75,29 @@ test('a long timer is not late because short ones tick the clock', async () => {
     }),
   )
   await register('a', 1)
-  const stamp = { now: 0, seed: 0 }
-  await append({
-    type: 'batch',
-    session: 1,
-    sequence: 0,
-    floor: 0,
-    ...stamp,
-    calls: [['start', 0]],
-  })
+  await append(START)
   for (let ticks = 0; ticks < 1_000; ticks++) await tick(100.75)
   expect(replicated.state).toEqual({ isOver: false })
   await tick(100.75)
   expect(replicated.state).toEqual({ isOver: true })
+})
+
+test('the time before a snapshot is restored does not count again', async () => {
+  const { local, sleep, register, append, tick } = leaderOf(
+    defineMachine({
+      initial: () => ({}),
+      commands: { start: ({ timers }) => timers.set('a', 1_000) },
+      onTimer() {},
+    }),
+  )
+  await register('a', 1)
+  await append(START)
+  await tick(100)
+  sleep(5_000)
+  local.canSnapshot()
+  await local.restore(local.snapshot())
+  await tick(100)
+  expect(local.interpreter.replicated.timers.running.has('a')).toBe(true)
 })
 
 const next = defineMachine({ ...counter, version: 2, previous: counter })

@@ -13,6 +13,12 @@ export interface Deadlines {
   earliestMs: number
 }
 
+/** The time of a tick, and the last entry that its proposer had applied. */
+interface Moment {
+  readonly clockMs: number
+  readonly seen: LogIndex
+}
+
 export function noDeadlines(): Deadlines {
   return { pending: new Map(), running: new Map(), earliestMs: Infinity }
 }
@@ -42,16 +48,12 @@ export function nextTickMs({ pending, earliestMs }: Deadlines): number {
 /** Starts the delays that were set up to entry `seen`, and expires what is due, earliest first. */
 export function advance(
   deadlines: Deadlines,
-  { clockMs, seen }: { readonly clockMs: number; readonly seen: LogIndex },
+  moment: Moment,
   expire: (name: string) => void,
 ): void {
-  const { pending, running } = deadlines
-  for (const [name, { index, delayMs }] of pending) {
-    if (index > seen) break
-    pending.delete(name)
-    running.set(name, clockMs + delayMs)
-    deadlines.earliestMs = Math.min(deadlines.earliestMs, clockMs + delayMs)
-  }
+  const { running } = deadlines
+  const { clockMs } = moment
+  startDelays(deadlines, moment)
   if (clockMs < deadlines.earliestMs) return
   const due: (readonly [string, number])[] = []
   deadlines.earliestMs = Infinity
@@ -61,4 +63,33 @@ export function advance(
   })
   // The handler of one may cancel a later one, or set it anew.
   for (const [name] of due.sort(([, a], [, b]) => a - b)) if (running.delete(name)) expire(name)
+}
+
+/**
+ * Like `advance`, but none expires before those that started earlier. For many equal delays: it
+ * looks at no more than those that are due.
+ */
+export function advanceInOrder(
+  deadlines: Deadlines,
+  moment: Moment,
+  expire: (name: string) => void,
+): void {
+  startDelays(deadlines, moment)
+  for (const [name, atMs] of deadlines.running) {
+    deadlines.earliestMs = atMs
+    if (atMs > moment.clockMs) return
+    deadlines.running.delete(name)
+    expire(name)
+  }
+  deadlines.earliestMs = Infinity
+}
+
+function startDelays(deadlines: Deadlines, { clockMs, seen }: Moment): void {
+  const { pending, running } = deadlines
+  for (const [name, { index, delayMs }] of pending) {
+    if (index > seen) break
+    pending.delete(name)
+    running.set(name, clockMs + delayMs)
+    deadlines.earliestMs = Math.min(deadlines.earliestMs, clockMs + delayMs)
+  }
 }

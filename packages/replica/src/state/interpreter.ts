@@ -4,7 +4,7 @@ import { encode } from '../codec/encode.ts'
 import { ReplicaError } from '../errors.ts'
 import type { AnyMachine, Context, Versions } from '../machine.ts'
 import type { Comparison } from './comparison.ts'
-import { advance, type Deadlines, nextTickMs, noDeadlines } from './deadlines.ts'
+import { advance, advanceInOrder, type Deadlines, nextTickMs, noDeadlines } from './deadlines.ts'
 import type { Batch, Call, Entry, Register, Report, Stamp, Tick, Upgrade } from './entries.ts'
 import { applyOncePerKey, forgetKey, type Keys, noKeys } from './idempotency.ts'
 import { failureOf, type Outcome } from './outcome.ts'
@@ -176,7 +176,7 @@ export class Interpreter {
     replicated.clockMs += tick.elapsedMs
     const { clockMs, keys, timers } = replicated
     const moment = { clockMs, seen: tick.seen }
-    advance(keys.expiry, moment, (key) => forgetKey(keys, key))
+    advanceInOrder(keys.expiry, moment, (key) => forgetKey(keys, key))
     let context: Context<object> | undefined
     advance(timers, moment, (name) => {
       context ??= this.#beginChange(tick, index)
