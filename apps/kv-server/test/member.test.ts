@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
@@ -109,6 +110,14 @@ test('console format, with a minimum level', async () => {
   })
   expect(code).toBe(0)
   expect(text).toMatch(/^\S+Z WARN {2}unrecognized environment variable ETCD_SOMETHING_NEW\n$/)
+})
+
+test('a member that no client has called yet answers without a quorum', async () => {
+  await using cluster = await startCluster({ size: 2 })
+  const [first, second] = cluster.members
+  await second!.kill()
+  await using etcd = etcdClient({ endpoints: first!.address, retry: false })
+  expect((await etcd.members.list({ serializable: true })).members).toHaveLength(2)
 })
 
 test('members connect over gRPC, and recover from a kill', async () => {

@@ -23,7 +23,7 @@ import type { AccessOptions } from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options.ts'
 import { stopped as serverStopped, timeout } from './protocol/errors.ts'
-import { createEtcdServices, type EtcdServices } from './services.ts'
+import { type EtcdServices, memberServices } from './services.ts'
 
 export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   /**
@@ -110,6 +110,12 @@ export interface RunningEtcdServer extends EtcdServer {
    * @internal
    */
   readonly carrier: Carrier
+  /**
+   * Says that this member has applied a proposal of its own, and so has caught up.
+   *
+   * @internal
+   */
+  endInitialSync(): void
   /** The same as disposal. */
   close(): Promise<void>
 }
@@ -136,7 +142,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   for (const name of ['listenHttp', 'listenMetrics', 'corsOrigins', 'hostWhitelist'] as const)
     checkArray(name, options[name] ?? [])
   checkOptional(options, { jsonGateway: 'boolean' })
-  const services = createEtcdServices(options)
+  const services = memberServices(options)
   const { endpoints } = services
   const { environment } = resolveOptions(options)
   const scheduler = taskScheduler(environment)
@@ -201,6 +207,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
       ),
       answerForwarded: (path, request) => services.answerForwarded(path, request),
       raiseAlarm: (type, about) => services.raiseAlarm(type, about),
+      endInitialSync: () => services.endInitialSync(),
       setSecureContext(tls) {
         for (const server of servers) server.setSecureContext(tls)
       },

@@ -63,6 +63,13 @@ export interface EtcdServices extends AsyncDisposable {
 
 /** Throws a TypeError or RangeError for an invalid option. */
 export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
+  return memberServices(options)
+}
+
+/** The same, with what only a server of this package needs. */
+export function memberServices(
+  options: EtcdServicesOptions,
+): EtcdServices & Closable & { endInitialSync(): void } {
   const resolved = resolveOptions(options)
   const { registry } = options.metrics ?? etcdMetrics(options)
   const counted = rpcMetrics(registry)
@@ -134,6 +141,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
     answerForwarded: (path, request) => calls.answer(path, request),
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),
     endStreams: () => context.streams.endAll(),
+    endInitialSync: () => context.initialSync.end(),
     close,
     [Symbol.asyncDispose]: close,
   }

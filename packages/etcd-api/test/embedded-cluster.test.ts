@@ -79,6 +79,16 @@ test.each([[{ storage: './data' }], [{ dataDir: './data' }]])(
   },
 )
 
+test('a member that no client has called yet answers without a majority', async () => {
+  await using cluster = await startCluster()
+  const { client } = cluster.members[2]!
+  await cluster.partition([cluster.members[2]!])
+  expect(await client.get('k', { serializable: true, retry: false })).toBeNull()
+  await expect(client.put('k', '', { retry: false })).rejects.toMatchObject({
+    outcome: 'not-applied',
+  })
+})
+
 describe('the members of a cluster', () => {
   let cluster: EmbeddedCluster
   beforeAll(async () => {

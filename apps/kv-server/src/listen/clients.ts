@@ -2,9 +2,9 @@
 import type { Socket } from 'node:net'
 import {
   type EtcdMetrics,
-  type EtcdServer,
   etcdServer,
   type EtcdServerOptions,
+  type RunningEtcdServer,
 } from '@coracle/etcd-api'
 import manifest from '../../package.json' with { type: 'json' }
 import { loadAuthToken } from '../config/auth-token.ts'
@@ -36,7 +36,7 @@ const SHUTDOWN_MS = 5_000
 export async function serveClients(
   config: ServerConfig,
   parts: ClientApiParts,
-): Promise<EtcdServer> {
+): Promise<RunningEtcdServer> {
   const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
   const server: ReturnType<typeof etcdServer> = etcdServer({
     node,

@@ -1,5 +1,5 @@
 /** Composes a member of a storage, a transport, a state machine, a Raft node and the client API. */
-import { etcdMetrics, type EtcdServer } from '@coracle/etcd-api'
+import { etcdMetrics, type RunningEtcdServer } from '@coracle/etcd-api'
 import {
   type DurableKvStateMachine,
   type KvOnDisk,
@@ -160,7 +160,7 @@ async function checkInitialCorruption(
 interface MemberParts {
   readonly node: RaftNode<KvResult>
   readonly stateMachine: KvStateMachine
-  readonly api: EtcdServer
+  readonly api: RunningEtcdServer
   readonly log: Log
   readonly security?: Security
 }
@@ -168,7 +168,7 @@ interface MemberParts {
 class Member implements Server {
   readonly node: RaftNode<KvResult>
   readonly ready: Promise<boolean>
-  readonly #api: EtcdServer
+  readonly #api: RunningEtcdServer
   readonly #stateMachine: KvStateMachine
   readonly #log: Log
   readonly #electionMs: number
@@ -215,9 +215,11 @@ class Member implements Server {
   async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
     const isPublished = await publishMember(this.node, attributesOf(config), { signal })
+    if (!isPublished) return false
+    this.#api.endInitialSync()
     const addresses = config.listenClients.map(formatEndpoint)
-    if (isPublished) this.#log.info({ addresses }, 'ready to serve client requests')
-    return isPublished
+    this.#log.info({ addresses }, 'ready to serve client requests')
+    return true
   }
 
   async #dispose(): Promise<void> {

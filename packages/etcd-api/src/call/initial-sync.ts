@@ -13,6 +13,11 @@ export interface InitialSync {
   readonly isDone: boolean
   /** Resolves when it is done. Rejects with an EtcdError when the request times out. */
   wait(call: Cancellable): Promise<void>
+  /**
+   * For a member that has applied a proposal of its own. Otherwise its first request asks the leader,
+   * and fails if the quorum is lost by then.
+   */
+  end(): void
 }
 
 /** A member that restarts with its data has nothing to wait for: it may lag behind, as any member may. */
@@ -27,6 +32,9 @@ export function initialSyncOf(
     },
     async wait(call) {
       await readBarrier(call)
+      isDone = true
+    },
+    end() {
       isDone = true
     },
   }

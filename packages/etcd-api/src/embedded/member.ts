@@ -83,4 +83,5 @@ export function clientUrlsOf({ server }: Member): readonly string[] {
 export async function publish(member: Member, name: string): Promise<void> {
   const request = { id: member.node.id, name, clientUrls: clientUrlsOf(member) }
   await member.node.propose(encodeCommand({ type: 'publish-member', request }))
+  member.server.endInitialSync()
 }
