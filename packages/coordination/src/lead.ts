@@ -11,14 +11,15 @@ export async function lead(
   callback: Holder<unknown>,
 ): Promise<void> {
   const { signal = new AbortController().signal } = options
+  const untilStopped: Holder<void> = async (grant) => {
+    using leading = anyOf(signal, grant.signal)
+    await callback({ ...grant, signal: leading.signal })
+  }
   while (!signal.aborted) {
     let ticket: Ticket | undefined
     try {
       ticket = await retry(() => campaign(lock, options), signal)
-      return await hold(ticket, async (grant) => {
-        using leading = anyOf(signal, grant.signal)
-        await callback({ ...grant, signal: leading.signal })
-      })
+      return await hold(ticket, untilStopped, signal)
     } catch (error) {
       if (ticket?.isLost) lock.report('this process no longer leads', error)
       else if (!isAbortOf(signal, error)) throw error

@@ -1,8 +1,9 @@
 /** Acquires a lock, and holds it while a callback runs. */
+import { Code } from '@coracle/etcd-client'
 import { type Holder, LockLostError } from './grant.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
-import { anyOf, isAbortOf } from './waiting.ts'
+import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 
 /** Resolves with the ticket that holds the lock. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
@@ -11,7 +12,10 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
       if (predecessor === null) return ticket
-      await deletion(lock.etcd, predecessor, signal)
+      await deletion(lock.etcd, predecessor, signal).catch((error: unknown) => {
+        // The cluster was restored or replaced, and the queue with it.
+        if (!hasCode(error, Code.ABORTED)) throw error
+      })
     }
   })
 }
@@ -20,27 +24,45 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
 export function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
   return enqueue(lock, options, async (ticket, signal) => {
     if ((await ticket.predecessor(signal)) === null) return ticket
-    await ticket[Symbol.asyncDispose]()
+    await ticket.release(options.signal)
     return null
   })
 }
 
-/** Runs the callback, then releases the ticket. */
-export async function hold<Result>(acquired: Ticket, callback: Holder<Result>): Promise<Result> {
-  await using ticket = acquired
+/** Runs the callback, then releases the ticket. A caller that has aborted `stop` is not told of a loss. */
+export async function hold<Result>(
+  ticket: Ticket,
+  callback: Holder<Result>,
+  stop?: AbortSignal,
+): Promise<Result> {
+  try {
+    return await runConfirmed(ticket, callback, stop)
+  } finally {
+    await ticket.release(stop)
+  }
+}
+
+async function runConfirmed<Result>(
+  ticket: Ticket,
+  callback: Holder<Result>,
+  stop: AbortSignal | undefined,
+): Promise<Result> {
+  const confirm = async (): Promise<void> => {
+    if (!stop?.aborted) await ticket.confirm()
+  }
   let result: Result
   try {
     result = await callback(ticket.grant)
   } catch (error) {
     // A refused write is often how a holder learns of the loss, so the loss is what it is told.
-    await ticket.confirm().catch((loss: LockLostError) => {
+    await confirm().catch((loss: LockLostError) => {
       throw isAbortOf(ticket.ended, error)
         ? loss
         : new LockLostError(loss.message, { cause: error })
     })
     throw error
   }
-  await ticket.confirm()
+  await confirm()
   return result
 }
 
@@ -58,7 +80,7 @@ async function enqueue<Result>(
       await ticket.join(value, waiting.signal)
       return await advance(ticket, waiting.signal)
     } catch (error) {
-      await ticket[Symbol.asyncDispose]()
+      await ticket.release(signal)
       if (!ticket.isLost) throw error
     }
   }

@@ -5,15 +5,17 @@
 import { Code, type EtcdClient, type Lease, type Pair } from '@coracle/etcd-client'
 import { type Grant, LockLostError } from './grant.ts'
 import type { Lock } from './options.ts'
-import { hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
+import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
+/** How long a release may hold up a caller that has given up, or has lost the lock. */
+const HURRIED_RELEASE_MS = 1_000
 
 /**
  * Each ticket has a lease of its own: with a shared one, two requests would have the same key, and both
- * hold. Disposal revokes it, which also voids a `join` that is still under way.
+ * hold. The release revokes it, which also voids a `join` that is still under way.
  */
-export class Ticket implements AsyncDisposable {
+export class Ticket {
   readonly #lock: Lock
   readonly #lease: Lease
   readonly #key: string
@@ -31,7 +33,7 @@ export class Ticket implements AsyncDisposable {
     else lease.ended.addEventListener('abort', lose)
   }
 
-  /** Aborts with a {@link LockLostError} when the ticket is lost, and at disposal. */
+  /** Aborts with a {@link LockLostError} when the ticket is lost, and at its release. */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -97,7 +99,15 @@ export class Ticket implements AsyncDisposable {
     }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** After a loss, or once the caller's signal has aborted, a slow release goes on in the background. */
+  async release(signal: AbortSignal | undefined): Promise<void> {
+    const released = this.#revoke()
+    if (!this.isLost && !signal?.aborted) return await released
+    using waiting = anyOf()
+    await Promise.race([released, pause(HURRIED_RELEASE_MS, waiting.signal)])
+  }
+
+  async #revoke(): Promise<void> {
     this.#ended.abort()
     await this.#watching
     try {

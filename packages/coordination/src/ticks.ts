@@ -63,6 +63,7 @@ function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date 
   const timezone = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   try {
     const cron = new Cron(expression, { timezone })
+    if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it')
     return (after) => cron.nextRun(after)
   } catch (cause) {
     throw new RangeError(`invalid cron "${expression}": ${(cause as Error).message}`, { cause })

@@ -51,6 +51,7 @@ test.each<[Missed, number, number]>([
 
 test.each([
   [{ cron: 'often' }, 'invalid cron "often"'],
+  [{ cron: '0 0 31 2 *' }, 'no date matches'],
   [{ cron: '@daily', timeZone: 'Mars/Olympus' }, 'Mars/Olympus'],
   [{}, 'cron must be a string'],
   [{ cron: '@daily', next: () => null }, 'next excludes cron'],

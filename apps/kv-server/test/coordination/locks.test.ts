@@ -71,6 +71,18 @@ function take(): Promise<() => Promise<void>> {
   })
 }
 
+/** Reads of the own key and releases get no answer. */
+function unableToRelease(): Coordination {
+  const silence = new Promise<never>(() => {})
+  return over({
+    get: (_, options) => setTimeout(1e9, null, options),
+    lease: async (ttl) => {
+      const lease = await etcd.lease(ttl)
+      return { ...lease, revoke: () => lease.revoke().then(() => silence) }
+    },
+  })
+}
+
 function lose({ key, signal }: Grant): Promise<unknown> {
   return Promise.all([once(signal, 'abort'), etcd.delete(key)])
 }
@@ -124,6 +136,33 @@ describe('lock', () => {
     const [, again] = await queued(2)
     await release()
     expect(await waiting).toBe(again!.createRevision)
+  })
+
+  test('a waiter looks again when the cluster went back to an earlier revision', async () => {
+    const release = await take()
+    const [holder] = await queued(1)
+    const { lock } = over({
+      async *watch(keys, options) {
+        if (typeof keys === 'string') return yield* etcd.watch(keys, options)
+        await release()
+        throw new ClientError({ code: Code.ABORTED, message: 'the cluster went back' })
+      },
+    })
+    expect(await lock('a', ({ token }) => token)).toBeGreaterThan(holder!.createRevision)
+  })
+
+  test('a silent cluster holds up neither an aborted wait nor the news of a loss', async () => {
+    const { lock } = unableToRelease()
+    const release = await take()
+    const giveUp = new AbortController()
+    const waiting = lock('a', { signal: giveUp.signal }, () => {})
+    await queued(2)
+    giveUp.abort(new Error('enough'))
+    await Promise.all([
+      expect(waiting).rejects.toThrow('enough'),
+      expect(lock('b', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' }),
+    ])
+    await release()
   })
 
   test('a release is noticed although its revision is compacted', async () => {
@@ -211,6 +250,12 @@ describe('lead', () => {
       return setTimeout(1e9, null, { signal })
     })
     expect(reported).toEqual(['a: the campaign failed, and is repeated: lost'])
+  })
+
+  test('resolves when its signal aborts, although the cluster is silent', async () => {
+    const stop = new AbortController()
+    await unableToRelease().lead('a', { signal: stop.signal }, () => stop.abort())
+    expect(reported).toEqual([])
   })
 
   test('rejects with the loss of another lock that its callback took', async () => {
