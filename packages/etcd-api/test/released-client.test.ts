@@ -54,6 +54,13 @@ test('options and bounds may have further properties', async () => {
   expect((await client.delete({ ...own, to: 'r' }, own)).deleted).toBe(1)
 })
 
+test('a prefix overrides other bounds, and `get` takes the first key of a range', async () => {
+  const keys = { prefix: 'p/', from: 'z' }
+  await client.put('p/1', 'first')
+  expect((await client.get(keys as never))?.text).toBe('first')
+  expect((await client.delete(keys)).deleted).toBe(1)
+})
+
 test('`call` answers with numbers, and with halves for ids', async () => {
   await client.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 60 })
   const { revision } = await client.put('n', 'v', { lease: 7n })

@@ -130,6 +130,26 @@ describe('a mirror', () => {
     ]).toEqual([[7], 5])
   })
 
+  test('says how far it has come when a revision is not reached in time', async () => {
+    const { etcd, next } = scripted()
+    const starting = etcd.mirror('k')
+    await (await next()).answer(at(10))
+    const waiting = settled((await starting).reached(20, { timeoutMs: 100 }))
+    await vi.advanceTimersByTimeAsync(100)
+    expect(await waiting).toMatchObject({
+      code: Code.DEADLINE_EXCEEDED,
+      message: 'deadline exceeded: the mirror is at revision 10, and has not reached 20',
+    })
+  })
+
+  test('without retries, fails with the first refusal of its list', async () => {
+    const { etcd, calls, next } = scripted()
+    const starting = settled(etcd.mirror('k', { retry: false }))
+    await (await next()).answer(errors.noLeader)
+    expect(calls).toHaveLength(1)
+    expect(await starting).toMatchObject({ message: errors.noLeader.message })
+  })
+
   test('ends with the error of its listener, and tells those who wait', async () => {
     const { etcd, next } = scripted()
     const starting = etcd.mirror('k', { onChange: ({ events }) => events[0]?.pair.json() })

@@ -22,13 +22,15 @@ export function releasedClient(
   connect: (options: ClientOptions) => InProcessClient,
 ): InProcessClient {
   const client = connect(ONE_MEMBER)
+  const range: InProcessClient['range'] = (keys, options) =>
+    client.range(boundsOf(keys), tolerated(withWholeLimit(options)))
   return {
     ...client,
     call: (method, request, options) => client.call(method, request, tolerated(options)),
-    get: (key, options) => client.get(key, tolerated(options)),
-    range: (keys, options) => client.range(boundsOf(keys), tolerated(withWholeLimit(options))),
+    get: async (key, options) => (await range(key, options)).pairs[0] ?? null,
+    range,
     put: (key, value, options) => client.put(key, value, tolerated(options)),
-    delete: (keys, options) => client.delete(keys, tolerated(options)),
+    delete: (keys, options) => client.delete(prefixFirst(keys), tolerated(options)),
     txn: (txn, options) => client.txn(txn, tolerated(options)),
     lease: (ttl, options) => client.lease(truncated(ttl), tolerated(options)),
     watch: (keys, options) =>
@@ -46,8 +48,15 @@ function tolerated<Options extends CallOptions>(options?: Options): Options | un
 /** The same for the keys of a read, as in `range(query, query)`. */
 function boundsOf(keys: Keys): Keys {
   if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
-    return keys
+    return prefixFirst(keys)
   return keys.to === undefined ? { from: keys.from } : { from: keys.from, to: keys.to }
+}
+
+/** A prefix overrides `from` and `to`. */
+function prefixFirst(keys: Keys): Keys {
+  return typeof keys === 'object' && keys !== null && 'prefix' in keys
+    ? { prefix: keys.prefix }
+    : keys
 }
 
 function withWholeLimit(options?: RangeOptions): RangeOptions | undefined {

@@ -24,7 +24,7 @@ const NONE = new Uint8Array()
 const ZERO = Uint8Array.of(0)
 
 /** Not by `instanceof`: under Jest, a Buffer belongs to another realm. */
-function isBytes(value: unknown): value is Bytes {
+export function isBytes(value: unknown): value is Bytes {
   return typeof value === 'string' || types.isUint8Array(value)
 }
 
@@ -39,6 +39,9 @@ export function intervalOf(keys: Keys): Interval {
   if (typeof keys !== 'object' || keys === null || !('prefix' in keys || 'from' in keys))
     throw wrongType('keys', 'a string, a Uint8Array, { prefix } or { from, to }', keys)
   if ('prefix' in keys) {
+    // Ignoring a bound would select, and delete, more than was meant.
+    const { from, to } = keys as { readonly from?: unknown; readonly to?: unknown }
+    if (from !== undefined || to !== undefined) throw new TypeError('prefix excludes from and to')
     const prefix = bytesOf('prefix', keys.prefix)
     return { key: firstKey(prefix), range_end: endOfPrefix(prefix) }
   }

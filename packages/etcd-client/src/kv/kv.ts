@@ -1,7 +1,7 @@
 /** Keys and values. */
 import type { Init } from '@coracle/etcd-protocol'
 import type { RangeRequest } from '@coracle/etcd-protocol/wire'
-import { flag, integer, positive } from '../arguments.ts'
+import { flag, integer, positive, wrongType } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import type { CallOptions } from '../call/options.ts'
 import {
@@ -14,7 +14,7 @@ import {
   type TxnOutcome,
   txnOutcome,
 } from './answers.ts'
-import { type Bytes, type Keys, successorOf } from './keys.ts'
+import { type Bytes, isBytes, type Keys, successorOf } from './keys.ts'
 import { type Pair, pairOf } from './pair.ts'
 import {
   type DeleteFields,
@@ -64,6 +64,8 @@ export interface Kv {
 export function kv(caller: Caller): Kv {
   return {
     async get(key, options = {}) {
+      if (!isBytes(key))
+        throw wrongType('key', 'a string or a Uint8Array (for several keys, use range)', key)
       const { kvs } = await caller.call(
         'etcdserverpb.KV/Range',
         rangeRequest(key, options),

@@ -1,3 +1,5 @@
+import { isUtf8 } from 'node:buffer'
+import { inspect } from 'node:util'
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 
@@ -65,6 +67,19 @@ class StoredPair implements Pair {
       return JSON.parse(this.text)
     } catch (cause) {
       throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is no JSON`, { cause })
+    }
+  }
+
+  /** Otherwise `console.log` shows lists of bytes, and `[Getter]` for the texts. */
+  [inspect.custom](): Partial<Pair> {
+    const { key, value, createRevision, modRevision, version, lease } = this
+    return {
+      ...(isUtf8(key) ? { keyText: this.keyText } : { key }),
+      ...(isUtf8(value) ? { text: this.text } : { value }),
+      createRevision,
+      modRevision,
+      version,
+      lease,
     }
   }
 }

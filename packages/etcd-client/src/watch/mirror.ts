@@ -65,14 +65,9 @@ class RangeMirror implements Mirror {
     this.#onChange = callback('onChange', onChange)
   }
 
-  async start({
-    signal,
-    timeoutMs,
-    waitForReady,
-    metadata,
-    pageSize,
-  }: MirrorOptions): Promise<void> {
-    this.#apply(await this.#list({ signal, timeoutMs, waitForReady, metadata, pageSize }))
+  async start(options: MirrorOptions): Promise<void> {
+    const { signal, timeoutMs, waitForReady, retry, metadata, pageSize } = options
+    this.#apply(await this.#list({ signal, timeoutMs, waitForReady, retry, metadata, pageSize }))
     const release = onAbort(signal, () => this.#end.abort(signal?.reason))
     this.#following = this.#follow({
       signal: this.ended,
@@ -95,7 +90,15 @@ class RangeMirror implements Mirror {
       check = () => (this.revision >= revision ? resolve() : undefined)
     })
     this.#waiting.add(check)
-    await attempts.wait(reached).finally(() => this.#waiting.delete(check))
+    try {
+      await attempts.wait(reached)
+    } catch (error) {
+      if (!attempts.isExpired) throw error
+      const message = `deadline exceeded: the mirror is at revision ${this.revision}, and has not reached ${revision}`
+      throw new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
+    } finally {
+      this.#waiting.delete(check)
+    }
   }
 
   close(): Promise<void> {
