@@ -24,8 +24,8 @@ export interface Controls {
   reset(): Promise<void>
   /**
    * Lets this many milliseconds pass at once, for leases and for the clients in this process, as if
-   * those had been paused. When it resolves, the leases whose TTL has passed are gone with their keys. A
-   * lease that such a client keeps alive survives steps of up to half its TTL.
+   * those had been paused. When it resolves, a lease is gone with its keys if the steps since its last
+   * renewal add up to its TTL. One that such a client keeps alive survives steps of up to half its TTL.
    */
   advanceTime(ms: number): Promise<void>
 }
