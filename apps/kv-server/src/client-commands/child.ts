@@ -1,5 +1,5 @@
 /** The program that `lock` or `watch` runs. */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 
@@ -9,20 +9,28 @@ export interface Child {
   kill(signal: NodeJS.Signals): void
 }
 
+const REASONS: ReadonlyMap<string | undefined, string> = new Map([
+  ['ENOENT', 'no such program'],
+  ['E2BIG', 'its arguments or variables are too long for the system'],
+])
+
 export function startChild(
   [program = '', ...args]: readonly string[],
   variables: Readonly<Record<string, string>>,
 ): Child {
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...variables } })
+  let child: ChildProcess | undefined
+  // Some failures to start are thrown, and others emitted.
+  const run = async (): Promise<number> => {
+    child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...variables } })
+    await once(child, 'exit')
+    return child.exitCode ?? exitCodeOf(child.signalCode as NodeJS.Signals)
+  }
   return {
-    exitCode: once(child, 'exit').then(
-      () => child.exitCode ?? exitCodeOf(child.signalCode as NodeJS.Signals),
-      (cause: NodeJS.ErrnoException) => {
-        const reason = cause.code === 'ENOENT' ? 'no such program' : cause.message
-        throw new Error(`cannot run ${program}: ${reason}`, { cause })
-      },
-    ),
-    kill: (signal) => child.kill(signal),
+    exitCode: run().catch((cause: NodeJS.ErrnoException) => {
+      const reason = REASONS.get(cause.code) ?? cause.message
+      throw new Error(`cannot run ${program}: ${reason}`, { cause })
+    }),
+    kill: (signal) => child?.kill(signal),
   }
 }
 

@@ -1,5 +1,6 @@
 /** `coracle lock`. */
 import { once } from 'node:events'
+import { isatty } from 'node:tty'
 import { coordination, type Grant } from '@coracle/coordination'
 import { stopSignal } from '../command-line/stop-signal.ts'
 import { UsageError } from '../command-line/usage.ts'
@@ -11,6 +12,7 @@ import { print, warn } from './output.ts'
 
 /** From SIGTERM to SIGKILL, for a program whose lock is lost. */
 const GRACE_MS = 5_000
+const PASSED_ON = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export const lock: ClientCommand<{ readonly ttl: number }> = {
   operands: '<name> [program...]',
@@ -30,7 +32,7 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
     const stop = stopSignal()
     try {
       return await locks.lock(path.slice(prefix.length), { signal: stop }, async (grant) => {
-        if (program.length > 0) return runUnder(grant, program, stop)
+        if (program.length > 0) return runUnder(grant, program)
         const ended = Promise.race([once(stop, 'abort'), once(grant.signal, 'abort')])
         const own = await etcd.raw.call('etcdserverpb.KV/Range', { key: Buffer.from(grant.key) })
         await print(rangeLines(own, flags))
@@ -45,13 +47,12 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
 }
 
 /** The lock is held until the program has exited, also after a signal. */
-function runUnder(
-  { key, token, signal }: Grant,
-  program: readonly string[],
-  stop: AbortSignal,
-): Promise<number> {
+function runUnder({ key, token, signal }: Grant, program: readonly string[]): Promise<number> {
   const child = startChild(program, { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) })
-  stop.addEventListener('abort', () => child.kill(stop.reason as NodeJS.Signals))
+  // A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up".
+  const isOnTerminal = [0, 1, 2].some((fd) => isatty(fd))
+  for (const name of PASSED_ON)
+    if (name !== 'SIGINT' || !isOnTerminal) process.on(name, () => child.kill(name))
   signal.addEventListener('abort', () => {
     child.kill('SIGTERM')
     setTimeout(() => child.kill('SIGKILL'), GRACE_MS).unref()

@@ -49,16 +49,18 @@ function rangeOf(given: readonly string[]): readonly string[] {
 
 async function runFor({ type, pair }: WatchedEvent, program: readonly string[]): Promise<void> {
   // With the quotes that scripts for etcdctl expect.
-  const code = await startChild(program, {
+  const { exitCode } = startChild(program, {
     ETCD_WATCH_EVENT_TYPE: goQuoted(type.toUpperCase()),
     ETCD_WATCH_KEY: goQuoted(pair.key),
     ETCD_WATCH_VALUE: goQuoted(pair.value),
     ETCD_WATCH_REVISION: String(pair.modRevision),
-  }).exitCode
-  if (code !== 0)
-    throw new Error(
-      `${program[0]} exited with ${code}; --rev=${pair.modRevision} resumes at its event`,
-    )
+  })
+  const failure = await exitCode.then(
+    (code) => (code === 0 ? null : `${program[0]} exited with ${code}`),
+    ({ message }: Error) => message,
+  )
+  if (failure !== null)
+    throw new Error(`${failure}; --rev=${pair.modRevision} resumes at its event`)
 }
 
 function* simpleLines({ events, revision }: WatchBatch, style: Style): Iterable<Bytes> {

@@ -156,6 +156,12 @@ test('watch prints changes, runs a program for each, and reports a compaction', 
   )
 })
 
+test('watch says where to resume when a value is too long for its program', async () => {
+  const { revision } = await server.client.put('a', 'x'.repeat(1_400_000))
+  const { ended } = start(`watch a --rev ${revision} --`, process.execPath, '-e', '')
+  expect((await ended).stderr).toMatch(new RegExp(`too long.*--rev=${revision} resumes`))
+})
+
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
@@ -174,6 +180,36 @@ describe('lock', () => {
     expect(await first.ended).toMatchObject({ code: 0 })
     expect(await second.ended).toEqual({ code: 7, stdout: `${revision}\n`, stderr: '' })
     expect(await count()).toBe(0)
+  })
+
+  /** Prints its parent, and each signal. SIGTERM ends it. */
+  const LISTENER = `
+    for (const name of ["SIGINT", "SIGHUP", "SIGTERM"]) process.on(name, () => console.log(name))
+    process.on("SIGTERM", () => process.exit(3)).stdin.resume()
+    console.log(process.ppid + " listens")`
+
+  test('passes every signal on, and holds the lock until the program has exited', async () => {
+    const holder = start('lock /x/a --', process.execPath, '-e', LISTENER)
+    await holder.printed('listens')
+    for (const name of ['SIGINT', 'SIGHUP'] as const) {
+      holder.child.kill(name)
+      await holder.printed(name)
+    }
+    expect(await count()).toBe(1)
+    holder.child.kill('SIGTERM')
+    expect(await holder.ended).toMatchObject({ code: 3 })
+    expect(await count()).toBe(0)
+  })
+
+  test.runIf(hasTerminals())('Ctrl-C reaches the program once', async () => {
+    const node = process.execPath
+    const line = `exec ${node} ${builtProgram('main')} lock /x/a -- ${node} -e '${LISTENER}'`
+    const terminal = startProgram('script', ['-qec', line, '/dev/null'], variables())
+    const pid = Number.parseInt(await terminal.printed('listens'))
+    terminal.child.stdin.write('\x03')
+    await terminal.printed('SIGINT')
+    process.kill(pid, 'SIGTERM')
+    expect((await terminal.ended).stdout.match(/SIG\w+/g)).toEqual(['SIGINT', 'SIGTERM'])
   })
 
   test('terminates the program when the lock is lost', async () => {
