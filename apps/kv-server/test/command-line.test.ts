@@ -47,6 +47,12 @@ describe('an unknown command: the error says what to type', () => {
     ],
     [['clutser'], 'unknown command clutser: did you mean coracle cluster?'],
     [['txn'], 'txn is a command of etcdctl: etcdctl --endpoints=localhost:2379 txn ...'],
+    [
+      ['--endpoints', 'a:1', 'lease', 'list', '-w', 'json'],
+      expect.stringContaining('lease is a command of etcdctl'),
+    ],
+    [['endpoint', 'health', '--cluster'], expect.stringContaining('coracle status')],
+    [['gte', 'a', '--prefix'], 'unknown command gte: did you mean coracle get?'],
     [['--name=m1', 'cluster'], 'cluster must come first: coracle cluster ...'],
     [['--name', 'my', 'node'], 'unexpected argument node: quote values with spaces'],
     [['name=m1'], 'name=m1 is not a flag: did you mean --name=m1?'],

@@ -1,5 +1,6 @@
 /** Error messages for arguments that are neither commands, flags nor values. */
 import { COMMANDS } from './commands.ts'
+import { splitCommand } from './split-command.ts'
 import { didYouMean } from './suggestions.ts'
 
 /** Accepted as the first argument. */
@@ -11,6 +12,12 @@ const OF_ETCDCTL = new Set(
     ' ',
   ),
 )
+
+/** The word that was meant as a command, if any. It explains the flags around it better than they do. */
+export function intendedCommand(args: readonly string[]): string | undefined {
+  const { word } = splitCommand(args)
+  return word === args[0] || OF_ETCDCTL.has(word) ? word : undefined
+}
 
 /** The error for an unexpected argument, with what to type instead. */
 export function aboutWord(
@@ -28,6 +35,8 @@ export function aboutWord(
   }
   const isFirst = args[0] === word
   if (!isFirst && WORDS.includes(word)) return `${word} must come first: coracle ${word} ...`
+  if (word === 'endpoint')
+    return 'endpoint is a command of etcdctl: coracle status shows the health and status of all members'
   if (OF_ETCDCTL.has(word))
     return `${word} is a command of etcdctl: etcdctl --endpoints=localhost:2379 ${word} ...`
   if (!isFirst) return `unexpected argument ${word}: quote values with spaces`

@@ -1,7 +1,7 @@
 /** Parses the flags, environment variables and configuration file of a member, with etcd's names and defaults. */
 import { Command, Option } from 'commander'
 import { didYouMean } from '../command-line/suggestions.ts'
-import { aboutWord } from '../command-line/unknown-word.ts'
+import { aboutWord, intendedCommand } from '../command-line/unknown-word.ts'
 import { ConfigFileError, firstLine, refusalOf, UsageError } from '../command-line/usage.ts'
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
@@ -96,7 +96,9 @@ export function parseCommandLine(
   try {
     command.parse(args.map(withTwoDashes), { from: 'user' })
   } catch (error) {
-    throw refusalOf(error, { flags: SUGGESTED })
+    const intended = intendedCommand(args)
+    if (intended === undefined) throw refusalOf(error, { flags: SUGGESTED })
+    throw new UsageError(aboutWord(intended, { args, flags: SUGGESTED }))
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
