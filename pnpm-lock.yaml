@@ -717,6 +717,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/tooling-browser':
+        specifier: workspace:*
+        version: link:../../tooling/browser
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../transport-memory

@@ -3,13 +3,19 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium } from 'playwright-core'
 
-export function launchChromium(): Promise<Browser> {
-  const candidates = (process.env['PATH'] ?? '')
+const executablePath =
+  process.env['CHROMIUM'] ??
+  (process.env['PATH'] ?? '')
     .split(delimiter)
     .flatMap((folder) =>
       ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)),
     )
-  const executablePath = process.env['CHROMIUM'] ?? candidates.find((path) => existsSync(path))
+    .find((path) => existsSync(path))
+
+/** The condition for `runIf`. */
+export const hasChromium: boolean = executablePath !== undefined
+
+export function launchChromium(): Promise<Browser> {
   if (executablePath === undefined) throw new Error('install chromium, or set CHROMIUM to its path')
   return chromium.launch({
     executablePath,

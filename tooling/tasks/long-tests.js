@@ -25,4 +25,5 @@ export const LONG_TESTS = [
   'apps/kv-server/test/state-on-disk.test.ts',
   'apps/kv-server/test/tls.test.ts',
   'apps/playground/test/playground.browser.test.ts',
+  'packages/simulator/test/browser.test.ts',
 ].map((path) => fileURLToPath(new URL(`../../${path}`, import.meta.url)))

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { launchChromium } from '@coracle/tooling-browser'
+import { hasChromium, launchChromium } from '@coracle/tooling-browser'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -47,53 +47,59 @@ async function step(page: Page, count: number): Promise<void> {
   for (let done = 0; done < count; done += 1) await page.keyboard.press('ArrowRight')
 }
 
-test('Figure 8 plays to its end; from (c), another way commits, and its address replays it', async () => {
-  const page = await open('')
-  await page.getByRole('link', { name: 'Figure 8', exact: true }).click()
-  await page.getByLabel('Speed').selectOption('16')
-  await press(page, 'Play')
-  await page.getByRole('link', { name: 'Next:' }).waitFor()
-  expect(await textOf(page, 'Story')).toContain('S5 commits')
+test.runIf(hasChromium)(
+  'Figure 8 plays to its end; from (c), another way commits, and its address replays it',
+  async () => {
+    const page = await open('')
+    await page.getByRole('link', { name: 'Figure 8', exact: true }).click()
+    await page.getByLabel('Speed').selectOption('16')
+    await press(page, 'Play')
+    await page.getByRole('link', { name: 'Next:' }).waitFor()
+    expect(await textOf(page, 'Story')).toContain('S5 commits')
 
-  await page.getByRole('link', { name: '(c)' }).click()
-  await page.getByRole('heading', { name: '(c)' }).waitFor()
-  expect(await textOf(page, 'Rules')).toMatch(/earlier term\s+§5.4.2\s+protocol\/commit.ts/)
-  await press(page, /^S4,/, 'Crash')
-  await step(page, 2)
-  expect(await textOf(page, 'Rules')).toContain('S1 committed up to 3')
+    await page.getByRole('link', { name: '(c)' }).click()
+    await page.getByRole('heading', { name: '(c)' }).waitFor()
+    expect(await textOf(page, 'Rules')).toMatch(/earlier term\s+§5.4.2\s+protocol\/commit.ts/)
+    await press(page, /^S4,/, 'Crash')
+    await step(page, 2)
+    expect(await textOf(page, 'Rules')).toContain('S1 committed up to 3')
 
-  await page.waitForURL(/advance\*2/)
-  const shared = await open(new URL(page.url()).hash)
-  expect(await textOf(shared, 'Logs')).toBe(await textOf(page, 'Logs'))
-  await press(shared, 'Back')
-  expect(await textOf(shared, 'Rules')).toContain('S3 appended index 3 of term 4')
-})
+    await page.waitForURL(/advance\*2/)
+    const shared = await open(new URL(page.url()).hash)
+    expect(await textOf(shared, 'Logs')).toBe(await textOf(page, 'Logs'))
+    await press(shared, 'Back')
+    expect(await textOf(shared, 'Rules')).toContain('S3 appended index 3 of term 4')
+  },
+)
 
-test('clicks propose, drop, crash, restart, partition and change the members', async () => {
-  const page = await open('#moves=advance*20&at=20')
-  for (const [names, steps, fact] of [
-    [[/^S2,/, 'Propose', /^Drop propose: S2/], 0, 'propose S2 → S1 was lost'],
-    [['Propose'], 3, 'S1 committed up to 3'],
-    [['Crash', 'Restart'], 0, 'S2 restarted'],
-    [['Partition', /^S3,/, 'Change sides'], 0, 'S2 S3 | S1 S4 S5'],
-    [['Heal', 'Add member'], 0, 'S1 uses the membership S1 S2 S3 S4 S5 S6'],
-    [['Remove'], 0, 'S1 refused the change'],
-  ] as const) {
-    await press(page, ...names)
-    await step(page, steps)
-    expect(await textOf(page, 'Rules')).toContain(fact)
-  }
-  await step(page, 15)
-  await page.getByLabel('Speed').selectOption('16')
-  await press(page, 'Remove')
-  await page.keyboard.press('Space')
-  await button(page, /^S3,.*removed/).waitFor()
-  await press(page, 'Pause')
-  await page.getByRole('slider').fill('0')
-  expect(await textOf(page, 'Logs')).toContain('no leader')
-})
+test.runIf(hasChromium)(
+  'clicks propose, drop, crash, restart, partition and change the members',
+  async () => {
+    const page = await open('#moves=advance*20&at=20')
+    for (const [names, steps, fact] of [
+      [[/^S2,/, 'Propose', /^Drop propose: S2/], 0, 'propose S2 → S1 was lost'],
+      [['Propose'], 3, 'S1 committed up to 3'],
+      [['Crash', 'Restart'], 0, 'S2 restarted'],
+      [['Partition', /^S3,/, 'Change sides'], 0, 'S2 S3 | S1 S4 S5'],
+      [['Heal', 'Add member'], 0, 'S1 uses the membership S1 S2 S3 S4 S5 S6'],
+      [['Remove'], 0, 'S1 refused the change'],
+    ] as const) {
+      await press(page, ...names)
+      await step(page, steps)
+      expect(await textOf(page, 'Rules')).toContain(fact)
+    }
+    await step(page, 15)
+    await page.getByLabel('Speed').selectOption('16')
+    await press(page, 'Remove')
+    await page.keyboard.press('Space')
+    await button(page, /^S3,.*removed/).waitFor()
+    await press(page, 'Pause')
+    await page.getByRole('slider').fill('0')
+    expect(await textOf(page, 'Logs')).toContain('no leader')
+  },
+)
 
-test('a link that is no run says why, until the run goes on', async () => {
+test.runIf(hasChromium)('a link that is no run says why, until the run goes on', async () => {
   const page = await open('#story=election')
   await page.goto(`${url}#moves=fly`)
   expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
@@ -102,7 +108,7 @@ test('a link that is no run says why, until the run goes on', async () => {
   expect(await page.getByRole('alert').count()).toBe(0)
 })
 
-test.each([
+test.runIf(hasChromium).each([
   ['light', 1440],
   ['dark', 390],
 ] as const)('the %s page is accessible, and fits %i pixels', async (colorScheme, width) => {
@@ -116,4 +122,10 @@ test.each([
     [],
   )
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+})
+
+test.runIf(hasChromium)('on a phone, the list of stories shows the last one, too', async () => {
+  const page = await open('#story=joint-needs-both', { viewport: { width: 390, height: 800 } })
+  const link = page.getByRole('link', { name: 'Joint consensus' })
+  expect(await link.evaluate((a) => a.getBoundingClientRect().right)).toBeLessThan(390)
 })
