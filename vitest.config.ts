@@ -1,9 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
+import { quickTests } from './tooling/tasks/quick-tests.js'
 
 /**
- * Applications start processes of their own and measure how long these take to answer. They are
- * tested after everything else, and one file at a time.
+ * The long tests of applications fill the machine with processes, so applications are tested after
+ * everything else, and one file at a time.
  */
 const apps = readdirSync('apps')
   .filter((app) => existsSync(`apps/${app}/vitest.config.ts`))
@@ -13,13 +14,15 @@ const apps = readdirSync('apps')
     test: { maxWorkers: 1, sequence: { groupOrder: 1 } },
   }))
 
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   test: {
-    projects: ['packages/*/vitest.config.ts', 'tooling/*/vitest.config.ts', ...apps],
+    ...(mode === 'quick'
+      ? quickTests()
+      : { projects: ['packages/*/vitest.config.ts', 'tooling/*/vitest.config.ts', ...apps] }),
     maxWorkers: '100%',
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],
     // Output of tests that pass is noise.
     silent: 'passed-only',
     slowTestThreshold: 5_000,
   },
-})
+}))

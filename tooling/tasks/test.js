@@ -7,9 +7,11 @@ import { buildAndTest, turbo, vitest } from './steps.js'
 import { summary } from './summary-reporter.js'
 
 const args = process.argv.slice(2)
-const selection = args.includes('--long')
-  ? LONG_TESTS
-  : LONG_TESTS.map((path) => `--exclude=${path}`)
+// In the quick mode, the name of a project does not stand for all of its files.
+const quick = args.some((arg) => arg.startsWith('--project'))
+  ? LONG_TESTS.map((path) => `--exclude=${path}`)
+  : ['--mode=quick']
+const selection = args.includes('--long') ? LONG_TESTS : quick
 const counts = await buildAndTest(
   () => turbo('build'),
   () => vitest([...selection, ...args.filter((arg) => arg !== '--long')]),

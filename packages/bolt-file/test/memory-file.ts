@@ -62,5 +62,5 @@ export async function contentOf(bucket: BoltBucket): Promise<Content> {
 }
 
 export function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return Buffer.from(bytes).toString('hex')
 }

@@ -1,0 +1,41 @@
+/**
+ * All tests but the long ones, as `pnpm test` runs them. None needs the machine to itself. Loading
+ * the sources takes most files longer than their tests, so the files of a package share a process,
+ * except those that replace a module.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { defaultExclude } from 'vitest/config'
+import { LONG_TESTS } from './long-tests.js'
+
+const ROOT = join(import.meta.dirname, '../..')
+
+export function quickTests() {
+  const folders = ['packages', 'tooling', 'apps']
+    .flatMap((parent) => readdirSync(join(ROOT, parent)).map((name) => join(ROOT, parent, name)))
+    .filter((folder) => existsSync(join(folder, 'vitest.config.ts')))
+  return {
+    projects: folders.flatMap(projectsOf),
+    // Node parses this file at each of the hundreds of starts, and these tests reach no other host.
+    env: { NODE_EXTRA_CA_CERTS: '' },
+  }
+}
+
+function projectsOf(folder) {
+  const project = (test) => ({ extends: join(folder, 'vitest.config.ts'), root: folder, test })
+  const files = readdirSync(join(folder, 'test'), { recursive: true })
+    .filter((file) => file.endsWith('.test.ts'))
+    .map((file) => `test/${file.replaceAll('\\', '/')}`)
+  const long = files.filter((file) => LONG_TESTS.includes(join(folder, file)))
+  const mocking = files.filter(
+    (file) =>
+      !long.includes(file) && /\bvi\.(doM|m)ock\(/.test(readFileSync(join(folder, file), 'utf8')),
+  )
+  const shared = project({
+    isolate: false,
+    exclude: [...defaultExclude, ...long, ...mocking],
+    setupFiles: [join(import.meta.dirname, 'between-files.js')],
+  })
+  if (mocking.length === 0) return [shared]
+  return [shared, project({ name: `${basename(folder)} (mocks)`, isolate: true, include: mocking })]
+}
