@@ -2,7 +2,7 @@
 import { memoryStateFiles, type StateFiles } from '@coracle/raft-core'
 import { describe, expect, test, vi } from 'vitest'
 import type { DurableKvStateMachine } from '../src/index.ts'
-import { metaAt, open, rounds, signal } from './on-disk.ts'
+import { metaAt, open, rounds, signal, until } from './on-disk.ts'
 import { applyCompact, applyPut, read } from './requests.ts'
 
 function fill(machine: DurableKvStateMachine, step = 1): void {
@@ -70,7 +70,7 @@ test('new segments are stored while old files are removed', async () => {
   const { machine } = await filled(files)
   const remove = vi.spyOn(files, 'remove').mockReturnValue(new Promise(() => {}))
   machine.persist(metaAt(2), { signal }).catch(() => {})
-  await vi.waitUntil(() => remove.mock.calls.length > 0)
+  await until(() => remove.mock.calls.length > 0)
   const before = await files.names()
   fill(machine)
   await rounds(1_000)

@@ -1,5 +1,6 @@
 import type { StatsFs } from 'node:fs'
 import { open, statfs } from 'node:fs/promises'
+import { eventually } from '@coracle/tooling-test-support'
 import { afterEach, expect, test, vi } from 'vitest'
 import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
@@ -21,7 +22,7 @@ async function onFullDisk() {
   const allocate = vi.spyOn(Disk.prototype, 'allocate').mockRejectedValue(full)
   await storage.append(batchOf(1, 2, 1, 3_000))
   const appending = storage.append(batchOf(2, 3, 1, 3_000))
-  await vi.waitFor(() => expect(onFull).toHaveBeenCalledTimes(2), 20_000)
+  await eventually(() => expect(onFull).toHaveBeenCalledTimes(2))
   return { storage, appending, onSpace, stop, makeSpace: () => allocate.mockRestore() }
 }
 
@@ -87,7 +88,7 @@ test.each(['EMFILE', 'ENFILE'])('%s in the background does not end the log', asy
   await storage.load()
   vi.mocked(open).mockRejectedValueOnce(Object.assign(new Error('too many open files'), { code }))
   await storage.append(batchOf(1, 2, 1, 3_000))
-  await vi.waitFor(() => expect(onError).toHaveBeenCalled(), 20_000)
+  await eventually(() => expect(onError).toHaveBeenCalled())
   await storage.append(batchOf(2, 3, 1, 3_000))
   expect(await storage.entries(1, 3, ALL)).toHaveLength(2)
 })
