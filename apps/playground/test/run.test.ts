@@ -62,6 +62,8 @@ test('the file of every rule exists', () => {
 test.each([
   ['election', 'The first entry commits', 'commit'],
   ['follower-forwards', 'S2 applies', 'apply'],
+  ['leader-cut-off', 'The network heals', 'term'],
+  ['leader-cut-off', 'x=1 is overwritten', 'truncate'],
   ['figure-8', '(c)', 'earlierTerm'],
   ['figure-8', '(d)', 'truncate'],
   ['figure-8-commits', '(e)', 'commit'],

@@ -24,8 +24,10 @@ export function Logs() {
       <header>
         <h2>Logs</h2>
         <span class="row muted legend" style={colourOf(2)}>
-          number and colour: term <i class="entry" /> stored{' '}
-          <i class="entry" data-committed="true" /> committed
+          number and colour: term
+          <span class="row">
+            <i class="entry" /> stored <i class="entry" data-committed="true" /> committed
+          </span>
         </span>
       </header>
       <div class="scrolls" tabIndex={0} ref={scroller}>
