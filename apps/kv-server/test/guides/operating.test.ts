@@ -70,11 +70,21 @@ describe.runIf(hasTools)('the guide', () => {
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
   })
 
+  test('to three machines renews the certificates without a restart', async () => {
+    const served = (host: number): Promise<string> =>
+      own.run(`openssl s_client -connect 10.0.0.${host}:2379 -cert root.crt -key root.key |
+        openssl x509 | cmp - ${'abc'[host - 1]}/server.crt`)
+    await own.run(certificates)
+    await expect(served(1)).rejects.toThrow('differ')
+    for (const [name, member] of members) await copy(name, member, 'etc/coracle')
+    for (const host of [1, 2, 3]) await eventually(() => served(host))
+    expect(await greetingAt(1)).toBe('hello\n')
+  })
+
   test('to monitoring and troubleshooting name metrics that a member has', async () => {
     const metrics = await (await fetch(own.here('http://10.0.0.1:2381/metrics'))).text()
-    for (const name of (rules + pageOf('operate/troubleshooting')).match(
-      /\b(etcd|coracle|os|process)_\w+/g,
-    )!)
+    const quoted = rules + pageOf('operate/monitoring') + pageOf('operate/troubleshooting')
+    for (const name of quoted.match(/\b(etcd|coracle|os|process)_\w+/g)!)
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
