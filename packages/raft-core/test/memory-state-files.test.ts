@@ -23,4 +23,23 @@ describe('files in memory', () => {
     await second[Symbol.asyncDispose]()
     await expect(second.names()).rejects.toMatchObject({ code: 'STOPPED' })
   })
+
+  test('take bytes and ranges only', async () => {
+    const files = memoryStateDisk().open()
+    await expect(files.write('a', [new ArrayBuffer(1)] as never)).rejects.toThrow('a Uint8Array')
+    await expect(files.write(undefined as never, [] as never)).rejects.toThrow('name must be')
+    await files.write('a', [Uint8Array.of(7)] as never)
+    expect(() => files.read('a', 0, undefined as never)).toThrow('length must be a number')
+  })
+
+  test('keep a copy of a chunk whose slice is a view, as that of a Buffer', async () => {
+    const files = memoryStateDisk().open()
+    async function* reusing(): AsyncGenerator<Uint8Array> {
+      const buffer = new Uint8Array(1)
+      buffer.slice = () => buffer
+      for (const byte of [1, 2]) yield buffer.fill(byte)
+    }
+    await files.write('a', reusing())
+    expect(files.readNow('a', 0, Infinity)).toEqual(Uint8Array.of(1, 2))
+  })
 })

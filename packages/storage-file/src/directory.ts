@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
+import { checkLocation } from './arguments.ts'
 import { attempt, corruption } from './errors.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
@@ -57,6 +58,7 @@ export async function openDirectory(
 
 /** Whether a directory contains files of this storage, even corrupted ones. False if it cannot be read. */
 export async function isFileStorage(location: string): Promise<boolean> {
+  checkLocation(location)
   const names = await namesIn(location).catch(() => [])
   // A crash during the creation can leave the lock alone.
   return names.some((name) => OWN_FILE.test(name) || LOCK_FILE.test(name))

@@ -1,5 +1,6 @@
 import type { Closable, Storage } from '@coracle/raft-core'
-import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
+import { checkOptional } from '@coracle/raft-core/checks'
+import { checkDirectoryOptions } from './arguments.ts'
 import { SYSTEM_CALLS } from './disk.ts'
 import type { OnError } from './errors.ts'
 import { FileStorage as AnyFileStorage } from './file-storage.ts'
@@ -54,20 +55,9 @@ export interface FileStorage extends Storage {
  * a {@link StorageError} if it is in use, corrupted, or not a storage.
  */
 export function fileStorage(options: FileStorageOptions): FileStorage & Closable {
-  checkObject('options', options)
-  checkOptional(options, {
-    fsync: 'boolean',
-    createIfMissing: 'boolean',
-    blocking: 'boolean',
-    onError: 'function',
-  })
+  checkDirectoryOptions(options)
+  checkOptional(options, { createIfMissing: 'boolean', blocking: 'boolean', onError: 'function' })
   const { location, waitForSpace } = options
-  if (typeof location !== 'string' || location === '')
-    throw new TypeError('location must be the path of a directory')
-  if (waitForSpace !== undefined) {
-    checkMethods('waitForSpace', waitForSpace, ['onFull'])
-    checkMethods('waitForSpace.signal', waitForSpace.signal, ['addEventListener'])
-  }
   return new AnyFileStorage(location, {
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,

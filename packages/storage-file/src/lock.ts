@@ -5,6 +5,7 @@ import { connect, createServer, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
+import { checkLocation } from './arguments.ts'
 import { attempt } from './errors.ts'
 
 export const LOCK_FILE: RegExp = /^lock-[0-9a-f]{16}$/
@@ -40,8 +41,9 @@ export function lockDirectory(location: string): Promise<AsyncDisposable> {
  * Whether a running process uses the directory of a storage or of state files. Changes nothing in it. False
  * if it does not exist; rejects with an `IO_FAILED` StorageError if it cannot be read.
  */
-export function isDirectoryInUse(location: string): Promise<boolean> {
-  return attempt(location, async () => {
+export async function isDirectoryInUse(location: string): Promise<boolean> {
+  checkLocation(location)
+  return await attempt(location, async () => {
     if (!existsSync(location)) return false
     if (await hasListener(location)) return true
     const place = await placeOutside(location)

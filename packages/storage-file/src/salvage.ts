@@ -2,6 +2,8 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Entry, Position } from '@coracle/raft-core'
+import { checkInteger, checkObject } from '@coracle/raft-core/checks'
+import { checkLocation } from './arguments.ts'
 import { attempt } from './errors.ts'
 import { MARKER_BYTES } from './manifest.ts'
 import { decodeRecord, type FoundRecord, recordsIn, type StoredRecord } from './records.ts'
@@ -11,8 +13,15 @@ import { decodeRecord, type FoundRecord, recordsIn, type StoredRecord } from './
  * last ones may not be committed. Needs no manifest, and changes nothing. The result is all in memory.
  * Rejects with an `IO_FAILED` StorageError if the directory cannot be read.
  */
-export function salvageEntries(location: string, position: Position): Promise<readonly Entry[]> {
-  return attempt(location, async () => {
+export async function salvageEntries(
+  location: string,
+  position: Position,
+): Promise<readonly Entry[]> {
+  checkLocation(location)
+  checkObject('position', position)
+  checkInteger('position.index', position.index)
+  checkInteger('position.term', position.term)
+  return await attempt(location, async () => {
     const tail = new Tail(position)
     for (const path of await segmentsIn(location)) {
       const bytes = await readFile(path)

@@ -1,6 +1,8 @@
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
+import { checkBytes, checkInteger } from '@coracle/raft-core/checks'
+import { checkDirectoryOptions } from './arguments.ts'
 import { attempt, ioFailed } from './errors.ts'
 import { BackgroundSync, writeFully } from './files.ts'
 import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
@@ -19,14 +21,9 @@ export interface FileStateFilesOptions {
 }
 
 /** {@link StateFiles} in a directory, for a durable state machine. */
-export function fileStateFiles({
-  location,
-  fsync = true,
-  waitForSpace,
-}: FileStateFilesOptions): StateFiles & Closable {
-  if (typeof location !== 'string' || location === '')
-    throw new TypeError('location must be the path of a directory')
-  return new DirectoryFiles(location, fsync, waitForSpace)
+export function fileStateFiles(options: FileStateFilesOptions): StateFiles & Closable {
+  checkDirectoryOptions(options)
+  return new DirectoryFiles(options.location, options.fsync ?? true, options.waitForSpace)
 }
 
 /** The suffix of files that are being written. */
@@ -87,6 +84,7 @@ class DirectoryFiles implements StateFiles {
     into?: Uint8Array,
   ): Uint8Array | Promise<Uint8Array> {
     this.#checkOpen()
+    checkRange(offset, length)
     const nowMs = performance.now()
     if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
       return this.#readTimed(name, offset, length, nowMs, into)
@@ -94,6 +92,7 @@ class DirectoryFiles implements StateFiles {
   }
 
   readNow(name: string, offset: number, length: number): Uint8Array {
+    checkRange(offset, length)
     return this.#readTimed(name, offset, length, performance.now())
   }
 
@@ -165,7 +164,8 @@ class DirectoryFiles implements StateFiles {
     try {
       let position = 0
       let unsynced = 0
-      for await (const chunk of chunks)
+      for await (const chunk of chunks) {
+        checkBytes('a chunk', chunk)
         for (let at = 0; at < chunk.byteLength;) {
           const part = chunk.subarray(at, at + MAX_SYNC_BYTES - unsynced)
           await this.#withSpace(name, () => writeFully(file, part, position))
@@ -176,6 +176,7 @@ class DirectoryFiles implements StateFiles {
           if (this.#fsync) await attempt(location, () => sync.begin(), name)
           unsynced = 0
         }
+      }
       if (this.#fsync) await attempt(location, () => sync.finish(), name)
     } catch (error) {
       await sync.settled()
@@ -223,6 +224,11 @@ class DirectoryFiles implements StateFiles {
   #checkOpen(): void {
     if (this.#isDisposed) throw new RaftError('STOPPED', 'the state files were disposed')
   }
+}
+
+function checkRange(offset: number, length: number): void {
+  checkInteger('offset', offset)
+  if (length !== Infinity) checkInteger('length', length)
 }
 
 /** Other files in the directory are ignored, such as `lost+found` of a mounted volume. */

@@ -4,7 +4,13 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { beforeEach, expect, test } from 'vitest'
-import { fileStorage } from '../src/index.ts'
+import {
+  fileStateFiles,
+  fileStorage,
+  isDirectoryInUse,
+  isFileStorage,
+  salvageEntries,
+} from '../src/index.ts'
 
 let location: string
 beforeEach(async () => {
@@ -12,9 +18,27 @@ beforeEach(async () => {
   return () => rm(location, { recursive: true })
 })
 
-test('malformed options are refused by name', () => {
-  expect(() => fileStorage(location as never)).toThrow('options must be an object, not string')
-  expect(() => fileStorage({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
+test.each([fileStorage, fileStateFiles])('%o refuses malformed options by name', (open) => {
+  expect(() => open(location as never)).toThrow('options must be an object, not string')
+  expect(() => open({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
+  expect(() => open({ location, waitForSpace: true as never })).toThrow('waitForSpace must be')
+})
+
+test('a question about something that is no path is not answered with no', async () => {
+  const options = { location } as never
+  await expect(isDirectoryInUse(options)).rejects.toThrow('location must be')
+  await expect(isFileStorage(options)).rejects.toThrow('location must be')
+  await expect(salvageEntries(location, 5 as never)).rejects.toThrow('position must be')
+})
+
+test('state files take bytes and ranges only, and work on', async () => {
+  await using files = fileStateFiles({ location })
+  for (const chunk of ['text', new ArrayBuffer(1), 7])
+    await expect(files.write('a', Readable.from([chunk]))).rejects.toThrow('must be a Uint8Array')
+  await files.write('a', Readable.from([Uint8Array.of(7)]))
+  expect(() => files.read('a', 0, undefined as never)).toThrow('length must be a number')
+  expect(() => files.readNow('a', -1, 1)).toThrow('offset must be')
+  expect(files.readNow('a', 0, Infinity)).toEqual(Uint8Array.of(7))
 })
 
 test('anything but bytes is refused, and the storage works on', async () => {

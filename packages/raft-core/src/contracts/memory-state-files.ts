@@ -1,3 +1,4 @@
+import { checkBytes, checkInteger } from '../checks.ts'
 import { joined } from '../codec/joined.ts'
 import type { Closable } from './closable.ts'
 import { RaftError } from '../errors.ts'
@@ -63,7 +64,10 @@ class MemoryStateFiles implements StateFiles {
     checkStateFileName(name)
     if (this.#files.has(name)) throw new RangeError(`the file ${name} exists`)
     const parts: Uint8Array[] = []
-    for await (const chunk of chunks) parts.push(chunk.slice())
+    for await (const chunk of chunks) {
+      checkBytes('a chunk', chunk)
+      parts.push(new Uint8Array(chunk))
+    }
     await this.#sync?.()
     if (this.state === 'crashed') await new Promise<never>(() => {})
     this.#files.set(name, joined(parts))
@@ -75,6 +79,8 @@ class MemoryStateFiles implements StateFiles {
 
   readNow(name: string, offset: number, length: number): Uint8Array {
     this.#checkOpen()
+    checkInteger('offset', offset)
+    if (length !== Infinity) checkInteger('length', length)
     const file = this.#files.get(name)
     if (file === undefined) throw new Error(`there is no file ${name}`)
     return file.subarray(offset, offset + length)

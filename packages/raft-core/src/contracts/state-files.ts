@@ -1,3 +1,5 @@
+import { checkString } from '../checks.ts'
+
 /**
  * Whole files that never change: a place for the state of a durable state machine, the same on
  * disk, in memory and in a simulation.
@@ -53,6 +55,7 @@ const NAME = /^[a-z][a-z\d-]{0,63}$/
 
 /** Throws a RangeError unless this is a valid name in {@link StateFiles}. */
 export function checkStateFileName(name: string): void {
+  checkString('name', name)
   if (!NAME.test(name))
     throw new RangeError(
       `the name of a state file has 1 to 64 lower-case letters, digits and hyphens, not ${name}`,
