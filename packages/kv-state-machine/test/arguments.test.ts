@@ -1,8 +1,12 @@
+import { memoryStateFiles } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import {
   attributeCommand,
+  crc32c,
   decodeCommand,
+  durableKvStateMachine,
   encodeCommand,
+  identityOf,
   kvStateMachine,
   ownCommand,
 } from '../src/index.ts'
@@ -66,4 +70,20 @@ test('a malformed read, watch or observer is refused at the call', () => {
   )
   stream.close?.()
   expect(store.watchCounts().streams).toBe(0)
+})
+
+test.each<[string, unknown]>([
+  ['options must be an object', 5],
+  ['deferValues must be a boolean', { deferValues: 'no' }],
+  ['onFault must be a function', { onFault: console }],
+  ['onCorruption must be a function', { onCorruption: 'exit' }],
+  ['throttle must be a function', { throttle: 100 }],
+])('a malformed option is refused at the start, not at its first use: %s', (message, options) => {
+  expect(() => durableKvStateMachine(memoryStateFiles(), options as never)).toThrow(message)
+})
+
+test('text is not taken for bytes', async () => {
+  expect(() => crc32c('text' as never)).toThrow('must be a Uint8Array')
+  expect(() => identityOf('text' as never)).toThrow('must be a Uint8Array')
+  await expect(kvStateMachine().restore(['text'] as never)).rejects.toThrow('must be a Uint8Array')
 })

@@ -1,3 +1,5 @@
+import { checkBytes } from '@coracle/raft-core/checks'
+
 /** Splits a stream of chunks into parts of known lengths. */
 export class ByteQueue {
   readonly #chunks: Uint8Array[] = []
@@ -9,6 +11,7 @@ export class ByteQueue {
 
   /** The chunk must not change until all of it has been taken. */
   push(chunk: Uint8Array): void {
+    checkBytes('a chunk of a snapshot', chunk)
     if (chunk.byteLength === 0) return
     this.#chunks.push(chunk)
     this.#length += chunk.byteLength

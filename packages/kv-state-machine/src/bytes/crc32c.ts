@@ -1,3 +1,5 @@
+import { checkBytes } from '@coracle/raft-core/checks'
+
 const REVERSED_POLYNOMIAL = 0x82_f6_3b_78
 
 /**
@@ -6,6 +8,7 @@ const REVERSED_POLYNOMIAL = 0x82_f6_3b_78
  * slicing-by-8).
  */
 export function crc32c(bytes: Uint8Array, continued: number = 0): number {
+  checkBytes('bytes', bytes)
   let crc = ~continued
   let at = 0
   for (const end = bytes.length - 7; at < end; at += 8) {

@@ -168,6 +168,7 @@ export function decodeCommand(bytes: Uint8Array): KvCommand {
 
 /** The identity of a command, or null if it has none. Throws a CodecError if it is malformed. */
 export function identityOf(bytes: Uint8Array): Identity | 'member' | null {
+  checkBytes('bytes', bytes)
   if (bytes[0] === OWN) return 'member'
   if (bytes[0] !== ATTRIBUTED) return null
   const reader = new Reader(bytes)

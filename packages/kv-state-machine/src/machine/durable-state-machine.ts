@@ -5,7 +5,7 @@ import {
   type StateFiles,
   StorageError,
 } from '@coracle/raft-core'
-import { checkMethods } from '@coracle/raft-core/checks'
+import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import { BackgroundWork } from '../engine/cleaning/background-work.ts'
@@ -72,6 +72,8 @@ export function durableKvStateMachine(
   options: DurableKvStateMachineOptions = {},
 ): DurableKvStateMachine & Closable {
   checkMethods('files', files, ['names', 'write', 'read', 'readNow', 'remove'])
+  checkObject('options', options)
+  checkOptional(options, { onFault: 'function', onCorruption: 'function', throttle: 'function' })
   const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES, onFault, onCorruption } = options
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)

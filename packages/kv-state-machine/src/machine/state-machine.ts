@@ -1,5 +1,5 @@
 import type { Command } from '@coracle/raft-core'
-import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
+import { checkFunction, checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { AuthObservers } from '../auth/auth-commands.ts'
 import { AuthStore } from '../auth/auth-store.ts'
@@ -85,6 +85,8 @@ export class KvMachine implements KvStateMachine {
   readonly #hasEventLoop: boolean
 
   constructor(options: KvStateMachineOptions, files?: Pick<Checkpoints, 'disk' | 'pins'>) {
+    checkObject('options', options)
+    checkOptional(options, { deferValues: 'boolean' })
     const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
     const { replayPerTurn = 1_000, replayBatchBytes = 256 * 1024 } = options
     const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
