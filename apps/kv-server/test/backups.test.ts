@@ -164,6 +164,16 @@ describe('the data directory of a killed member', () => {
       /segments-\d+ .*\n.*"key\/a" is lost/,
       'bcd',
     ],
+    [
+      'no checkpoint',
+      'file',
+      async (at) => {
+        for (const name of await readdir(join(at, 'state')))
+          if (name.startsWith('checkpoint-')) await rm(join(at, 'state', name))
+      },
+      /writes after revision 3 are lost/,
+      'ab',
+    ],
   ])('with %s is restored, and stays as it is (%s)', async (what, storage, damage, said, left) => {
     await using cluster = await startCluster({
       size: 1,

@@ -173,9 +173,38 @@ test('a transaction that compares a lost value is named', async () => {
   expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
 })
 
-test('a state without its checkpoint is not taken for an empty one', async () => {
+test(
+  'without its checkpoint and after damage to another file, every key is right or named as lost',
+  { timeout: 60_000 },
+  async () => {
+    const commands = fc.array(command, { minLength: 60, maxLength: 200 })
+    const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
+      const found = await salvage({ before: all }, (name, content, names) => {
+        if (name.startsWith('checkpoint')) return byte % 2 === 0 ? flipped(content, -1) : null
+        const others = names.filter((each) => each.startsWith('segments'))
+        const isHit = name === others[file % (others.length + 1)]
+        return isHit ? flipped(content, byte % content.length) : content
+      })
+      const { truth, restored, lost, damage } = found
+      const { kvs } = read(truth, '\0', '\0')
+      expect(found.contents).not.toBeNull()
+      expect(read(restored, '\0', '\0').kvs).toEqual(
+        kvs.filter(({ key }) => !lost.includes(text(key))),
+      )
+      expect(lost.length).toBeLessThanOrEqual(1)
+      for (const { lease } of kvs) if (lease !== 0n) expect(restored.lease(lease)).not.toBeNull()
+      expect(damage.join()).toContain('users and roles are lost')
+    })
+    await fc.assert(property, { seed: 1, numRuns: 25 })
+  },
+)
+
+test('a state without its checkpoint and its index is not taken for an empty one', async () => {
   const found = await salvage({ before }, (name, content) =>
-    name.startsWith('checkpoint') ? flipped(content, -1) : content,
+    name.startsWith('segments') ? content : flipped(content, -1),
   )
-  expect(found).toMatchObject({ contents: null, damage: [expect.stringMatching(/^checkpoint-/)] })
+  expect(found).toMatchObject({
+    contents: null,
+    damage: [expect.stringMatching(/^checkpoint-/), expect.stringMatching(/^index-/)],
+  })
 })

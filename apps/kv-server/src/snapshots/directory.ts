@@ -34,7 +34,7 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
     if (log.damage !== null) damage.push(log.damage)
     if (contents === null)
       throw new Error(
-        [...damage, 'it has neither a checkpoint nor a log from the first write on'].join('; '),
+        [...damage, 'it has no checkpoint, no index and no log from the first write on'].join('; '),
       )
     if (log.damage !== null)
       damage.push(`writes after revision ${contents.revision} are lost, if there were any`)

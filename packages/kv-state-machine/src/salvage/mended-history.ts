@@ -5,6 +5,7 @@ import { bytesOf, type Key, keyOf } from '../engine/key.ts'
 import { readKey, readPair, readSub } from '../engine/log/record.ts'
 import { isLive, type Sequence, sequenceOf } from '../engine/ref.ts'
 import type { KvChange } from '../snapshot/contents.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { deletionOf, LOST_VALUE } from './lost-values.ts'
 import { putsIn } from './scan.ts'
 import { isDead, recordsOf, type Survey, unlessDamaged } from './survey.ts'
@@ -25,7 +26,7 @@ export async function standInsOf({
   orphans,
   withoutColumns,
   damaged,
-}: Survey): Promise<readonly StandIn[]> {
+}: Pick<Survey, 'orphans' | 'withoutColumns' | 'damaged'>): Promise<readonly StandIn[]> {
   const found = new Map<Key, Uint8Array>()
   for (const file of withoutColumns) {
     const bytes = await unlessDamaged(() => file.read(0, file.blocksAt))
@@ -33,7 +34,8 @@ export async function standInsOf({
       const { key, createRevision, version } = readPair(record)
       const newest = orphans.get(keyOf(key))
       if (newest?.createRevision === createRevision && newest.version === version)
-        found.set(keyOf(key), record)
+        // A copy, or it would keep its whole file in memory.
+        found.set(keyOf(key), new Uint8Array(record))
     }
   }
   return Array.from(orphans, ([key, newest]) => ({
@@ -47,7 +49,7 @@ export async function standInsOf({
 
 /** The changes in order, one segment at a time. */
 export async function* mendedHistory(
-  { segments, damaged }: Survey,
+  { segments, damaged }: Pick<Survey, 'segments' | 'damaged'>,
   standIns: readonly StandIn[],
 ): AsyncGenerator<readonly KvChange[], void, undefined> {
   const waiting = standIns.toSorted((a, b) => b.newest.ref - a.newest.ref)
@@ -80,7 +82,7 @@ export async function* mendedHistory(
     yield changes.splice(0)
   }
   addStandInsBefore(Infinity)
-  yield changes
+  while (changes.length > 0) yield changes.splice(0, BATCH_SIZE)
 }
 
 function putOf(record: Uint8Array): KvChange {

@@ -1,5 +1,6 @@
 /** Reads what is intact of a stopped store and of the Raft log after it. */
 import {
+  bootstrapMembership,
   type Entry,
   type LogIndex,
   ORIGIN,
@@ -8,15 +9,17 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
+import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { Store } from '../engine/mvcc/store.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import type { KvContents } from '../snapshot/contents.ts'
 import { contentsOf, freezeState } from '../snapshot/frozen-state.ts'
-import { readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
+import { encodeSnapshot, readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
 import { synchronous } from '../tasks/scheduler.ts'
 import { comparesLost, withoutLostValues } from './lost-values.ts'
 import { mendedHistory, type StandIn, standInsOf } from './mended-history.ts'
 import { type Report, type Survey, surveyState } from './survey.ts'
+import { contentsByIndex } from './without-checkpoint.ts'
 
 /** What can be read of a Raft log. */
 export interface SalvagedLog {
@@ -51,7 +54,11 @@ export async function salvageKvState(
   files: StateFiles,
   options: KvSalvageOptions,
 ): Promise<KvSalvage> {
+  checkMethods('files', files, ['names', 'read'])
+  checkObject('options', options)
   const { log, scratch } = options
+  checkMethods('log', log, ['entriesAfter'])
+  checkMethods('scratch', scratch, ['loadSnapshot', 'writeSnapshot', 'adopt'])
   const damage: string[] = []
   const report: Report = (text) => damage.push(text)
   const survey = await surveyState(files, report)
@@ -66,7 +73,21 @@ export async function salvageKvState(
     return { ...(await fromCheckpoint(survey, options, report)), damage }
   if (log.snapshot !== null && logStart.index > 0) await load(scratch, log.snapshot)
   const end = await replay(logStart, options, () => {})
-  return { contents: end === 0 ? null : scratch.contents(), damage, lostKeys: [] }
+  if (end > 0) return { contents: scratch.contents(), damage, lostKeys: [] }
+  return { ...(await fromIndex(files, scratch, report)), damage }
+}
+
+/** The log is of no use here: nothing tells which of its entries the state has. */
+async function fromIndex(
+  files: StateFiles,
+  scratch: DurableKvStateMachine,
+  report: Report,
+): Promise<Omit<KvSalvage, 'damage'>> {
+  const contents = await contentsByIndex(files, report)
+  if (contents === null) return { contents, lostKeys: [] }
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  await load(scratch, { meta, chunks: encodeSnapshot(contents) })
+  return await withoutLostValues(scratch.contents())
 }
 
 async function fromCheckpoint(

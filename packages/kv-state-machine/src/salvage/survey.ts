@@ -145,7 +145,7 @@ async function verifyRecords(
   return { damaged, wholeFrom }
 }
 
-async function orphansIn(
+export async function orphansIn(
   index: StoredFile,
   isThere: (sequence: Sequence) => boolean,
 ): Promise<Survey['orphans']> {

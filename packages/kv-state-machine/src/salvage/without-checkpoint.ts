@@ -1,0 +1,75 @@
+/**
+ * The keys of a state that has lost its checkpoint. The index still tells which keys exist, and in which
+ * version: records alone would bring deleted keys back.
+ */
+import type { StateFiles } from '@coracle/raft-core'
+import { AuthStore } from '../auth/auth-store.ts'
+import type { Lease } from '../commands/types.ts'
+import { FILE_HEADER } from '../engine/files/blocks.ts'
+import { Disk } from '../engine/files/disk.ts'
+import { StoredFile } from '../engine/files/stored-file.ts'
+import { byId } from '../engine/index/leases.ts'
+import { readPair } from '../engine/log/record.ts'
+import { isLive } from '../engine/ref.ts'
+import type { KvContents } from '../snapshot/contents.ts'
+import { mendedHistory, type StandIn, standInsOf } from './mended-history.ts'
+import { orphansIn, type Report, type Survey, unlessDamaged } from './survey.ts'
+
+/** Long enough for an operator to rescue keys whose lease would have lasted longer. */
+const LEASE_TTL_SECONDS = 3_600
+
+/** The newest version of each key, some with a lost value. Null if there is no readable index. */
+export async function contentsByIndex(
+  files: StateFiles,
+  report: Report,
+): Promise<KvContents | null> {
+  const disk = new Disk(files)
+  // Only the checkpoint knows the sizes, and where the records of a file end.
+  const all = (await files.names()).map(
+    (name) => new StoredFile(disk, { name, bytes: Infinity, blocksAt: Infinity }),
+  )
+  const ofKind = (kind: string): StoredFile[] => all.filter(({ name }) => name.startsWith(kind))
+  const [index] = ofKind('index-').sort((a, b) => b.number - a.number)
+  if (index === undefined) return null
+  const orphans = await unlessDamaged(() => liveKeysIn(index, disk))
+  if (orphans === null) {
+    report(`${index.name} is corrupted`)
+    return null
+  }
+  const remains = { orphans, withoutColumns: ofKind('segments-'), segments: [], damaged: new Map() }
+  const standIns = await standInsOf(remains)
+  const revision = standIns.reduce((most, each) => Math.max(most, leastRevisionOf(each)), 1)
+  const leases = leasesOf(standIns)
+  report(
+    `without a checkpoint, the history and all writes after revision ${revision} are lost, if there were any`,
+  )
+  report('without a checkpoint, users and roles are lost, and authentication is disabled')
+  if (leases.length > 0)
+    report(`without a checkpoint, each lease that has a key gets a TTL of ${LEASE_TTL_SECONDS} s`)
+  return {
+    revision,
+    compactRevision: revision,
+    auth: new AuthStore().freeze(),
+    alarms: [],
+    leases: () => leases,
+    changes: () => mendedHistory(remains, standIns),
+  }
+}
+
+async function liveKeysIn(index: StoredFile, disk: Disk): Promise<Survey['orphans']> {
+  const { length: bytes } = await index.read(0, Infinity)
+  const sized = new StoredFile(disk, { name: index.name, bytes, blocksAt: FILE_HEADER.length })
+  const entries = await orphansIn(sized, () => false)
+  return new Map([...entries].filter(([, { ref }]) => isLive(ref)))
+}
+
+function leastRevisionOf({ record, newest }: StandIn): number {
+  return record === null ? newest.createRevision : readPair(record).modRevision
+}
+
+function leasesOf(standIns: readonly StandIn[]): readonly Lease[] {
+  const ids = new Set(standIns.map(({ newest }) => newest.lease))
+  ids.delete(0n)
+  const ttl = LEASE_TTL_SECONDS
+  return [...ids].map((id, at) => ({ id, ttl, remainingTtl: ttl, renewal: at + 1 })).sort(byId)
+}
