@@ -53,11 +53,13 @@ export interface Cluster extends AsyncDisposable {
 }
 
 /** Small numbers, so that logs are compacted and returning members receive snapshots. */
-const FLAGS = ['--snapshot-count=2000', '--snapshot-catchup-entries=500']
+const FLAGS = ['--snapshot-count=1000', '--snapshot-catchup-entries=50']
 /** Revisions pass 2^32 within the first seconds of load. */
 const BUMP = 2 ** 32 - 500
 const STOP_TIMEOUT_MS = 60_000
 const KEPT_LINES = 2_000
+/** Counted, so that the summary shows whether the load was enough for transfers. */
+const TRANSFERRED = 'installed snapshot from leader'
 
 export function memberProgram(): string {
   const server = new URL(import.meta.resolve('@coracle/server/processes'))
@@ -212,7 +214,8 @@ class RealMember implements Member {
     const process = startMember({
       program: this.#program,
       flags: [...this.#flags, ...flags],
-      onLine: ({ text }) => {
+      onLine: ({ text, msg }) => {
+        if (msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
         this.log.push(text)
         if (this.log.length > 2 * KEPT_LINES) this.log.splice(0, KEPT_LINES)
       },

@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
 import { type FaultContext, injectFaults, restoreElsewhere } from './faults.ts'
+import { expectBurstsEverywhere } from './load/bursts.ts'
 import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
 import { History } from './load/history.ts'
 import { keepLeases, type Leases, OVERDUE_MS } from './load/leases.ts'
@@ -37,6 +38,7 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
       levels.set(member, await until('resources are measured', () => resourcesOf(member)))
     await loadUnderFaults(context, options)
     await expectCatchUpEverywhere(context)
+    await expectBurstsEverywhere(cluster, report)
     await restoreElsewhere(context)
     await expectGivenBack(cluster, levels, report)
   } catch (error) {

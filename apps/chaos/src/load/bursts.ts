@@ -1,0 +1,65 @@
+/**
+ * One transaction after silence, and silence again: nothing follows that could wake a stalled stream. Current
+ * events take another way through a server than past ones, and the way depends on their size.
+ */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { type Cluster, connect } from '../cluster.ts'
+import type { Report } from '../report.ts'
+import { finishes, until } from '../until.ts'
+import { plainWatch } from './catch-up.ts'
+import { expectEqual, type Listing, OBJECTS, summaryOf } from './listing.ts'
+import { KINDS } from './objects.ts'
+import { valueFor } from './values.ts'
+
+const PREFIX = `${OBJECTS}burst/`
+/** etcd's limit for a transaction. */
+const MAX_PUTS = 128
+/** More than a socket takes at once, and less than makes the client send a window update. */
+const BURST_BYTES = 400_000
+
+/** For each size of value, a watcher at each URL must get all of a burst. Needs a cluster without load. */
+export async function expectBurstsEverywhere(cluster: Cluster, report: Report): Promise<void> {
+  const urls = cluster.members.flatMap((member) => Object.values(member.urls))
+  for (const size of new Set(KINDS.flatMap(({ sizes }) => sizes))) {
+    const clients = urls.map((url) => connect([url]))
+    try {
+      await finishes(`a watch of a burst of values of ${size} bytes`, burst(cluster, clients, size))
+    } finally {
+      for (const client of clients) await client.close()
+    }
+    report.count('bursts that all watchers received')
+  }
+}
+
+async function burst(
+  cluster: Cluster,
+  watchers: readonly EtcdClient[],
+  size: number,
+): Promise<void> {
+  const prefix = `${PREFIX}${size}/`
+  const marker = await until('a marker is written', () => cluster.anyClient().put(prefix, ''))
+  const watches = watchers.map((client) => plainWatch(client, prefix, marker.revision))
+  // With the marker, they have caught up.
+  for (const watch of watches) await watch.next()
+  const count = Math.min(MAX_PUTS, Math.ceil(BURST_BYTES / size))
+  const success = Array.from({ length: count }, (_, i) => ({
+    put: `${prefix}${i}`,
+    value: valueFor(`${prefix}${i}`, size),
+  }))
+  const { revision } = await until('a burst is written', () => cluster.anyClient().txn({ success }))
+  const expected: Listing = new Map(
+    success.map(({ put, value }) => [
+      put,
+      summaryOf({ keyText: put, value, modRevision: revision }),
+    ]),
+  )
+  for (const watch of watches) {
+    const found: Listing = new Map()
+    // A write that was repeated may have been applied twice.
+    for await (const { pair } of watch) {
+      if (pair.modRevision === revision) found.set(pair.keyText, summaryOf(pair))
+      if (found.size === count) break
+    }
+    expectEqual('a watch delivers every change of a burst', { expected, found })
+  }
+}
