@@ -52,8 +52,10 @@ export interface Cluster extends AsyncDisposable {
   keep(): Promise<void>
 }
 
+/** What a compacted log keeps for followers. */
+export const KEPT_ENTRIES = 50
 /** Small numbers, so that logs are compacted and returning members receive snapshots. */
-const FLAGS = ['--snapshot-count=1000', '--snapshot-catchup-entries=50']
+const FLAGS = ['--snapshot-count=1000', `--snapshot-catchup-entries=${KEPT_ENTRIES}`]
 /** Revisions pass 2^32 within the first seconds of load. */
 const BUMP = 2 ** 32 - 500
 const STOP_TIMEOUT_MS = 60_000

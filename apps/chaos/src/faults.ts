@@ -4,7 +4,13 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Members } from '@coracle/etcd-client'
 import { save } from './backups.ts'
-import { type Cluster, type Member, memberProgram, withSingleMember } from './cluster.ts'
+import {
+  type Cluster,
+  KEPT_ENTRIES,
+  type Member,
+  memberProgram,
+  withSingleMember,
+} from './cluster.ts'
 import type { History } from './load/history.ts'
 import { expectEqual, list } from './load/listing.ts'
 import { type Random, randomFrom } from './random.ts'
@@ -44,11 +50,12 @@ const NETWORK_FAULTS: Faults = {
 const EXCLUSIVE_FAULTS: Faults = {
   'one replaced': replaceOne,
   'restored elsewhere': restoreElsewhere,
+  'partition until the log is gone': leaveBehind,
 }
 
 /** Which kinds are injected at the same time, and the weight of each combination. */
 const COMBINATIONS: readonly (readonly [weight: number, ...together: Faults[]])[] = [
-  [1, EXCLUSIVE_FAULTS],
+  [2, EXCLUSIVE_FAULTS],
   [3, NETWORK_FAULTS],
   [4, PROCESS_FAULTS],
   [2, NETWORK_FAULTS, PROCESS_FAULTS],
@@ -113,11 +120,31 @@ async function stopOne({ cluster, random, report }: FaultContext): Promise<void>
 async function isolate({ cluster, random, report }: FaultContext): Promise<void> {
   const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
   report.log(`${victim.name} isolated`)
-  const ways = others.flatMap(({ name }) => [
-    cluster.links.cut(victim.name, name),
-    cluster.links.cut(name, victim.name),
-  ])
-  await healLater(ways, random, report)
+  await healLater(cutOff(cluster, victim, others), random, report)
+}
+
+function cutOff({ links }: Cluster, victim: Member, others: readonly Member[]): (() => void)[] {
+  return others.flatMap(({ name }) => [links.cut(victim.name, name), links.cut(name, victim.name)])
+}
+
+/** Until members give a silent connection up, a cut one still takes entries, and delivers them later. */
+const SILENCE_MS = 5_000
+
+/** The others clean their files and compact their logs, so it needs a transfer, however slow the load is. */
+export async function leaveBehind({ cluster, random, report }: FaultContext): Promise<void> {
+  const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
+  report.log(`${victim.name} isolated until the others have compacted their logs`)
+  const ways = cutOff(cluster, victim, others)
+  await setTimeout(SILENCE_MS)
+  const options = { timeoutMs: 30_000 }
+  for (const { name, client } of others)
+    await until(`${name} has compacted its log`, async () => {
+      await Promise.all(Array.from({ length: KEPT_ENTRIES }, () => client.put('ahead', '')))
+      await client.defragment(options)
+      return true
+    })
+  for (const heal of ways) heal()
+  report.log('network healed')
 }
 
 async function cutBetweenTwo({ cluster, random, report }: FaultContext): Promise<void> {

@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
-import { type FaultContext, injectFaults, restoreElsewhere } from './faults.ts'
+import { type FaultContext, injectFaults, leaveBehind, restoreElsewhere } from './faults.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
 import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
 import { History } from './load/history.ts'
@@ -65,14 +65,20 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
     contendForLock(cluster, report, signal),
     leases.done,
   ]).catch((error: unknown) => fail(report, error))
-  while (performance.now() < endsAt && !options.interruption.aborted) {
-    await injectFaults(context, options.only)
+  const expectRecovery = async (): Promise<void> => {
     await settle(context)
     await expectSame(context)
     await expectWatchersCurrent(context, checker)
     await expectNoneOverdue(leases, report, OVERDUE_MS)
     report.signal.throwIfAborted()
   }
+  while (performance.now() < endsAt && !options.interruption.aborted) {
+    await injectFaults(context, options.only)
+    await expectRecovery()
+  }
+  // So that the shortest run has a transfer.
+  await leaveBehind(context)
+  await expectRecovery()
   load.abort()
   await finishes('the load', work)
   await expectAllEnd(leases)
