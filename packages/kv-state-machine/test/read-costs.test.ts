@@ -71,6 +71,14 @@ describe('what a request reads from the disk', () => {
     expect(page).toMatchObject({ count: KEYS - 10 })
   })
 
+  test('the plan of a list of keys visits pages, not keys', async () => {
+    const visits = vi.spyOn(Page.prototype, 'ref')
+    const list = await face.range(range('k', 'l', { keysOnly: true }))
+    expect(visits.mock.calls.length).toBeLessThan(KEYS / 10)
+    visits.mockRestore()
+    expect(list).toHaveProperty('kvs.length', KEYS)
+  })
+
   test('only its events for the watcher of a quiet prefix', async () => {
     using stream = machine.watchStream(loop)
     const { events } = watch(stream, watchRequest('k300', 'k301', { startRevision: 1 }))

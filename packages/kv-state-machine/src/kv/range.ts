@@ -1,7 +1,8 @@
 import { compareBytes } from '../bytes/compare.ts'
 import type { KvErrorCode, RangeRequest, RangeResult, SortTarget } from '../commands/types.ts'
 import { boundsOf } from '../engine/key.ts'
-import { count, type Readable, select } from '../engine/mvcc/reading.ts'
+import { KeyList } from '../engine/mvcc/key-list.ts'
+import { count, listKeys, type Readable, select } from '../engine/mvcc/reading.ts'
 import { Selection } from '../engine/mvcc/selection.ts'
 import { leastIndexes } from '../tasks/sorting.ts'
 import { type IoTask, mapped } from '../tasks/task.ts'
@@ -16,8 +17,7 @@ export function checkRevision(of: Readable, revision: number): KvErrorCode | nul
 
 /** The result of a range before its pairs are fetched. */
 export interface RangePlan extends Omit<RangeResult, 'kvs'> {
-  readonly selection: Selection
-  readonly keysOnly: boolean
+  readonly found: Selection | KeyList
 }
 
 /**
@@ -28,10 +28,9 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   const { keysOnly, sortOrder, sortTarget } = request
   const bounds = boundsOf(request)
   const revision = request.revision > 0 ? request.revision : null
-  const plan = (selection: Selection, more: boolean, total: number): RangePlan => ({
+  const plan = (found: RangePlan['found'], more: boolean, total: number): RangePlan => ({
     type: 'range',
-    selection,
-    keysOnly,
+    found,
     more,
     count: total,
     revision: of.readRevision,
@@ -43,6 +42,12 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   // Without a sort order and filters, etcd reads only limit + 1 pairs. So a sort target without an
   // order sorts only the first pairs by key, not the whole interval.
   const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
+  const isLatest = revision === null || revision === of.readRevision
+  if (keysOnly && isLatest && isInOrder && !needsAll) {
+    const keys = yield* listKeys(of, bounds, limit)
+    const total = yield* count(of, bounds, null)
+    return plan(keys, total > keys.length, total)
+  }
   const hasEntries = needsHeads(request)
   let selection = yield* select(of, bounds, {
     revision,
@@ -54,8 +59,8 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   if (isFiltered(request)) selection = yield* passing(selection, request)
   const more = selection.length > limit
   if (more || !isInOrder) selection = yield* selection.pick(yield* order(selection, request, limit))
-  if (keysOnly) yield* selection.fetchHeads()
-  return plan(selection, more, total)
+  if (!keysOnly) return plan(selection, more, total)
+  return plan(yield* selection.listKeys(new KeyList(of.log, of.readRevision)), more, total)
 }
 
 /** Whether the index and the columns may not suffice to plan a range. */
@@ -127,7 +132,7 @@ function* comparison(
   target: Exclude<SortTarget, 'key'>,
 ): IoTask<(a: number, b: number) => number> {
   if (target === 'value') {
-    const values = yield* mapped(yield* selection.pairs(false), ({ value }) => value)
+    const values = yield* mapped(yield* selection.pairs(), ({ value }) => value)
     return (a, b) => compareBytes(values[a] as Uint8Array, values[b] as Uint8Array)
   }
   if (target !== 'mod') yield* selection.fetchHeads()

@@ -35,7 +35,7 @@ export class ReturnedPairs {
     const pairs = selection.pairsAtHand()
     if (pairs !== null) return fill(result, pairs)
     this.#unpins.push(selection.pins.pin(selection.segments))
-    if (this.#views !== null) return defer(result, this.#views.open(selection, false))
+    if (this.#views !== null) return defer(result, this.#views.open(selection))
     this.#missing.push({ result, selection })
     return result
   }
@@ -44,7 +44,7 @@ export class ReturnedPairs {
     if (!this.areMissing) return
     try {
       for (const { result, selection } of this.#missing.splice(0))
-        fill(result, yield* selection.pairs(false))
+        fill(result, yield* selection.pairs())
     } finally {
       this.takePins()()
     }

@@ -9,6 +9,7 @@ import type {
   TxnResult,
 } from '../commands/types.ts'
 import type { Counts } from '../engine/mvcc/counts.ts'
+import { KeyList } from '../engine/mvcc/key-list.ts'
 import type { Readable } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { IoTask } from '../tasks/task.ts'
@@ -142,8 +143,8 @@ function* runStep(
     case 'range': {
       store.counts.ranges += 1
       const plan = yield* planRange(store, step.request)
-      if (plan.keysOnly) return resultOf(plan, yield* plan.selection.pairs(true))
-      return returned.attach<RangeResult>(resultOf(plan, []), plan.selection)
+      if (plan.found instanceof KeyList) return resultOf(plan, yield* plan.found.pairs())
+      return returned.attach<RangeResult>(resultOf(plan, []), plan.found)
     }
     case 'put': {
       const { request } = step

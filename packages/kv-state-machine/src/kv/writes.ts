@@ -51,7 +51,7 @@ export function* putKeepingValue(
   request: PutRequest,
   returned: ReturnedPairs,
 ): IoTask<PutResult> {
-  const [kept] = yield* versionOf(store, keyOf(request.key)).pairs(false)
+  const [kept] = yield* versionOf(store, keyOf(request.key)).pairs()
   // The key existed before the transaction. If the transaction itself has deleted it, there is
   // nothing to keep.
   return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)

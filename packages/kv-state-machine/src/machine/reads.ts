@@ -6,6 +6,7 @@ import type { KvFailure, RangeRequest, TxnRequest } from '../commands/types.ts'
 import type { KeyValue } from '../engine/key-value.ts'
 import type { Unpin } from '../engine/log/pins.ts'
 import { countedSnapshot, type Counts } from '../engine/mvcc/counts.ts'
+import { KeyList } from '../engine/mvcc/key-list.ts'
 import { isShort, type ReadSource } from '../engine/mvcc/read-view.ts'
 import { ReadViews } from '../engine/mvcc/read-views.ts'
 import type { Readable } from '../engine/mvcc/reading.ts'
@@ -149,9 +150,9 @@ export class Reads {
       this.#machine.counts.endTxn()
       if (plan.type === 'failure') return plan
       // The store may change while an earlier range waits for the disk.
-      for (const { selection, keysOnly } of plan.results.slice(1)) {
-        if (keysOnly) this.#freezeKeys()
-        else unpins.push(selection.pins.pin(selection.segments))
+      for (const { found } of plan.results.slice(1)) {
+        if (found instanceof KeyList) this.#freezeKeys()
+        else unpins.push(found.pins.pin(found.segments))
       }
       const results: RangeOf<Kvs>[] = []
       for (const range of plan.results) results.push(resultOf(range, yield* answer(range)))
@@ -162,10 +163,10 @@ export class Reads {
   }
 
   /** A few pairs are fetched now. Many are fetched while they are sent. */
-  *#answer({ selection, keysOnly }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
-    if (isShort(selection, keysOnly)) return yield* selection.pairs(keysOnly)
-    if (keysOnly) this.#freezeKeys()
-    const pairs = this.views.open(selection, keysOnly)
+  *#answer({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
+    if (isShort(found)) return yield* found.pairs()
+    if (found instanceof KeyList) this.#freezeKeys()
+    const pairs = this.views.open(found)
     call?.onceOver?.(pairs.pin())
     return pairs
   }
@@ -244,7 +245,7 @@ export class Reads {
 /** Gives a planned range its pairs. */
 export type Answer<Kvs> = (plan: RangePlan) => IoTask<Kvs>
 
-export const allPairs: Answer<KeyValue[]> = ({ selection, keysOnly }) => selection.pairs(keysOnly)
+export const allPairs: Answer<KeyValue[]> = ({ found }) => found.pairs()
 
 function pin({ pins, log }: HistoryView): Unpin {
   return pins.pin(log.segments)

@@ -112,11 +112,12 @@ export class Page {
     return this.#stableSince
   }
 
-  /** The number of live refs before `slot`. */
-  liveBefore(slot: number): number {
-    if (this.#live === this.#count) return slot
+  /** The number of live refs in [from, to). */
+  liveBetween(from: number, to: number): number {
+    if (this.#live === this.#count) return to - from
+    if (to - from === this.#count) return this.#live
     let live = 0
-    for (let at = 0; at < slot; at++) live += Number(isLive(this.ref(at)))
+    for (let at = from; at < to; at++) live += Number(isLive(this.ref(at)))
     return live
   }
 
@@ -174,6 +175,11 @@ export class Page {
     return this.#prefix.length + this.#enter(slot)
   }
 
+  /** An upper bound for the length of the keys in [from, to) together. */
+  maxKeyBytes(from: number, to: number): number {
+    return (to - from) * this.#prefix.length + this.#offset(to) - this.#offset(from)
+  }
+
   /** Writes a key at `start`, and returns its end. */
   copyKey(slot: number, target: Uint8Array, start: number): number {
     const prefix = this.#prefix
@@ -185,9 +191,9 @@ export class Page {
     return at
   }
 
-  /** The first key as a flat string, which inner nodes compare with fewer cache misses. */
+  /** The first key, for inner nodes. */
   separator(): Key {
-    return keyOf(bytesOf(this.key(0), pool))
+    return flat(this.key(0))
   }
 
   ref(slot: number): Ref {
@@ -286,7 +292,7 @@ export class Page {
       this.#count += 1
       this.#offsets[this.#count] = at
     }
-    this.#live += page.liveBefore(to) - page.liveBefore(from)
+    this.#live += page.liveBetween(from, to)
     this.#stableSince = Math.max(this.#stableSince, page.#stableSince)
   }
 
@@ -364,7 +370,12 @@ function prefixOf(parts: readonly Part[]): Key {
 function commonPrefix(a: Key, b: Key): Key {
   let length = 0
   while (length < a.length && a.charCodeAt(length) === b.charCodeAt(length)) length += 1
-  return a.slice(0, length)
+  return flat(a.slice(0, length))
+}
+
+/** A string that refers to no other is read with fewer cache misses. */
+function flat(key: Key): Key {
+  return keyOf(bytesOf(key, pool))
 }
 
 /** Encodes a version into {@link encoded}, and returns its length. */

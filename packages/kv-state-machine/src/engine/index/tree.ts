@@ -253,7 +253,7 @@ export function rank(root: Root, key: Key): number {
     for (let i = 0; i < at; i++) before += childOf(node, i).live
     node = childOf(node, at)
   }
-  return before + node.liveBefore(slotFrom(node, key))
+  return before + node.liveBetween(0, slotFrom(node, key))
 }
 
 /** The page that has a key, if any has. */

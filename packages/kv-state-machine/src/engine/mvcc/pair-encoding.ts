@@ -1,15 +1,7 @@
 /** Pairs as elements of a repeated protobuf field, without an object for each. */
 import { varintBytes, writeVarint, writeVarint64 } from '../../bytes/varint.ts'
-import {
-  CREATE_REVISION,
-  KEY,
-  LEASE,
-  MOD_REVISION,
-  pairOffset,
-  VERSION,
-  view,
-} from '../log/record.ts'
-import type { Head, Selection } from './selection.ts'
+import type { Newest, Page } from '../index/page.ts'
+import { CREATE_REVISION, KEY, LEASE, MOD_REVISION, pairOffset, VERSION } from '../log/record.ts'
 
 const DELIMITED = 2
 /** Parsers read a length of at most this many bytes. */
@@ -38,51 +30,55 @@ export function encodeRecords(
   return target
 }
 
+/** Writes a varint that fills [start, end). */
 function writePadded(target: Uint8Array, start: number, end: number, value: number): void {
-  let rest = value
-  for (let at = start; at < end - 1; at++, rest >>>= 7) target[at] = rest | 0x80
-  if (rest > 0x7f) throw new RangeError(`a pair of ${value} bytes is too large to be encoded`)
-  target[end - 1] = rest
+  let at = writeVarint(target, start, value)
+  if (at > end) throw new RangeError(`${value} is too large to be encoded in ${end - start} bytes`)
+  for (; at < end; at++) {
+    target[at - 1] = (target[at - 1] as number) | 0x80
+    target[at] = 0
+  }
 }
 
-/** The size of one element of {@link encodeKeys}. */
-export function keyElementBytes(selection: Selection, at: number): number {
-  const bytes = pairBytes(selection.keyLength(at), selection.main(at), selection.head(at))
+/** The most that an element without a value has besides its key. */
+export const MAX_KEY_OVERHEAD_BYTES = 50
+
+/** The size of an element that a {@link KeyEncoder} writes. */
+export function keyElementBytes(keyLength: number, version: Newest, revisionBytes: number): number {
+  const bytes = pairBytes(keyLength, version, revisionBytes)
   return 1 + varintBytes(bytes) + bytes
 }
 
-/** The versions [from, to) of a selection, whose keys have `keyBytes` together. */
-export interface KeyRun {
-  readonly from: number
-  readonly to: number
-  readonly keyBytes: number
-}
-
-/** The most that an element has besides its key. */
-const MAX_OVERHEAD_BYTES = 50
-
 /** Encodes pairs without their values, from the index. */
-export function encodeKeys(
-  selection: Selection,
-  { from, to, keyBytes }: KeyRun,
-  field: number,
-): Uint8Array {
-  const bytes = new Uint8Array(keyBytes + (to - from) * MAX_OVERHEAD_BYTES)
-  let end = 0
-  for (let at = from; at < to; at++) {
-    const keyLength = selection.keyLength(at)
-    const main = selection.main(at)
-    const head = selection.head(at)
-    end = writeField(bytes, end, (field << 3) | DELIMITED, pairBytes(keyLength, main, head))
-    end = selection.copyKey(at, bytes, writeField(bytes, end, KEY, keyLength))
-    end = writeField(bytes, end, CREATE_REVISION, head.createRevision)
-    end = writeField(bytes, end, MOD_REVISION, main)
-    end = writeField(bytes, end, VERSION, head.version)
-    if (head.lease === 0n) continue
-    bytes[end] = LEASE
-    end = writeVarint64(bytes, end + 1, head.lease)
+export class KeyEncoder {
+  end = 0
+  readonly #target: Uint8Array
+  readonly #tag: number
+  readonly #revisionBytes: number
+
+  /** The revision of the last change is padded to `revisionBytes`. */
+  constructor(target: Uint8Array, field: number, revisionBytes: number) {
+    this.#target = target
+    this.#tag = (field << 3) | DELIMITED
+    this.#revisionBytes = revisionBytes
   }
-  return view(bytes, 0, end)
+
+  add(page: Page, slot: number, version: Newest, main: number): void {
+    const target = this.#target
+    const width = this.#revisionBytes
+    const keyLength = page.keyLength(slot)
+    let at = writeField(target, this.end, this.#tag, pairBytes(keyLength, version, width))
+    at = page.copyKey(slot, target, writeField(target, at, KEY, keyLength))
+    at = writeField(target, at, CREATE_REVISION, version.createRevision)
+    target[at++] = MOD_REVISION
+    writePadded(target, at, at + width, main)
+    at = writeField(target, at + width, VERSION, version.version)
+    if (version.lease !== 0n) {
+      target[at] = LEASE
+      at = writeVarint64(target, at + 1, version.lease)
+    }
+    this.end = at
+  }
 }
 
 function writeField(target: Uint8Array, at: number, tag: number, value: number): number {
@@ -94,10 +90,10 @@ const scratch = new Uint8Array(10)
 
 function pairBytes(
   keyLength: number,
-  main: number,
-  { createRevision, version, lease }: Head,
+  { createRevision, version, lease }: Newest,
+  revisionBytes: number,
 ): number {
-  const numbers = varintBytes(createRevision) + varintBytes(main) + varintBytes(version)
+  const numbers = varintBytes(createRevision) + revisionBytes + varintBytes(version)
   const leaseBytes = lease === 0n ? 0 : 1 + writeVarint64(scratch, 0, lease)
   return 4 + varintBytes(keyLength) + keyLength + numbers + leaseBytes
 }

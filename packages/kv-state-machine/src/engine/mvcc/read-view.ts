@@ -1,21 +1,15 @@
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
-import {
-  finish,
-  forEach,
-  type IoTask,
-  type MaybePromise,
-  type Task,
-  waitFor,
-} from '../../tasks/task.ts'
+import { finish, type IoTask, type MaybePromise, type Task, waitFor } from '../../tasks/task.ts'
 import type { KeyValue } from '../key-value.ts'
 import { fetchRecords } from '../log/fetch.ts'
 import type { Unpin } from '../log/pins.ts'
-import { FETCH_BYTES, RecordList } from '../log/record-list.ts'
+import { RecordList } from '../log/record-list.ts'
 import { readPair } from '../log/record.ts'
 import type { Segment } from '../log/segment.ts'
 import { type PairBatch, PairsGoneError, type PlannedPairs } from '../pairs.ts'
-import { encodeKeys, encodeRecords, keyElementBytes } from './pair-encoding.ts'
+import { KeyList } from './key-list.ts'
+import { encodeRecords } from './pair-encoding.ts'
 import type { Selection } from './selection.ts'
 import type { Store } from './store.ts'
 
@@ -30,41 +24,43 @@ export interface ReadSource {
 const MAX_SHORT_PAIRS = 128
 const MAX_SHORT_BYTES = 64 * 1024
 
-export function isShort({ length, bytes }: Selection, keysOnly: boolean): boolean {
+export function isShort(plan: Selection | KeyList): boolean {
+  const { length } = plan
+  const bytes = plan instanceof KeyList ? 0 : plan.bytes
   return (
-    length <= 1 ||
-    (length <= Math.min(MAX_SHORT_PAIRS, BATCH_SIZE - 1) && (keysOnly || bytes <= MAX_SHORT_BYTES))
+    length <= 1 || (length <= Math.min(MAX_SHORT_PAIRS, BATCH_SIZE - 1) && bytes <= MAX_SHORT_BYTES)
   )
 }
 
 /** The pairs of a result, as of its revision. They can be read repeatedly, until the view expires. */
-export class ReadView implements PlannedPairs {
+export interface ReadView extends PlannedPairs {
+  expire(): void
+}
+
+export function readView(plan: Selection | KeyList, source: ReadSource): ReadView {
+  return plan instanceof KeyList ? new ViewOfKeys(plan, source) : new ViewOfRecords(plan, source)
+}
+
+abstract class View<Plan extends Selection | KeyList> implements ReadView {
   readonly length: number
   readonly isShort: boolean
-  #selection: Selection | null
-  readonly #keysOnly: boolean
-  readonly #source: ReadSource
-  readonly #unpins: Unpin[] = []
+  protected readonly source: ReadSource
+  #plan: Plan | null
   #fetched: readonly KeyValue[] | null = null
 
-  constructor(selection: Selection, keysOnly: boolean, source: ReadSource) {
-    this.length = selection.length
-    this.isShort = isShort(selection, keysOnly)
-    this.#selection = selection
-    this.#keysOnly = keysOnly
-    this.#source = source
+  constructor(plan: Plan, source: ReadSource) {
+    this.length = plan.length
+    this.isShort = isShort(plan)
+    this.#plan = plan
+    this.source = source
   }
+
+  abstract pin(): Unpin
+  abstract measure(): Task<number>
+  abstract batches(): Iterable<PairBatch>
 
   expire(): void {
-    this.#selection = null
-    for (const unpin of this.#unpins.splice(0)) unpin()
-  }
-
-  pin(): Unpin {
-    if (this.#selection === null || this.#keysOnly) return () => {}
-    const unpin = this.#selection.pins.pin(this.#selection.segments)
-    this.#unpins.push(unpin)
-    return unpin
+    this.#plan = null
   }
 
   *[Symbol.iterator](): Iterator<KeyValue> {
@@ -73,25 +69,17 @@ export class ReadView implements PlannedPairs {
   }
 
   fetchAll(): MaybePromise<readonly KeyValue[]> {
-    return this.#fetched ?? this.#source.scheduler.run(this.#fetchAll())
+    return this.#fetched ?? this.source.scheduler.run(this.#fetchAll())
   }
 
-  *measure(): Task<number> {
-    const selection = this.#valid
-    if (!this.#keysOnly) return selection.bytes
-    let bytes = 0
-    yield* forEach(selection.segments, (_, at) => {
-      bytes += keyElementBytes(selection, at)
-    })
-    return bytes
+  protected get isExpired(): boolean {
+    return this.#plan === null
   }
 
-  *batches(): Generator<PairBatch, void, undefined> {
-    for (let from = 0; from < this.length;) {
-      const batch = this.#keysOnly ? this.#keysFrom(from) : this.#recordsFrom(from)
-      yield batch
-      from += batch.length
-    }
+  /** Keep it in no variable while a reader may pause: expiry has to free what it retains. */
+  protected get plan(): Plan {
+    if (this.#plan === null) throw expired()
+    return this.#plan
   }
 
   *#fetchAll(): IoTask<readonly KeyValue[]> {
@@ -103,28 +91,58 @@ export class ReadView implements PlannedPairs {
     }
     return (this.#fetched = pairs)
   }
+}
 
-  get #valid(): Selection {
-    if (this.#selection === null) throw expired()
-    return this.#selection
+/** Keys need no file. */
+class ViewOfKeys extends View<KeyList> {
+  pin(): Unpin {
+    return () => {}
   }
 
-  #keysFrom(from: number): PairBatch & { readonly length: number } {
-    const end = Math.min(this.length, from + BATCH_SIZE)
-    const run = { from, to: from, keyBytes: 0 }
-    while (run.to < end && run.keyBytes < FETCH_BYTES)
-      run.keyBytes += this.#valid.keyLength(run.to++)
-    const length = run.to - from
-    return {
-      length,
-      fetch() {},
-      pairs: () => Array.from({ length }, (_, at) => this.#valid.pairWithoutValue(from + at)),
-      encode: (field) => encodeKeys(this.#valid, run, field),
+  measure(): Task<number> {
+    return this.plan.measure()
+  }
+
+  *batches(): Generator<PairBatch, void, undefined> {
+    for (let at = 0; at < this.plan.batchCount; at++)
+      yield {
+        fetch() {},
+        pairs: () => this.plan.pairsOf(at),
+        encode: (field) => this.plan.encode(at, field),
+      }
+  }
+}
+
+class ViewOfRecords extends View<Selection> {
+  readonly #unpins: Unpin[] = []
+
+  override expire(): void {
+    super.expire()
+    for (const unpin of this.#unpins.splice(0)) unpin()
+  }
+
+  pin(): Unpin {
+    if (this.isExpired) return () => {}
+    const unpin = this.plan.pins.pin(this.plan.segments)
+    this.#unpins.push(unpin)
+    return unpin
+  }
+
+  // oxlint-disable-next-line require-yield -- the columns know the size
+  *measure(): Task<number> {
+    return this.plan.bytes
+  }
+
+  *batches(): Generator<PairBatch, void, undefined> {
+    for (let from = 0; from < this.length;) {
+      const batch = this.#recordsFrom(from)
+      yield batch
+      from += batch.length
     }
   }
 
   #recordsFrom(from: number): PairBatch & { readonly length: number } {
-    const list = this.#valid.batchFrom(from)
+    const list = this.plan.batchFrom(from)
     const target = new Uint8Array(list.bytes)
     const fetch = (into?: Uint8Array): IoTask<Uint8Array[]> =>
       fetchRecords(this.#relocated(list), into)
@@ -136,7 +154,7 @@ export class ReadView implements PlannedPairs {
       length: list.length,
       fetch: () => {
         if (fetched !== null) return undefined
-        const records = this.#source.scheduler.run(fetch(target))
+        const records = this.source.scheduler.run(fetch(target))
         return records instanceof Promise ? records.then(keep) : keep(records)
       },
       pairs: () => (fetched ?? finish(fetch())).map((record) => readPair(record)),
@@ -156,12 +174,12 @@ export class ReadView implements PlannedPairs {
     const moved = new RecordList()
     for (const [at, segment] of list.segments.entries()) {
       const found = isGone(segment)
-        ? this.#source.store.locate(list.ref(at))
+        ? this.source.store.locate(list.ref(at))
         : { segment, slot: list.slot(at) }
       // A dead record may have been copied unverified.
       const isDead =
         found === null || (found.segment !== segment && found.segment.isDead(found.slot))
-      if (isDead || this.#selection === null) throw expired()
+      if (isDead || this.isExpired) throw expired()
       moved.add(found.segment, found.slot)
     }
     return moved

@@ -1,5 +1,6 @@
 import type { PlannedPairs } from '../pairs.ts'
-import { type ReadSource, ReadView } from './read-view.ts'
+import type { KeyList } from './key-list.ts'
+import { type ReadSource, type ReadView, readView } from './read-view.ts'
 import type { Selection } from './selection.ts'
 
 /**
@@ -22,13 +23,13 @@ export class ReadViews {
     this.#source = source
   }
 
-  /** With `keysOnly`, the index of the selection must be frozen. */
-  open(selection: Selection, keysOnly: boolean): PlannedPairs {
+  /** The store of a {@link KeyList} must be frozen. */
+  open(plan: Selection | KeyList): PlannedPairs {
     if (this.#views.length >= this.#pruneAt) {
       this.#views = this.#views.filter(({ view: each }) => each.deref() !== undefined)
       this.#pruneAt = 16 + 2 * this.#views.length
     }
-    const opened = new ReadView(selection, keysOnly, this.#source)
+    const opened = readView(plan, this.#source)
     this.#views.push({ view: new WeakRef(opened), releasedBytes: this.#source.store.releasedBytes })
     return opened
   }

@@ -10,6 +10,7 @@ import type { Bounds, Key } from '../key.ts'
 import { endOfRevision, type LogView, newestBefore } from '../log/change-log.ts'
 import type { Pins } from '../log/pins.ts'
 import { isLive, NO_REF, sequenceOf } from '../ref.ts'
+import { KeyList } from './key-list.ts'
 import { Selection } from './selection.ts'
 
 export interface Readable {
@@ -60,6 +61,46 @@ export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
   return keys
 }
 
+/** The keys that exist in an interval now, in order, at most `limit`. */
+export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<KeyList> {
+  const keys = new KeyList(of.log, of.readRevision)
+  yield* scannedPages(of.root, bounds, (page, from, to) => {
+    if (keys.length + to - from <= limit) keys.addNewest(page, from, to)
+    else
+      for (let slot = from; slot < to && keys.length < limit; slot++)
+        keys.addNewest(page, slot, slot + 1)
+    if (keys.length === limit) return null
+    return 1
+  })
+  return keys
+}
+
+/** The number of live keys in an interval at a revision (null: the latest). */
+export function* count(of: Readable, bounds: Bounds, revision: number | null): Task<number> {
+  const { root, log } = of
+  if (revision === null || revision >= of.readRevision) return countNewest(root, bounds)
+  const end = endOfRevision(log, revision)
+  let total = 0
+  // Only the pages in which a key was created or deleted since are visited key by key.
+  yield* scannedPages(root, bounds, (page, from, to) => {
+    if (sequenceOf(page.stableSince) < end && to - from === page.count) {
+      total += page.live
+      return 1
+    }
+    for (let slot = from; slot < to; slot++)
+      total += Number(isLive(newestBefore(log, page.ref(slot), end)))
+    return to - from
+  })
+  return total
+}
+
+/** The current number of keys in an interval, in logarithmic time. */
+export function countNewest(root: Root, { from, to, single }: Bounds): number {
+  if (single) return Number(isLive(newestOf(root, from)?.ref ?? NO_REF))
+  const below = to === null ? root.live : rank(root, to)
+  return Math.max(below - rank(root, from), 0)
+}
+
 /** Visits the entries of an interval, in order, until `visit` returns false. */
 function* scanned(
   root: Root,
@@ -80,35 +121,23 @@ function* scanned(
   }
 }
 
-/** The number of live keys in an interval at a revision (null: the latest). */
-export function* count(of: Readable, bounds: Bounds, revision: number | null): Task<number> {
-  const { root, log } = of
-  if (revision === null || revision >= of.readRevision) return countNewest(root, bounds)
-  const end = endOfRevision(log, revision)
-  let total = 0
-  let left = BATCH_SIZE
-  let { from } = bounds
-  // Only the pages in which a key was created or deleted since are visited key by key.
-  const countPage = (page: Page, start: number, stop: number): boolean => {
-    const isStable = sequenceOf(page.stableSince) < end && stop - start === page.count
-    if (isStable) total += page.live
-    else
-      for (let slot = start; slot < stop; slot++)
-        total += Number(isLive(newestBefore(log, page.ref(slot), end)))
-    left -= isStable ? 1 : stop - start
-    if (left <= 0) from = `${page.key(stop - 1)}\0`
-    return left > 0
-  }
-  while (!scanPages(root, { from, to: bounds.to }, countPage)) {
-    left = BATCH_SIZE
+/** The same, a page at a time. `visit` returns its cost, in keys, or null to end the scan. */
+function* scannedPages(
+  root: Root,
+  bounds: Bounds,
+  visit: (page: Page, from: number, to: number) => number | null,
+): Task<void> {
+  for (let next = bounds.from; ;) {
+    let left = BATCH_SIZE
+    scanPages(root, { from: next, to: bounds.to }, (page, from, to) => {
+      const cost = visit(page, from, to)
+      if (cost === null) return false
+      left -= cost
+      if (left <= 0) next = `${page.key(to - 1)}\0`
+      return left > 0
+    })
+    // The scan ended before the batch was full: the interval is complete.
+    if (left > 0) return
     yield
   }
-  return total
-}
-
-/** The current number of keys in an interval, in logarithmic time. */
-export function countNewest(root: Root, { from, to, single }: Bounds): number {
-  if (single) return Number(isLive(newestOf(root, from)?.ref ?? NO_REF))
-  const below = to === null ? root.live : rank(root, to)
-  return Math.max(below - rank(root, from), 0)
 }

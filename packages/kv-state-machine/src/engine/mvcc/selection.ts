@@ -1,8 +1,7 @@
 import { assert } from '@coracle/raft-core'
-import { BytePool } from '../../bytes/byte-pool.ts'
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
-import { forEach, type IoTask, mapped, type Task } from '../../tasks/task.ts'
-import type { Page } from '../index/page.ts'
+import { forEach, type IoTask, type Task } from '../../tasks/task.ts'
+import type { Newest, Page } from '../index/page.ts'
 import type { KeyValue } from '../key-value.ts'
 import { locate, type LogView, newestBefore } from '../log/change-log.ts'
 import { fetchRecords } from '../log/fetch.ts'
@@ -10,12 +9,7 @@ import type { Pins } from '../log/pins.ts'
 import { FETCH_BYTES, RecordList } from '../log/record-list.ts'
 import { readPair } from '../log/record.ts'
 import { isLive, type Ref, type Sequence } from '../ref.ts'
-
-/** What a pair has besides its key, its revision and its value. */
-export type Head = Pick<KeyValue, 'createRevision' | 'version' | 'lease'>
-
-const NO_VALUE = new Uint8Array(0)
-const pool = new BytePool()
+import type { KeyList } from './key-list.ts'
 
 /**
  * Versions of keys: their records and, if asked for, their entries in the index. Those answer all but
@@ -27,7 +21,7 @@ export class Selection extends RecordList {
   readonly #pages: Page[] = []
   readonly #entries: number[] = []
   /** The heads of versions that are not the newest of their keys; null if there is no such version. */
-  #olderHeads: Map<Ref, Head> | null = null
+  #olderHeads: Map<Ref, Newest> | null = null
 
   constructor(pins: Pins, hasEntries: boolean) {
     super()
@@ -74,28 +68,26 @@ export class Selection extends RecordList {
       (at) => this.#page(at).ref(this.#entry(at)) !== this.ref(at) && !heads.has(this.ref(at)),
     )
     yield* older.forEachPair(({ createRevision, version, lease }, at) => {
-      heads.set(older.ref(at), { createRevision, version, lease })
+      const ref = older.ref(at)
+      heads.set(ref, { ref, createRevision, version, lease })
     })
   }
 
-  head(at: number): Head {
+  /** All that a pair has besides its key, its revision and its value. */
+  head(at: number): Newest {
     return this.#olderHeads?.get(this.ref(at)) ?? this.#page(at).newest(this.#entry(at))
   }
 
-  keyLength(at: number): number {
-    return this.#page(at).keyLength(this.#entry(at))
-  }
-
-  /** Writes a key at `start`, and returns its end. */
-  copyKey(at: number, target: Uint8Array, start: number): number {
-    return this.#page(at).copyKey(this.#entry(at), target, start)
-  }
-
-  pairWithoutValue(at: number): KeyValue {
-    const key = pool.take(this.keyLength(at))
-    this.copyKey(at, key, 0)
-    const { createRevision, version, lease } = this.head(at)
-    return { key, value: NO_VALUE, createRevision, modRevision: this.main(at), version, lease }
+  /** Adds the versions to a list of keys. */
+  *listKeys(keys: KeyList): IoTask<KeyList> {
+    yield* this.fetchHeads()
+    yield* forEach(this.#pages, (page, at) => {
+      const entry = this.#entry(at)
+      const older = this.#olderHeads?.get(this.ref(at))
+      if (older === undefined) keys.addNewest(page, entry, entry + 1)
+      else keys.addOlder(page, entry, older)
+    })
+    return keys
   }
 
   /** All pairs, if that takes one batch and no disk; otherwise null. */
@@ -104,8 +96,7 @@ export class Selection extends RecordList {
     return this.segments.map((segment, at) => readPair(segment.record(this.slot(at))))
   }
 
-  *pairs(keysOnly: boolean): IoTask<KeyValue[]> {
-    if (keysOnly) return yield* mapped(this.segments, (_, at) => this.pairWithoutValue(at))
+  *pairs(): IoTask<KeyValue[]> {
     if (this.length < BATCH_SIZE && this.bytes <= FETCH_BYTES)
       return (yield* fetchRecords(this)).map((record) => readPair(record))
     const pairs: KeyValue[] = []
