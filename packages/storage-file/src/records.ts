@@ -8,7 +8,7 @@
  * | 4 | how many bytes follow the header |
  * | 8 | the record's number: one more than that of the record before |
  * | 1 | which of the next parts there are |
- * | … | the parts, in the order in which `encodeRecord` writes them |
+ * | … | the parts, in the order in which `prepareRecord` writes them |
  * | 4 | how many entries |
  * | … | the entries |
  */
@@ -63,12 +63,17 @@ export interface FoundRecord {
   readonly end: number
 }
 
-/** The result is a view of `scratch` if it fits there. */
-export function encodeRecord(
+/** A record whose size is known before its entries are copied. */
+export interface PreparedRecord {
+  readonly byteLength: number
+  /** The result is a view of `scratch` if it fits there. */
+  encode(scratch: Buffer): Uint8Array
+}
+
+export function prepareRecord(
   record: StoredRecord,
   { marker, number }: { readonly marker: Uint8Array; readonly number: number },
-  scratch: Buffer,
-): Uint8Array {
+): PreparedRecord {
   const { checkpoint, reset, hardState, owner, compacted, entries } = record
   const head = new Writer(160)
   head.raw(marker)
@@ -83,8 +88,21 @@ export function encodeRecord(
   if (owner !== undefined) writeOwner(head, owner)
   if (compacted !== null) writePosition(head, compacted)
   head.u32(entries.length)
-  const length = head.length + entryRunBytes(entries)
-  const bytes = length <= scratch.length ? scratch.subarray(0, length) : Buffer.allocUnsafe(length)
+  const byteLength = head.length + entryRunBytes(entries)
+  return {
+    byteLength,
+    encode(scratch) {
+      const fits = byteLength <= scratch.length
+      return fill(
+        fits ? scratch.subarray(0, byteLength) : Buffer.allocUnsafe(byteLength),
+        head,
+        entries,
+      )
+    },
+  }
+}
+
+function fill(bytes: Buffer, head: Writer, entries: readonly Entry[]): Uint8Array {
   bytes.set(head.finish())
   writeEntryRun(bytes, head.length, entries, before(entries[0]?.index ?? 1))
   bytes.writeUInt32LE(bytes.byteLength - HEADER_BYTES, LENGTH_AT)

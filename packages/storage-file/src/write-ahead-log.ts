@@ -17,9 +17,10 @@ import type { Place } from './places.ts'
 import {
   type Checkpoint,
   decodeRecord,
-  encodeRecord,
   findRecord,
   type LogRecord,
+  type PreparedRecord,
+  prepareRecord,
   recordsIn,
   type StoredRecord,
 } from './records.ts'
@@ -136,8 +137,8 @@ export class WriteAheadLog {
     if (this.#failure !== null) throw this.#failure
     const segment = this.#active
     if (segment === null) throw new TypeError('the log has no segment')
-    const bytes = this.#encode(record, segment)
-    if (segment.end + bytes.byteLength <= segment.file.bytes) return this.#put(segment, bytes)
+    const next = this.#recordFor(segment, record)
+    if (segment.end + next.byteLength <= segment.file.bytes) return this.#put(segment, next)
     return this.#writeToNext(record)
   }
 
@@ -192,17 +193,13 @@ export class WriteAheadLog {
     await this.#closeFiles()
   }
 
-  #encode(record: LogRecord, segment: Segment): Uint8Array {
-    const checkpoint = segment.end === 0 ? this.#parts.checkpoint() : null
-    const { marker } = segment
-    return encodeRecord(
-      { ...record, checkpoint },
-      { marker, number: this.#lastRecord + 1 },
-      this.#scratch,
-    )
+  #recordFor({ marker, end }: Pick<Segment, 'marker' | 'end'>, record: LogRecord): PreparedRecord {
+    const checkpoint = end === 0 ? this.#parts.checkpoint() : null
+    return prepareRecord({ ...record, checkpoint }, { marker, number: this.#lastRecord + 1 })
   }
 
-  #put(segment: Segment, bytes: Uint8Array): Place | Promise<Place> {
+  #put(segment: Segment, record: PreparedRecord): Place | Promise<Place> {
+    const bytes = record.encode(this.#scratch)
     const at = segment.end
     const advance = (): Place => {
       segment.end = at + bytes.byteLength
@@ -249,15 +246,14 @@ export class WriteAheadLog {
   }
 
   async #writeToNext(record: LogRecord): Promise<Place> {
-    const empty = { marker: new Uint8Array(MARKER_BYTES), number: 0 }
-    const checkpoint = this.#parts.checkpoint()
-    const needed = encodeRecord({ ...record, checkpoint }, empty, this.#scratch).byteLength
+    const empty = { marker: new Uint8Array(MARKER_BYTES), end: 0 }
+    const needed = this.#recordFor(empty, record).byteLength
     try {
       const segment = await this.#next(needed)
       if (this.#failure !== null) throw this.#failure
       this.#active = segment
       this.#isPrepared = false
-      return await this.#put(segment, this.#encode(record, segment))
+      return await this.#put(segment, this.#recordFor(segment, record))
     } catch (error) {
       return this.#fail(error)
     }

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { salvageEntries } from '../src/index.ts'
 import { LogState } from '../src/log-state.ts'
 import { EMPTY, Manifest, MARKER_BYTES, readManifest } from '../src/manifest.ts'
-import { encodeRecord } from '../src/records.ts'
+import { prepareRecord } from '../src/records.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
@@ -15,11 +15,10 @@ async function writeLog(location: string, number: number): Promise<void> {
   const marker = new Uint8Array(MARKER_BYTES).fill(7)
   const segment = Buffer.alloc(4_096)
   const checkpoint = new LogState().checkpoint()
-  encodeRecord(
+  prepareRecord(
     { ...batchOf(1, 2, 1, 3_000), compacted: null, checkpoint },
     { marker, number },
-    segment,
-  )
+  ).encode(segment)
   await mkdir(location)
   await writeFile(join(location, `log-${number}`), segment)
   await new Manifest(location, EMPTY, { fsync: false }).update({
