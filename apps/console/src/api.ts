@@ -134,6 +134,8 @@ export interface MemberStatus {
 export interface Alarm {
   readonly memberId: Id
   readonly type: 'NOSPACE' | 'CORRUPT'
+  /** `coracle migrate` has raised it to stop the writes, and `memberId` names no member. */
+  readonly isFreeze: boolean
 }
 
 export interface Children {

@@ -45,6 +45,11 @@ test.each<[string, string, ClusterFacts]>([
   ['warning', 'has not started. It is a learner', { ...well, members: [...well.members, learner] }],
   ['warning', 'm2 is running, but has no contact', cluster({}, { ...lost, term: 9 }, {})],
   ['critical', 'needs 2 of its 3 voting members', cluster({}, null, null)],
+  [
+    'warning',
+    'has a quorum, but m2, m3 cannot be reached',
+    { ...cluster({}, null, null), hasQuorum: true },
+  ],
   ['critical', 'has no leader', cluster(null, lost, lost)],
   ['critical', 'm2 ran out of space', { ...well, alarms: [{ memberId: '2', type: 'NOSPACE' }] }],
   ['critical', 'data of m3 differs', { ...well, alarms: [{ memberId: '3', type: 'CORRUPT' }] }],

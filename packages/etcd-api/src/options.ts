@@ -66,6 +66,11 @@ export interface EtcdServicesOptions {
   readonly statistics?: boolean
   /** The version of the program, which `coracle.Inspection` reports. Default: none. */
   readonly serverVersion?: string
+  /**
+   * The length of the node's tick, in milliseconds. With it, `coracle.Inspection` reports for how long each
+   * member has been silent. Default: none.
+   */
+  readonly tickMs?: number
   readonly auth?: EtcdAuthOptions
   /** Forwards calls that only the leader can execute. Default: followers reject them. */
   readonly forward?: Forward

@@ -1,6 +1,7 @@
-import type { Cluster } from '../api.ts'
+import type { Alarm, Cluster } from '../api.ts'
 import { ago, bytes, counted, number } from '../data/format.ts'
-import { type Query, useQuery } from '../data/query.ts'
+import type { Query } from '../data/keep-current.ts'
+import { useQuery } from '../data/query.ts'
 import { hrefOf } from '../data/route.ts'
 import { RatesChart } from '../parts/chart.tsx'
 import { openDialog, WriteButton } from '../parts/dialog.tsx'
@@ -87,19 +88,21 @@ function Summary({ cluster }: { cluster: Cluster }) {
 }
 
 function Alarms({ cluster }: { cluster: Cluster }) {
+  const sourceOf = ({ isFreeze, memberId }: Alarm): string =>
+    isFreeze ? 'coracle migrate' : nameOf(cluster, memberId)
   return (
     <Card title="Alarms">
-      <Table texts={['Alarm', 'Member']} numbers={['Action']}>
+      <Table texts={['Alarm', 'Raised by']} numbers={['Action']}>
         {cluster.alarms.map((alarm) => (
           <tr>
             <td>
               <span class="badge critical">{alarm.type}</span>
             </td>
-            <td>{nameOf(cluster, alarm.memberId)}</td>
+            <td>{sourceOf(alarm)}</td>
             <td class="number">
               <WriteButton
                 kind="small"
-                dialog={<DisarmDialog alarm={alarm} name={nameOf(cluster, alarm.memberId)} />}
+                dialog={<DisarmDialog alarm={alarm} name={sourceOf(alarm)} />}
               >
                 Disarm
               </WriteButton>

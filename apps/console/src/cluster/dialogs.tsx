@@ -15,22 +15,24 @@ export function MoveLeaderDialog({ member: { id, name } }: { member: Member }) {
 }
 
 export function DisarmDialog({ alarm, name }: { alarm: Alarm; name: string }) {
-  const isCorrupt = alarm.type === 'CORRUPT'
   return (
     <Dialog
       title={`Disarm ${alarm.type} of ${name}?`}
       confirm="Disarm"
-      isDestructive={isCorrupt}
+      isDestructive={alarm.type === 'CORRUPT'}
       action={() => request('disarm', alarm)}
     >
-      <p>
-        Without alarms, the cluster accepts writes again.{' '}
-        {isCorrupt
-          ? `Unless ${name} was replaced, it may serve wrong data.`
-          : 'Unless space was freed, the alarm returns.'}
-      </p>
+      <p>Without alarms, the cluster accepts writes again. {riskOf(alarm, name)}</p>
     </Dialog>
   )
+}
+
+function riskOf({ type, isFreeze }: Alarm, name: string): string {
+  if (isFreeze)
+    return 'If the move has switched already, both clusters then accept writes, and their data diverges.'
+  return type === 'CORRUPT'
+    ? `Unless ${name} was replaced, it may serve wrong data.`
+    : 'Unless space was freed, the alarm returns.'
 }
 
 export function BackupDialog() {

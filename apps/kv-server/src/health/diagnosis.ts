@@ -7,6 +7,8 @@ export interface ClusterFacts {
   readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
   /** The elections that a member has seen. etcd does not tell. */
   readonly elections?: readonly { readonly ageMs: number }[]
+  /** Whether a request that needs a quorum has succeeded, if one was made. */
+  readonly hasQuorum?: boolean
 }
 
 export interface MemberFacts {
@@ -17,7 +19,7 @@ export interface MemberFacts {
   readonly isLearner: boolean
   /** Null if the member does not answer. */
   readonly status: StatusFacts | null
-  /** For how long it has not answered, if it was asked before. */
+  /** For how long it has not answered, if that is known. */
   readonly silentMs?: number
 }
 
@@ -69,6 +71,12 @@ export function leaderOf({ members }: ClusterFacts): MemberFacts | null {
   return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
 }
 
+/** Whether fewer voters answer than a quorum needs. */
+export function lacksAnswers({ members }: ClusterFacts): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  return voters.filter(isAnswering).length < quorumOf(voters)
+}
+
 function healthy(facts: ClusterFacts): Finding {
   const spare = spareVoters(facts)
   const text =
@@ -81,15 +89,8 @@ function healthy(facts: ClusterFacts): Finding {
 function* availability(facts: ClusterFacts): Iterable<Finding> {
   const { members } = facts
   const silent = members.filter((member) => !isAnswering(member))
-  const voters = members.filter(({ isLearner }) => !isLearner)
-  const answering = voters.filter(isAnswering).length
-  const quorum = quorumOf(voters)
-  if (answering < quorum) {
-    const count = `The cluster needs ${quorum} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
-    yield critical(
-      [...silent.map(silence), count].join(' '),
-      'Start the missing members, or repair the network. If their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
-    )
+  if (lacksAnswers(facts)) {
+    yield facts.hasQuorum ? unreachable(silent) : lostQuorum(facts, silent)
     return
   }
   const spare = spareVoters(facts)
@@ -114,6 +115,24 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
     )
 }
 
+/** As from behind a tunnel, or outside the network of some containers. */
+function unreachable(silent: readonly MemberFacts[]): Finding {
+  return warning(
+    `The cluster has a quorum, but ${silent.map(nameOf).join(', ')} cannot be reached from here. Some of them may be down.`,
+    'Give `--endpoints` an address of every member that this machine can reach.',
+  )
+}
+
+function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): Finding {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const answering = voters.filter(isAnswering).length
+  const count = `The cluster needs ${quorumOf(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
+  return critical(
+    [...silent.map(silence), count].join(' '),
+    'Start the missing members. If they run, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
+  )
+}
+
 function silence(member: MemberFacts): string {
   const { name, id, silentMs = 0 } = member
   if (name === '') return `Member ${id} was added, and has not started.`
@@ -132,7 +151,8 @@ function* migration(facts: ClusterFacts): Iterable<Finding> {
     if (error.startsWith('unfinished migration:')) yield warning(`There is an ${error}.`, '')
 }
 
-function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
+/** Whether `coracle migrate` has raised the alarm, to stop the writes. */
+export function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
   return type === 'CORRUPT' && freezeOf(BigInt(`0x${memberId}`)) !== null
 }
 

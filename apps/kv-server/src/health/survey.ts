@@ -11,11 +11,18 @@ import {
 import { toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
 import type { ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../text/ids.ts'
-import type { ClusterFacts, MemberFacts, StatusFacts } from './diagnosis.ts'
+import {
+  type ClusterFacts,
+  lacksAnswers,
+  leaderOf,
+  type MemberFacts,
+  type StatusFacts,
+} from './diagnosis.ts'
 
 export interface Survey extends ClusterFacts {
   readonly clusterId: string
   readonly members: readonly SurveyedMember[]
+  readonly elections: readonly Election[]
 }
 
 export interface SurveyedMember extends MemberFacts {
@@ -34,13 +41,17 @@ interface Election {
 }
 
 /** What a member says of itself. */
-interface Report {
+export interface Report {
   readonly id: string
   readonly status: NonNullable<SurveyedMember['status']>
   readonly elections: readonly Election[]
+  /** From the leader: for how long each of the others has not replied. */
+  readonly silences: readonly { readonly id: string; readonly ms: number }[]
 }
 
 type Answer = Report | ClientError
+
+const QUORUM_TIMEOUT_MS = 2_000
 
 /** Clients of a cluster and of its single members, kept so that a repeated survey needs no new logins. */
 export class ClusterClients implements AsyncDisposable {
@@ -78,16 +89,44 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
       [...endpoints].map(async (url) => [url, await ask(clients.at(url), options)] as const),
     ),
   )
-  const surveyed = members.map((member) => factsOf(member, answers))
-  // A member forgets the elections when it restarts.
-  const [elections = []] = [...answers.values()]
-    .map((answer) => (answer instanceof ClientError ? [] : answer.elections))
-    .sort((a, b) => b.length - a.length)
+  const facts = surveyOf(
+    members.map((member) => factsOf(member, answers)),
+    [...answers.values()].flatMap((answer) => (answer instanceof ClientError ? [] : answer)),
+  )
+  const isInDoubt = lacksAnswers(facts) && leaderOf(facts) !== null
   return {
     clusterId: clusterId.toString(16),
-    members: surveyed,
-    alarms: alarmsOf(surveyed),
+    ...facts,
+    ...(isInDoubt && { hasQuorum: await hasQuorum(clients.any, options) }),
+  }
+}
+
+/** Completes the members by what the reports tell of each other and of the cluster. */
+export function surveyOf(
+  members: readonly SurveyedMember[],
+  reports: readonly Report[],
+): Omit<Survey, 'clusterId'> {
+  const silences = reports.flatMap((report) => report.silences)
+  // A member forgets the elections when it restarts.
+  const [elections = []] = reports.map((each) => each.elections).sort((a, b) => b.length - a.length)
+  return {
+    members: members.map((member) => {
+      const silence = member.status === null && silences.find(({ id }) => id === member.id)
+      return silence ? { ...member, silentMs: silence.ms } : member
+    }),
+    alarms: alarmsOf(members),
     elections,
+  }
+}
+
+/** The one linearizable read that needs no permission. etcd 3.4 answers it alone, so a leader must be known. */
+async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolean> {
+  try {
+    await etcd.members.list({ ...options, serializable: false, timeoutMs: QUORUM_TIMEOUT_MS })
+    return true
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error
+    return false
   }
 }
 
@@ -109,7 +148,12 @@ async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Re
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== Code.UNIMPLEMENTED) throw error
     const status = await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options)
-    return { id: hexId(status.header?.member_id), status: statusOf(status), elections: [] }
+    return {
+      id: hexId(status.header?.member_id),
+      status: statusOf(status),
+      elections: [],
+      silences: [],
+    }
   }
 }
 
@@ -133,6 +177,7 @@ export function reportOf({
   version,
   fsync_micros,
   leader_changes,
+  silences,
 }: ReportResponse): Report {
   const facts = statusOf(status as StatusResponse)
   return {
@@ -146,6 +191,10 @@ export function reportOf({
       leaderId: hexId(leader),
       term: toSafeInteger(term),
       ageMs: toSafeInteger(age_ms),
+    })),
+    silences: silences.map(({ member_id, ms }) => ({
+      id: hexId(member_id),
+      ms: toSafeInteger(ms),
     })),
   }
 }
@@ -165,7 +214,7 @@ function statusOf(response: StatusResponse): Report['status'] {
 }
 
 /** From the errors of the members, since the list of alarms needs a quorum. */
-export function alarmsOf(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
+function alarmsOf(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
   const errors = new Set(members.flatMap(({ status }) => status?.errors ?? []))
   return [...errors].flatMap((error) => {
     const [, id = '0', type] = /(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(error) ?? []

@@ -67,6 +67,7 @@ export async function serveClients(
     ...(isDiskFull === undefined ? {} : { isDiskFull }),
     ...(admit === undefined ? {} : { admit }),
     electionTimeoutMs: config.electionMs,
+    tickMs: config.heartbeatMs,
     limits: {
       maxRequestBytes: config.maxRequestBytes,
       maxTxnOps: config.maxTxnOps,

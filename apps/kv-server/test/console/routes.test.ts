@@ -5,12 +5,18 @@ import { get, type IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import type { KeyRange, Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { until } from '@coracle/tooling-test-support'
+import { freePorts, until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { keyOfText, textOfKey } from '../../src/console/key-text.ts'
 import { Authority } from '../authority.ts'
-import { builtProgram, concurrently, startCluster, type TestCluster } from '../members.ts'
+import {
+  builtProgram,
+  concurrently,
+  startCluster,
+  type TestCluster,
+  type TestMember,
+} from '../members.ts'
 import { startLocalConsole } from './local-console.ts'
 
 const FLAGS = [
@@ -47,6 +53,12 @@ async function ask<Name extends Operation>(
   return (await response.json()) as ResponseOf<Name>
 }
 
+/** What `coracle status` prints, whatever its exit code. */
+function status({ address }: TestMember, ...flags: readonly string[]): Promise<string> {
+  const args = [builtProgram('main'), 'status', `--endpoints=${address}`, ...flags]
+  return new Promise((resolve) => execFile(process.execPath, args, (_, stdout) => resolve(stdout)))
+}
+
 async function statusAsOtherHost(url: string): Promise<number | undefined> {
   const [response] = await once(get(url, { headers: { host: 'other.example' } }), 'response')
   return (response as IncomingMessage).resume().statusCode
@@ -67,7 +79,7 @@ test('every key survives as text', () => {
 
 test('the page is served with a strict policy, unless it or the gateway is turned off', async () => {
   const responses = await Promise.all([0, 1, 2].map((place) => fetch(urlOf(place).slice(0, -1))))
-  expect(responses.map(({ status }) => status)).toEqual([200, 404, 404])
+  expect(responses.map((response) => response.status)).toEqual([200, 404, 404])
   expect(responses[0]!.headers.get('content-security-policy')).toContain("default-src 'none'")
   expect(responses[0]!.headers.has('access-control-allow-origin')).toBe(false)
   expect(await statusAsOtherHost(urlOf(0))).toBe(421)
@@ -81,12 +93,12 @@ test.each([
   { 'sec-fetch-site': 'same-site' },
   { 'content-type': 'text/plain' },
 ])('a request with %j writes nothing', async (headers) => {
-  const { status } = await post(
+  const response = await post(
     `${urlOf(0)}api/put`,
     { key: 'foreign', value: '', modRevision: 0 },
     headers,
   )
-  expect([status, await etcd.get('foreign')]).toEqual([403, null])
+  expect([response.status, await etcd.get('foreign')]).toEqual([403, null])
 })
 
 test('the pages of a prefix have every child once, with its count', async () => {
@@ -253,11 +265,29 @@ test('coracle status knows what the page knows of elections, disks and versions'
     await ask('moveLeader', { id: members.find(({ id }) => id !== leaderId)!.id })
   }
   await etcd.put('settled', '')
-  const args = ['status', '--write-out=json', `--endpoints=${cluster.members[0]!.address}`]
-  const { stdout } = await promisify(execFile)(process.execPath, [builtProgram('main'), ...args])
+  const stdout = await status(cluster.members[0]!, '--write-out=json')
   expect(stdout).toMatch(/has elected a leader \d+ times/)
   expect(stdout).toMatch(/"fsyncMs":[\d.]*[1-9]/)
   expect(stdout).toContain(`"version":"${(await ask('cluster', {})).members[0]?.status?.version}"`)
+})
+
+test('coracle status tells members that it cannot reach from members that are down', async () => {
+  const ports = await freePorts(3)
+  await using hidden = await startCluster({
+    options: (place) => ({ flags: [`--advertise-client-urls=http://127.0.0.1:${ports[place]}`] }),
+  })
+  const leader = await hidden.leader()
+  expect(await status(leader)).toContain('WARNING: The cluster has a quorum, but')
+  await Promise.all(hidden.members.filter((each) => each !== leader).map((each) => each.kill()))
+  expect(await status(leader)).toMatch(/CRITICAL: .* needs 2 of its 3 voting members/)
+})
+
+test('a member is silent since the leader last heard of it, not since somebody first looked', async () => {
+  await cluster.members[2]!.kill()
+  const sentence = /infra3 has not answered for \d+ s. The cluster works/
+  await using local = await startLocalConsole([`--endpoints=${cluster.members[0]!.address}`])
+  await expect.poll(() => status(cluster.members[0]!)).toMatch(sentence)
+  expect((await ask('cluster', {}, local.url)).findings[0]?.text).toMatch(sentence)
 })
 
 test('a member without a quorum says so, and still shows its keys', async () => {

@@ -22,7 +22,10 @@ export interface InspectionService extends Disposable {
   record(rpc: Rpc): Rpc
 }
 
-interface InspectionParts extends Pick<EtcdServicesOptions, 'serverVersion' | 'statistics'> {
+interface InspectionParts extends Pick<
+  EtcdServicesOptions,
+  'serverVersion' | 'statistics' | 'tickMs'
+> {
   readonly calls: LeaderCalls
   readonly registry: Registry
   readonly watchSessions: ReadonlySet<WatchSession>
@@ -37,7 +40,7 @@ export function inspectionService(
   parts: InspectionParts,
 ): InspectionService {
   const { node, environment } = context.options
-  const { calls, registry, watchSessions, serverVersion, statistics } = parts
+  const { calls, registry, watchSessions, serverVersion, statistics, tickMs } = parts
   const activity = statistics ? new Activity(environment, (call) => clientOf(context, call)) : null
   const fsyncs = statistics ? recentFsyncs(registry, environment) : null
   const methods = {
@@ -55,6 +58,7 @@ export function inspectionService(
         term,
         age_ms: Math.round(environment.now() - at),
       })),
+      silences: tickMs === undefined ? [] : silences(context, tickMs),
     })),
     Activity: memberMethod(context, calls, 'coracle.Inspection/Activity', async () => {
       if (activity === null) throw errors.unimplemented('coracle.Inspection', 'Activity')
@@ -98,6 +102,13 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
     throw new errors.EtcdError(answer.code, answer.message)
   }
   return unary(handle, { onLearner: () => true, beforeInitialSync: true })
+}
+
+function silences({ options: { node } }: ServiceContext, tickMs: number): wire.Silence[] {
+  return node.status().peers.map(({ id, silentTicks }) => ({
+    member_id: fromBigInt(memberIdOf(id)),
+    ms: Math.round(silentTicks * tickMs),
+  }))
 }
 
 function laggingWatchers(

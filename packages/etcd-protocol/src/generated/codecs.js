@@ -14528,10 +14528,103 @@ export const coracle = ($root.coracle = (() => {
     return LeaderChange
   })()
 
+  coracle.Silence = (function () {
+    const Silence = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    Silence.prototype.member_id = $util.Long ? $util.Long.fromBits(0, 0, true) : 0
+    Silence.prototype.ms = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
+
+    Silence.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.member_id != null &&
+        $Object.hasOwnProperty.call(message, 'member_id') &&
+        (typeof message.member_id === 'object'
+          ? message.member_id.low || message.member_id.high
+          : message.member_id !== 0)
+      )
+        writer.uint32(8).uint64(message.member_id)
+      if (
+        message.ms != null &&
+        $Object.hasOwnProperty.call(message, 'ms') &&
+        (typeof message.ms === 'object' ? message.ms.low || message.ms.high : message.ms !== 0)
+      )
+        writer.uint32(16).int64(message.ms)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    Silence.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.Silence()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.uint64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.member_id = value
+            else delete message.member_id
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if (
+              typeof (value = reader.int64()) === 'object' ? value.low || value.high : value !== 0
+            )
+              message.ms = value
+            else delete message.ms
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return Silence
+  })()
+
   coracle.ReportResponse = (function () {
     const ReportResponse = function (properties) {
       this.members = []
       this.leader_changes = []
+      this.silences = []
       if (properties)
         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
           if (properties[keys[i]] != null && keys[i] !== '__proto__')
@@ -14543,6 +14636,7 @@ export const coracle = ($root.coracle = (() => {
     ReportResponse.prototype.version = ''
     ReportResponse.prototype.fsync_micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
     ReportResponse.prototype.leader_changes = $util.emptyArray
+    ReportResponse.prototype.silences = $util.emptyArray
 
     ReportResponse.encode = function (message, writer, _depth) {
       if (!writer) writer = $Writer.create()
@@ -14580,6 +14674,13 @@ export const coracle = ($root.coracle = (() => {
           $root.coracle.LeaderChange.encode(
             message.leader_changes[i],
             writer.uint32(42).fork(),
+            _depth + 1,
+          ).ldelim()
+      if (message.silences != null && message.silences.length)
+        for (let i = 0; i < message.silences.length; ++i)
+          $root.coracle.Silence.encode(
+            message.silences[i],
+            writer.uint32(50).fork(),
             _depth + 1,
           ).ldelim()
       if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
@@ -14649,6 +14750,14 @@ export const coracle = ($root.coracle = (() => {
               message.leader_changes = []
             message.leader_changes.push(
               $root.coracle.LeaderChange.decode(reader, reader.size(), $undefined, _depth + 1),
+            )
+            continue
+          }
+          case 6: {
+            if (wireType !== 2) break
+            if (!(message.silences && message.silences.length)) message.silences = []
+            message.silences.push(
+              $root.coracle.Silence.decode(reader, reader.size(), $undefined, _depth + 1),
             )
             continue
           }
@@ -15574,6 +15683,7 @@ export const codecs = {
   'coracle.VersionsResponse': coracle.VersionsResponse,
   'coracle.InspectMemberRequest': coracle.InspectMemberRequest,
   'coracle.LeaderChange': coracle.LeaderChange,
+  'coracle.Silence': coracle.Silence,
   'coracle.ReportResponse': coracle.ReportResponse,
   'coracle.RequestSummary': coracle.RequestSummary,
   'coracle.ActivityInterval': coracle.ActivityInterval,

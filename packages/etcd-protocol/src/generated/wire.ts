@@ -874,6 +874,12 @@ export interface LeaderChange {
   readonly age_ms: Int64
 }
 
+/** For how long the leader has had no reply from a member: at most, since it became the leader. */
+export interface Silence {
+  readonly member_id: Int64
+  readonly ms: Int64
+}
+
 /** The local view of a member, also without a leader. */
 export interface ReportResponse {
   readonly status: StatusResponse | null
@@ -884,6 +890,8 @@ export interface ReportResponse {
   readonly fsync_micros: Int64
   /** Since the member started, the newest first. */
   readonly leader_changes: readonly LeaderChange[]
+  /** Empty unless the member is the leader. */
+  readonly silences: readonly Silence[]
 }
 
 export interface RequestSummary {
@@ -1089,6 +1097,7 @@ export interface Messages {
   readonly 'coracle.VersionsResponse': VersionsResponse
   readonly 'coracle.InspectMemberRequest': InspectMemberRequest
   readonly 'coracle.LeaderChange': LeaderChange
+  readonly 'coracle.Silence': Silence
   readonly 'coracle.ReportResponse': ReportResponse
   readonly 'coracle.RequestSummary': RequestSummary
   readonly 'coracle.ActivityInterval': ActivityInterval

@@ -1,5 +1,5 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { diagnose, leaderOf, type MemberFacts } from '../../health/diagnosis.ts'
+import { diagnose, isFreeze, leaderOf, type MemberFacts } from '../../health/diagnosis.ts'
 import { type ClusterClients, survey } from '../../health/survey.ts'
 import { ConsoleError, nullIfUnsupported } from '../failure.ts'
 import type { Caller, Handlers } from './operation.ts'
@@ -26,11 +26,11 @@ export function clusterOperations(
       const members = withSilences(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
       const facts = { ...surveyed, members }
       return {
-        ...reported,
         id: facts.clusterId,
         leaderId: leaderOf(facts)?.id ?? null,
         members,
-        alarms: facts.alarms,
+        alarms: facts.alarms.map((alarm) => ({ ...alarm, isFreeze: isFreeze(alarm) })),
+        ...(reported && { elections: reported.elections }),
         findings: diagnose(facts),
       }
     },
@@ -57,7 +57,7 @@ export function clusterOperations(
   }
 }
 
-/** Adds to the members of each survey for how long they have not answered. */
+/** Remembers since when each member is silent: etcd does not tell, and a new leader does not know. */
 function silenceTracker() {
   let silentSince = new Map<string, number>()
   let surveyedAt = 0
@@ -66,7 +66,12 @@ function silenceTracker() {
     if (now - surveyedAt > MAX_GAP_MS) silentSince.clear()
     surveyedAt = now
     const silent = members.filter(({ status }) => status === null)
-    silentSince = new Map(silent.map(({ id }) => [id, silentSince.get(id) ?? now]))
+    silentSince = new Map(
+      silent.map(({ id, silentMs = 0 }) => [
+        id,
+        Math.min(silentSince.get(id) ?? now, now - silentMs),
+      ]),
+    )
     return members.map((member) => ({
       ...member,
       silentMs: now - (silentSince.get(member.id) ?? now),

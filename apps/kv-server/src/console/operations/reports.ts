@@ -1,7 +1,6 @@
 /** The members of a Coracle cluster, all asked through one of them. */
-import type { Cluster } from '@coracle/console/api'
-import type { Member, ReportResponse } from '@coracle/etcd-protocol/wire'
-import { alarmsOf, reportOf, type Survey, type SurveyedMember } from '../../health/survey.ts'
+import type { Member } from '@coracle/etcd-protocol/wire'
+import { type Report, reportOf, type Survey, surveyOf } from '../../health/survey.ts'
 import { hexId } from '../../text/ids.ts'
 import { failureOf } from '../failure.ts'
 import type { Caller } from './operation.ts'
@@ -10,38 +9,39 @@ import type { Caller } from './operation.ts'
 export const MEMBER_TIMEOUT_MS = 2_000
 
 /** Rejects with UNIMPLEMENTED for etcd. */
-export async function reportedSurvey({
-  etcd,
-  options,
-}: Caller): Promise<Omit<Survey, 'elections'> & Pick<Cluster, 'elections'>> {
+export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey> {
   const own = await etcd.raw.call('coracle.Inspection/Report', {}, options)
-  const ask = async ({ ID, name, isLearner, clientURLs }: Member): Promise<SurveyedMember> => {
-    const status = await etcd.raw
+  const ask = ({ ID }: Member): Promise<Report | null> =>
+    etcd.raw
       .call(
         'coracle.Inspection/Report',
         { member_id: ID },
         { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
       )
-      .then(
-        (response) => reportOf(response).status,
-        (error: unknown) =>
-          failureOf(error).reason === 'unsupported' ? ofEarlierRelease(own) : null,
+      .then(reportOf, (error: unknown) =>
+        failureOf(error).reason === 'unsupported' ? ofEarlierRelease(ID, reportOf(own)) : null,
       )
-    return { id: hexId(ID), name, isLearner, clientUrls: clientURLs, status }
-  }
-  const members = await Promise.all(own.members.map(ask))
+  const reports = await Promise.all(own.members.map(ask))
+  const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
+    id: hexId(ID),
+    name,
+    isLearner,
+    clientUrls: clientURLs,
+    status: reports[at]?.status ?? null,
+  }))
   return {
     clusterId: hexId(own.status?.header?.cluster_id),
-    members,
-    alarms: alarmsOf(members),
-    elections: reportOf(own).elections,
+    ...surveyOf(
+      members,
+      reports.filter((report) => report !== null),
+    ),
   }
 }
 
 /** During a rolling upgrade. All that is known of such a member is that it answers. */
-function ofEarlierRelease(own: ReportResponse): SurveyedMember['status'] {
-  const { leaderId, term, revision } = reportOf(own).status
-  return {
+function ofEarlierRelease(id: Member['ID'], own: Report): Report {
+  const { leaderId, term, revision } = own.status
+  const status = {
     leaderId,
     term,
     revision,
@@ -52,4 +52,5 @@ function ofEarlierRelease(own: ReportResponse): SurveyedMember['status'] {
     quotaBytes: 0,
     errors: [],
   }
+  return { id: hexId(id), status, elections: [], silences: [] }
 }
