@@ -3,11 +3,10 @@ import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Page } from 'playwright-core'
 import { concurrently, startCluster, type TestCluster, type TestMember } from '../members.ts'
 import { launchChromium } from '@coracle/tooling-browser'
+import { profileOf, shareOfStatistics } from './profile.ts'
 
 const VALUE = Buffer.alloc(100)
-const PAIRS = 7
-const WARM_UP_MS = 2_500
-const MEASURED_MS = 3_500
+const PROFILED_REQUESTS = 300_000
 const PARTS = new Map([
   ['statistics', measureStatistics],
   ['start', measureStart],
@@ -20,21 +19,24 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys(
   await measure()
 }
 
-/** Each sample has new processes, since two of them differ by chance in how their code is compiled. */
+/**
+ * From a profile: two processes differ by chance more than the statistics cost, so one with and one without
+ * them cannot tell.
+ */
 async function measureStatistics(): Promise<void> {
-  const costs = []
-  for (let pair = 0; pair < PAIRS; pair++) {
-    const inTurn = <Each>(both: Each[]): Each[] => (pair % 2 === 0 ? both : both.toReversed())
-    const settings = inTurn([true, false])
-    await using first = await startMember(settings[0]!)
-    await using second = await startMember(settings[1]!)
-    const [on, off] = inTurn(await microsPerPut([...first.members, ...second.members]))
-    console.log(`CPU of a put, µs: ${on!.toFixed(1)} with statistics, ${off!.toFixed(1)} without`)
-    costs.push(100 * (on! / off! - 1))
+  const requests = {
+    puts: (etcd: EtcdClient, key: string) => etcd.put(key, VALUE),
+    transactions: (etcd: EtcdClient, key: string) =>
+      etcd.txn({ compare: [{ key, is: '>', version: -1 }], success: [{ put: key, value: VALUE }] }),
   }
-  const mean = costs.reduce((a, b) => a + b) / PAIRS
-  const error = Math.hypot(...costs.map((cost) => cost - mean)) / Math.sqrt(PAIRS * (PAIRS - 1))
-  console.log(`cost of statistics, %: ${mean.toFixed(1)}, standard error ${error.toFixed(1)}`)
+  for (const [name, send] of Object.entries(requests)) {
+    const profile = await profileOf((etcd) =>
+      concurrently(PROFILED_REQUESTS, 500, (i) => send(etcd, `/app/${i % 50}/${i % 500}`)),
+    )
+    console.log(
+      `statistics, % of the main thread's work on ${name}: ${(100 * shareOfStatistics(profile)).toFixed(2)}`,
+    )
+  }
 }
 
 function startMember(hasConsole: boolean): Promise<TestCluster> {
@@ -49,28 +51,6 @@ async function measureStart(): Promise<void> {
   }
   report('CPU of a start with the console, ms', starts[0]!)
   report('and without, ms', starts[1]!)
-}
-
-/** The members get the same bursts in turn, so that they meet the same disturbances. */
-async function microsPerPut(members: readonly TestMember[]): Promise<number[]> {
-  const burst = 500
-  const clients = members.map(({ address }) => etcdClient({ endpoints: address }))
-  const putFor = async (ms: number): Promise<number> => {
-    let puts = 0
-    for (const end = performance.now() + ms; performance.now() < end; puts += burst)
-      for (const etcd of clients)
-        await concurrently(burst, burst, (i) => etcd.put(`/app/${i % 50}/${i}`, VALUE))
-    return puts
-  }
-  try {
-    await putFor(WARM_UP_MS)
-    const before = await Promise.all(members.map(cpuSecondsOf))
-    const puts = await putFor(MEASURED_MS)
-    const after = await Promise.all(members.map(cpuSecondsOf))
-    return after.map((seconds, at) => (1e6 * (seconds - before[at]!)) / puts)
-  } finally {
-    await Promise.all(clients.map((etcd) => etcd.close()))
-  }
 }
 
 async function cpuSecondsOf({ address }: TestMember): Promise<number> {
