@@ -1,10 +1,12 @@
 /** Leases, and the locks and elections that are made of them. */
+import { setImmediate } from 'node:timers/promises'
 import type { Id, Lease, Lock } from '@coracle/console/api'
 import type { LeaseInfo } from '@coracle/etcd-client'
 import { keyOfText, textOfKey } from '../key-text.ts'
 import type { Caller, Handlers } from './operation.ts'
 
 const PAGE = 50
+const AT_A_TIME = 16
 const KEYS_IN_LIST = 3
 const KEYS_OF_LEASE = 1_000
 const SEARCHED_LEASES = 2_000
@@ -16,23 +18,25 @@ export const LEASE_OPERATIONS: Handlers<'leases' | 'lease' | 'locks'> = {
   async leases({ offset }, caller) {
     const ids = await leaseIds(caller)
     const next = offset + PAGE
-    const leases = await leasesOf(ids.slice(offset, next), caller)
     return {
       total: ids.length,
-      leases: leases.map((lease) => describe(lease, KEYS_IN_LIST)),
+      leases: await readLeases(
+        ids.subarray(offset, next),
+        (lease) => describe(lease, KEYS_IN_LIST),
+        caller,
+      ),
       next: next < ids.length ? next : null,
     }
   },
   async lease({ id }, caller) {
-    const [lease] = await leasesOf([BigInt.asIntN(64, BigInt(`0x${id}`))], caller)
-    return lease ? describe(lease, KEYS_OF_LEASE) : null
+    const ids = BigInt64Array.of(BigInt(`0x${id}`))
+    const [lease] = await readLeases(ids, (each) => describe(each, KEYS_OF_LEASE), caller)
+    return lease ?? null
   },
   async locks(_request, caller) {
     const ids = await leaseIds(caller)
-    const names = new Set<string>()
-    for (let at = 0; at < Math.min(ids.length, SEARCHED_LEASES); at += PAGE)
-      for (const lease of await leasesOf(ids.slice(at, at + PAGE), caller))
-        for (const name of lockNamesOf(lease)) names.add(name)
+    const found = await readLeases(ids.subarray(0, SEARCHED_LEASES), lockNamesOf, caller)
+    const names = new Set(found.flat())
     const locks = await Promise.all(
       [...names]
         .sort()
@@ -50,13 +54,30 @@ export function textOfLease(id: bigint): Id {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0')
 }
 
-async function leaseIds({ etcd, options }: Caller): Promise<readonly bigint[]> {
-  return (await etcd.leases.list(options)).toSorted((a, b) => (a < b ? -1 : 1))
+async function leaseIds({ etcd, options }: Caller): Promise<BigInt64Array> {
+  return BigInt64Array.from(await etcd.leases.list(options)).sort()
 }
 
-async function leasesOf(ids: readonly bigint[], { etcd, options }: Caller): Promise<LeaseInfo[]> {
-  const leases = await Promise.all(ids.map((id) => etcd.leases.get(id, { ...options, keys: true })))
-  return leases.filter((lease) => lease !== null)
+/**
+ * What `read` makes of each lease that still exists. A lease comes with all of its keys, and Kubernetes attaches
+ * a thousand to each: so few are asked at a time, and the member does its other work in between.
+ */
+async function readLeases<Result>(
+  ids: BigInt64Array,
+  read: (lease: LeaseInfo) => Result,
+  { etcd, options }: Caller,
+): Promise<Result[]> {
+  const results: Result[] = []
+  for (let at = 0; at < ids.length; at += AT_A_TIME) {
+    const leases = await Promise.all(
+      [...ids.subarray(at, at + AT_A_TIME)].map((id) =>
+        etcd.leases.get(id, { ...options, keys: true }),
+      ),
+    )
+    for (const lease of leases) if (lease !== null) results.push(read(lease))
+    await setImmediate()
+  }
+  return results
 }
 
 function describe({ id, ttl, remainingTtl, keys }: LeaseInfo, maxKeys: number): Lease {
@@ -65,20 +86,28 @@ function describe({ id, ttl, remainingTtl, keys }: LeaseInfo, maxKeys: number): 
     grantedSeconds: ttl,
     ttlSeconds: remainingTtl,
     count: keys.length,
-    keys: keys
-      .toSorted((a, b) => Buffer.compare(a, b))
-      .slice(0, maxKeys)
-      .map(textOfKey),
+    keys: firstOf(keys, maxKeys).map(textOfKey),
   }
+}
+
+/** The first `count` in key order, without sorting the others. */
+function firstOf(keys: readonly Uint8Array[], count: number): Uint8Array[] {
+  const first: Uint8Array[] = []
+  const trim = (): Uint8Array | undefined =>
+    first.sort((a, b) => Buffer.compare(a, b)).splice(count)[0]
+  let bound: Uint8Array | undefined
+  for (const key of keys)
+    if ((!bound || Buffer.compare(key, bound) < 0) && first.push(key) === 2 * count) bound = trim()
+  trim()
+  return first
 }
 
 /** In etcd's recipe, each contender has a key `NAME/LEASE` that is attached to that lease. */
 function lockNamesOf({ id, keys }: LeaseInfo): string[] {
-  const suffix = `/${id.toString(16)}`
+  const suffix = Buffer.from(`/${id.toString(16)}`)
   return keys
-    .map(textOfKey)
-    .filter((key) => key.endsWith(suffix))
-    .map((key) => key.slice(0, -suffix.length))
+    .filter((key) => suffix.every((byte, at) => key[key.length - suffix.length + at] === byte))
+    .map((key) => textOfKey(key.subarray(0, -suffix.length)))
 }
 
 async function lockOf(name: string, { etcd, options }: Caller): Promise<Lock> {
