@@ -48,6 +48,8 @@ export interface Operations {
   /** etcd has no sizes: it is `unsupported` unless all values may be read. */
   usage(request: { prefix: Key; mayReadValues: boolean }): Usage
   activity(request: object): Activity
+  /** What is written below each child of a prefix, as far as the statistics tell prefixes apart. */
+  writers(request: { prefix: Key }): readonly Load[]
 }
 
 export type Operation = keyof Operations
@@ -66,11 +68,11 @@ export interface Failure {
   readonly message: string
 }
 
-/** A line of the response of `api/changes`, which takes a prefix and stays open. */
+/** A line of the response of `api/changes`, which stays open. */
 export interface ChangeBatch {
-  /** All changes since the previous line. */
-  readonly count: number
-  /** The last few of them, the newest first. */
+  /** The keys that have changed since the previous line; null if they are too many. */
+  readonly keys: readonly Key[] | null
+  /** The last few changes below `listed`, the newest first. */
   readonly changes: readonly Change[]
 }
 
@@ -91,6 +93,8 @@ export interface KeyRange {
 export interface ChangesRequest {
   readonly prefix: Key
   readonly range?: KeyRange
+  /** The prefix whose changes the page lists. Busier ones beside it do not crowd them out. */
+  readonly listed: Key
 }
 
 export interface Cluster {

@@ -1,12 +1,13 @@
 /** Follows the changes below a prefix. The server sends a few batches a second, however many there are. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { Change, ChangeBatch, ChangesRequest, Key, KeyRange } from '../api.ts'
-import { reportChanges } from './query.ts'
-import { post, RequestError } from './request.ts'
+import type { Change, ChangeBatch, ChangesRequest } from '../api.ts'
+import { reportChanges } from './keep-current.ts'
+import { RequestError } from './request-error.ts'
+import { post } from './request.ts'
 import { login } from './session.ts'
 
-const MAX_CHANGES = 500
+const MAX_CHANGES = 15
 const RETRY_MS = 2_000
 
 /** The newest first. */
@@ -18,24 +19,24 @@ export const isPaused = signal(false)
 const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
 
-export function useChanges(prefix: Key, range: KeyRange): void {
+export function useChanges(request: ChangesRequest): void {
+  const id = JSON.stringify(request)
   const isWanted = !isPaused.value && !isHidden.value
-  useEffect(() => () => (recentChanges.value = []), [prefix, range.from, range.to, login.value])
+  useEffect(() => () => (recentChanges.value = []), [id, login.value])
+  // Not with every new watch, which would make the badge flicker.
+  useEffect(() => () => (isLive.value = false), [isWanted])
   useEffect(() => {
     const stop = new AbortController()
     const connect = (): void => {
-      follow({ prefix, range }, stop.signal).catch((error: unknown) => {
+      follow(request, stop.signal).catch((error: unknown) => {
         if (stop.signal.aborted) return
         isLive.value = false
         if (RequestError.of(error).isTemporary) setTimeout(connect, RETRY_MS)
       })
     }
     if (isWanted) connect()
-    return () => {
-      stop.abort()
-      isLive.value = false
-    }
-  }, [prefix, range.from, range.to, isWanted, login.value])
+    return () => stop.abort()
+  }, [id, isWanted, login.value])
 }
 
 async function follow(request: ChangesRequest, abort: AbortSignal): Promise<never> {
@@ -50,9 +51,9 @@ async function follow(request: ChangesRequest, abort: AbortSignal): Promise<neve
     const lines = (rest + text).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) {
-      const { count, changes } = JSON.parse(line) as ChangeBatch
+      const { keys, changes } = JSON.parse(line) as ChangeBatch
       recentChanges.value = [...changes, ...recentChanges.peek()].slice(0, MAX_CHANGES)
-      reportChanges(count > changes.length ? null : changes.map(({ key }) => key))
+      reportChanges(keys)
     }
   }
 }

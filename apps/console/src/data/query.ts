@@ -1,41 +1,9 @@
 /** Reads from the server, and keeps the result current. */
 import { useEffect, useState } from 'preact/hooks'
-import type { Key, Operation, RequestOf, ResponseOf } from '../api.ts'
-import { request, RequestError } from './request.ts'
+import type { Operation, RequestOf, ResponseOf } from '../api.ts'
+import { keepCurrent, type Query, type QueryOptions } from './keep-current.ts'
+import { request } from './request.ts'
 import { login } from './session.ts'
-
-/** Loading while it has neither. After a temporary error, `data` is the last result. */
-export interface Query<Data> {
-  readonly data?: Data | undefined
-  readonly error?: RequestError
-}
-
-interface QueryOptions {
-  /** Reads again after this time. */
-  readonly everyMs?: number
-  /** Reads again when a key with this prefix changes. */
-  readonly below?: Key
-  /** Then the server counts as disconnected. Default: no limit. */
-  readonly timeoutMs?: number
-}
-
-const TICK_MS = 250
-const RETRY_MS = 2_000
-const MIN_PAUSE_MS = 750
-/** A query pauses for this multiple of its duration, so that an open page never keeps a server busy. */
-const PAUSE_FACTOR = 5
-
-const running = new Set<{ changed(keys: readonly Key[] | null): void; refresh(): void }>()
-
-/** Reports keys that others have changed; null if it is not known which. */
-export function reportChanges(keys: readonly Key[] | null): void {
-  for (const query of running) query.changed(keys)
-}
-
-/** Reads at once all that is kept current, after a write of this page. */
-export function refreshAll(): void {
-  for (const query of running) query.refresh()
-}
 
 export function useQuery<Name extends Operation>(
   name: Name,
@@ -54,59 +22,4 @@ export function useQuery<Name extends Operation>(
     [id, login.value],
   )
   return state.id === id ? state : {}
-}
-
-/** Has one request in flight at most, and none while the tab is hidden. Returns the function to stop. */
-function keepCurrent<Data>(
-  read: (signal: AbortSignal) => Promise<Data>,
-  { everyMs = Infinity, below, timeoutMs }: QueryOptions,
-  show: (query: Query<Data>) => void,
-): () => void {
-  let current: AbortController | null = null
-  let data: Data | undefined
-  let isStale = false
-  let dueAt = 0
-  let pausedUntil = 0
-
-  const start = (): void => {
-    current?.abort()
-    current = new AbortController()
-    isStale = false
-    const { signal } = current
-    const startedAt = performance.now()
-    const finish = (result: Query<Data>): void => {
-      if (signal.aborted) return
-      const now = performance.now()
-      current = null
-      data = result.data
-      dueAt = now + (result.error?.isTemporary ? RETRY_MS : everyMs)
-      pausedUntil = now + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (now - startedAt))
-      show(result)
-    }
-    read(timeoutMs ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : signal).then(
-      (result) => finish({ data: result }),
-      (reason: unknown) => {
-        const error = RequestError.of(reason)
-        finish({ error, data: error.reason === 'denied' ? undefined : data })
-      },
-    )
-  }
-  const timer = setInterval(() => {
-    const now = performance.now()
-    if (current === null && !document.hidden && (now >= dueAt || (isStale && now >= pausedUntil)))
-      start()
-  }, TICK_MS)
-  const query = {
-    refresh: start,
-    changed(keys: readonly Key[] | null) {
-      isStale ||= below !== undefined && (keys?.some((key) => key.startsWith(below)) ?? true)
-    },
-  }
-  if (below !== undefined || everyMs < Infinity) running.add(query)
-  start()
-  return () => {
-    running.delete(query)
-    clearInterval(timer)
-    current?.abort()
-  }
 }

@@ -1,30 +1,10 @@
 import { signal } from '@preact/signals'
 import type { Failure, Operation, RequestOf, ResponseOf } from '../api.ts'
+import { RequestError } from './request-error.ts'
 import { login, mustSignIn } from './session.ts'
 
 /** Whether the last request reached the server. */
 export const isConnected = signal(true)
-
-export class RequestError extends Error {
-  readonly reason: Failure['reason'] | 'disconnected'
-
-  constructor(reason: RequestError['reason'], message: string) {
-    super(message)
-    this.reason = reason
-  }
-
-  /** Anything but an answer of the server is a broken connection. */
-  static of(error: unknown): RequestError {
-    return error instanceof RequestError
-      ? error
-      : new RequestError('disconnected', 'The server does not answer.')
-  }
-
-  /** Asking again may help; a write may have been applied. */
-  get isTemporary(): boolean {
-    return this.reason === 'disconnected' || this.reason === 'unavailable'
-  }
-}
 
 export async function request<Name extends Operation>(
   name: Name,
@@ -47,9 +27,24 @@ export async function post(name: string, body: object, abort?: AbortSignal): Pro
     if ((error as Error).name !== 'AbortError') isConnected.value = false
     throw error
   })
-  isConnected.value = true
-  if (response.ok) return response
-  const { reason, message } = (await response.json()) as Failure
-  if (reason === 'unauthenticated' && token === login.peek()?.token) mustSignIn.value = true
-  throw new RequestError(reason, message)
+  const error = response.ok ? null : await errorOf(response)
+  isConnected.value = error?.reason !== 'disconnected'
+  if (error === null) return response
+  if (error.reason === 'unauthenticated' && token === login.peek()?.token) mustSignIn.value = true
+  throw error
+}
+
+/** A response that is no `Failure` comes from a proxy, or from a `coracle console` with another address. */
+async function errorOf(response: Response): Promise<RequestError> {
+  const { status, headers } = response
+  const text = await response.text()
+  const failure =
+    headers.get('content-type') === 'application/json' && (JSON.parse(text) as Partial<Failure>)
+  if (failure && failure.reason) return new RequestError(failure.reason, failure.message ?? '')
+  return status >= 500
+    ? new RequestError('disconnected', `The server does not answer (HTTP ${status}).`)
+    : new RequestError(
+        'invalid',
+        `The request was refused before it reached the cluster (HTTP ${status}).`,
+      )
 }

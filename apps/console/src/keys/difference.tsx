@@ -3,7 +3,8 @@ import { useMemo } from 'preact/hooks'
 import type { Base64 } from '../api.ts'
 import { Notice } from '../parts/layout.tsx'
 import { fromBase64 } from './encodings.ts'
-import { formatted, Value } from './value.tsx'
+import { formatted } from './formats.ts'
+import { Value } from './value.tsx'
 
 /** The time of a comparison grows with the square of the changed lines. */
 const MAX_CHANGED_LINES = 1_000
@@ -23,7 +24,9 @@ export function Difference({ before, after }: { before: Base64; after: Base64 })
     )
   if (hunks.length === 0)
     return (
-      <Notice>{before === after ? 'The value is the same.' : 'Only white space differs.'}</Notice>
+      <Notice>
+        {before === after ? 'The value is the same.' : 'Only white space or the encoding differs.'}
+      </Notice>
     )
   return (
     <pre class="listing difference" tabIndex={0} role="region" aria-label="Differences">

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { Key, Pair } from '../api.ts'
-import { request, RequestError } from '../data/request.ts'
+import { RequestError } from '../data/request-error.ts'
+import { request } from '../data/request.ts'
 import { keysHref } from '../data/route.ts'
 import { Dialog } from '../parts/dialog.tsx'
 import { Choice, Notice } from '../parts/layout.tsx'

@@ -1,9 +1,11 @@
 /** The versions of a key, and what each of them changed. */
+import { signal } from '@preact/signals'
 import { useState } from 'preact/hooks'
 import type { History, Key, Pair, Version } from '../api.ts'
 import { useQuery } from '../data/query.ts'
 import { keysHref, route } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
+import { Choice } from '../parts/layout.tsx'
 import { Empty, Loaded } from '../parts/states.tsx'
 import { PutBackDialog } from './dialogs.tsx'
 import { Difference } from './difference.tsx'
@@ -13,6 +15,9 @@ interface Props {
   name: Key
   current: Pair | null
 }
+
+/** It stays from one version to the next. */
+const shown = signal<'Changes' | 'Value'>('Changes')
 
 export function KeyHistory({ name, current }: Props) {
   const [upTo, setUpTo] = useState(0)
@@ -110,19 +115,31 @@ function Change({
               <h3>
                 Revision {pair.modRevision}{' '}
                 <span class="muted">
-                  {previous?.readAt && `compared with ${previous.revision}`}
+                  {previous?.readAt &&
+                    shown.value === 'Changes' &&
+                    `compared with ${previous.revision}`}
                 </span>
               </h3>
-              {pair.modRevision !== current?.modRevision && (
-                <WriteButton
-                  kind="small"
-                  dialog={<PutBackDialog name={name} version={pair} current={current} />}
-                >
-                  Put back
-                </WriteButton>
-              )}
+              <div class="row">
+                {previous?.readAt && (
+                  <Choice
+                    label="Show"
+                    options={['Changes', 'Value']}
+                    value={shown.value}
+                    onChange={(choice) => (shown.value = choice)}
+                  />
+                )}
+                {pair.modRevision !== current?.modRevision && (
+                  <WriteButton
+                    kind="small"
+                    dialog={<PutBackDialog name={name} version={pair} current={current} />}
+                  >
+                    Put back
+                  </WriteButton>
+                )}
+              </div>
             </div>
-            {previous?.readAt ? (
+            {previous?.readAt && shown.value === 'Changes' ? (
               <Since name={name} revision={previous.readAt} pair={pair} />
             ) : (
               <Value value={pair.value} />

@@ -14,7 +14,7 @@ const TYPING_PAUSE_MS = 150
 
 export function KeysView() {
   const { search = '', key, prefix = key?.replace(/[^/]*$/, '') ?? search } = route.value
-  useChanges(search, shownRange())
+  useChanges({ prefix: search, range: shownRange(), listed: prefix })
   return (
     <>
       <Heading title="Keys" about="Values, their history, and changes as they happen">

@@ -9,7 +9,6 @@ import { Card, Path, Table } from '../parts/layout.tsx'
 import { Empty, Loaded } from '../parts/states.tsx'
 import { DeletePrefixDialog, RestoreDialog } from './dialogs.tsx'
 
-const SHOWN_CHANGES = 15
 const TONES = { created: 'ok', updated: 'accent', deleted: 'critical' }
 
 export function PrefixPane({ prefix }: { prefix: Key }) {
@@ -38,15 +37,13 @@ export function PrefixPane({ prefix }: { prefix: Key }) {
           Deleted keys
         </a>
       </nav>
-      {showsDeleted ? <Deletions prefix={prefix} /> : <Changes prefix={prefix} />}
+      {showsDeleted ? <Deletions prefix={prefix} /> : <Changes />}
     </Card>
   )
 }
 
-function Changes({ prefix }: { prefix: Key }) {
+function Changes() {
   const changes = recentChanges.value
-    .filter(({ key }) => key.startsWith(prefix))
-    .slice(0, SHOWN_CHANGES)
   if (changes.length === 0)
     return (
       <Empty icon="activity" title={isLive.value ? 'Waiting for changes' : 'Not watching'}>
@@ -87,14 +84,30 @@ function Deletions({ prefix }: { prefix: Key }) {
             They are listed here until the history is compacted.
           </Empty>
         ) : (
-          <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
-            {deletions.map((deletion) => (
-              <DeletionRow key={deletion.revision} {...deletion} />
-            ))}
-          </Table>
+          <>
+            {deletions.length > 1 && <PutBackAll prefix={prefix} deletions={deletions} />}
+            <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
+              {deletions.map((deletion) => (
+                <DeletionRow key={deletion.revision} {...deletion} />
+              ))}
+            </Table>
+          </>
         )
       }
     </Loaded>
+  )
+}
+
+/** For keys that were deleted one by one, as Kubernetes and most scripts do. */
+function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
+  const oldest = Math.min(...deletions.map(({ revision }) => revision))
+  return (
+    <div class="row spread padded">
+      <p class="muted">The last {deletions.length} deletions</p>
+      <WriteButton kind="small" dialog={<RestoreDialog prefix={prefix} revision={oldest - 1} />}>
+        Put back all
+      </WriteButton>
+    </div>
   )
 }
 

@@ -2,9 +2,8 @@ import { useMemo, useState } from 'preact/hooks'
 import type { Base64 } from '../api.ts'
 import { bytes as formatBytes } from '../data/format.ts'
 import { Choice } from '../parts/layout.tsx'
-import { fromBase64, hexDump, indented, isJson, textOf } from './encodings.ts'
-
-type Format = 'JSON' | 'Text' | 'Hex'
+import { fromBase64 } from './encodings.ts'
+import { type Format, formatsOf, formatted, tokensOf } from './formats.ts'
 
 /** More takes a browser noticeably long to lay out, so it is shown on request. */
 const SHOWN_CHARACTERS = 50_000
@@ -17,6 +16,10 @@ export function Value({ value }: { value: Base64 }) {
   const format = formats.find((each) => each === chosen) ?? formats[0]
   const text = useMemo(() => formatted(bytes, format), [bytes, format])
   const start = text.slice(0, SHOWN_CHARACTERS)
+  const shown = useMemo(
+    () => (format === 'JSON' || format === 'Protobuf' ? highlighted(start) : start),
+    [text, format],
+  )
   return (
     <>
       <div class="row spread">
@@ -30,7 +33,7 @@ export function Value({ value }: { value: Base64 }) {
         aria-label="Value"
       >
         {text === '' && <em class="muted">The value is empty.</em>}
-        {format === 'JSON' ? highlighted(start) : start}
+        {shown}
         {showsAll && text.slice(start.length)}
       </pre>
       {start !== text && !showsAll && (
@@ -42,22 +45,9 @@ export function Value({ value }: { value: Base64 }) {
   )
 }
 
-/** The best first. */
-function formatsOf(bytes: Uint8Array): [Format, ...Format[]] {
-  const text = textOf(bytes)
-  if (text === null) return ['Hex', 'Text']
-  return isJson(text) ? ['JSON', 'Text', 'Hex'] : ['Text', 'Hex']
-}
-
-export function formatted(bytes: Uint8Array, format = formatsOf(bytes)[0]): string {
-  if (format === 'Hex') return hexDump(bytes)
-  const text = new TextDecoder().decode(bytes)
-  return format === 'JSON' ? indented(text) : text
-}
-
-function highlighted(json: string) {
-  return json.split(/("[^"\\]*(?:\\.[^"\\]*)*":?|[\w.+-]+)/).map((token, at) => {
-    if (at % 2 === 0 || token.endsWith(':')) return token
+function highlighted(text: string) {
+  return tokensOf(text).map((token, at) => {
+    if (at % 2 === 0 || /[:{]$/.test(token)) return token
     return <span class={token.startsWith('"') ? 'string' : 'literal'}>{token}</span>
   })
 }

@@ -44,13 +44,13 @@ function Queue({ name, count, queue }: Lock) {
       title={<span class="key">{name}</span>}
       aside={count > 1 ? `${number(count - 1)} waiting` : 'nobody waiting'}
     >
-      <Table texts={['Place and value']} numbers={['Lease', 'Queued at revision']}>
+      <Table texts={['Place, and value or key']} numbers={['Lease', 'Queued at revision']}>
         {queue.map(({ key, lease, revision, value }, at) => (
           <tr key={key}>
             <td class="grows">
               {at === 0 ? <span class="badge ok">Holder</span> : <span class="badge">#{at}</span>}{' '}
               <a class="key" href={hrefOf('keys', { key })}>
-                {value || '(empty)'}
+                {value || key}
               </a>
             </td>
             <td class="number">

@@ -2,8 +2,8 @@
 import type { ComponentChildren } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { signal } from '@preact/signals'
-import { refreshAll } from '../data/query.ts'
-import { RequestError } from '../data/request.ts'
+import { refreshAll } from '../data/keep-current.ts'
+import { RequestError } from '../data/request-error.ts'
 import { isEditing } from '../data/session.ts'
 import { Notice, type Parent } from './layout.tsx'
 

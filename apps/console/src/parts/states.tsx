@@ -2,7 +2,8 @@
 import type { ComponentChildren } from 'preact'
 import type { Grant, Key } from '../api.ts'
 import { keyRange } from '../data/format.ts'
-import { type Query, useQuery } from '../data/query.ts'
+import type { Query } from '../data/keep-current.ts'
+import { useQuery } from '../data/query.ts'
 import { hrefOf } from '../data/route.ts'
 import { login } from '../data/session.ts'
 import { Icon, type IconName } from './icon.tsx'
@@ -36,7 +37,7 @@ export function Loaded<Data>({
   if (data !== undefined)
     return (
       <>
-        {error?.reason === 'unavailable' && (
+        {error && error.reason !== 'disconnected' && error.reason !== 'unauthenticated' && (
           <p class="stale">This may be out of date: {error.message}</p>
         )}
         {children(data)}

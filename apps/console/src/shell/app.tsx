@@ -2,7 +2,8 @@
 import { useEffect } from 'preact/hooks'
 import type { Cluster } from '../api.ts'
 import { ClusterView } from '../cluster/cluster-view.tsx'
-import { type Query, useQuery } from '../data/query.ts'
+import type { Query } from '../data/keep-current.ts'
+import { useQuery } from '../data/query.ts'
 import { isConnected } from '../data/request.ts'
 import { hrefOf, route, type View, VIEWS } from '../data/route.ts'
 import { isEditing, login, mustSignIn, signOut } from '../data/session.ts'
@@ -29,7 +30,7 @@ const PAGES = {
 const HEALTH = { ok: 'Healthy', warning: 'Degraded', critical: 'Critical' }
 
 export function App() {
-  const cluster = useQuery('cluster', {}, { everyMs: 1_500, timeoutMs: 15_000 })
+  const cluster = useQuery('cluster', {}, { everyMs: 1_500, isCheap: true, timeoutMs: 15_000 })
   const { view, key, prefix } = route.value
   const { title, Page } = PAGES[view]
   useEffect(() => {

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Size, Usage } from '../api.ts'
+import type { Key, Load, Size, Usage } from '../api.ts'
 import { bytes, counted, number } from '../data/format.ts'
 import { useQuery } from '../data/query.ts'
 import { hrefOf, route } from '../data/route.ts'
@@ -87,6 +87,8 @@ function Totals({ total, hasHistory }: Usage) {
 function Breakdown({ usage, measure }: { usage: Usage; measure: Measure }) {
   const tiles = tilesOf(usage, measure)
   const total = amountOf(usage.total, measure) || 1
+  // An extra, which etcd and users without the role root go without.
+  const { data: writers = [] } = useQuery('writers', { prefix: usage.prefix })
   return (
     <>
       <div class="stack padded">
@@ -108,10 +110,15 @@ function Breakdown({ usage, measure }: { usage: Usage; measure: Measure }) {
         {tiles.map((tile) => (
           <tr>
             <td class="grows">
-              <i class="swatch" style={{ '--color': tile.color }} />
-              <a class="key" href={tile.href}>
-                {tile.label}
-              </a>
+              <div class="row spread">
+                <span>
+                  <i class="swatch" style={{ '--color': tile.color }} />
+                  <a class="key" href={tile.href}>
+                    {tile.label}
+                  </a>
+                </span>
+                <Writer load={writers.find(({ prefix }) => prefix === tile.key)} />
+              </div>
             </td>
             <td class="number">{((100 * tile.amount) / total).toFixed(1)} %</td>
             <td class="number">{bytes(tile.liveBytes)}</td>
@@ -124,9 +131,22 @@ function Breakdown({ usage, measure }: { usage: Usage; measure: Measure }) {
   )
 }
 
-function tilesOf({ prefix, children, rest }: Usage, measure: Measure): (Tile & Size)[] {
+function Writer({ load }: { load: Load | undefined }) {
+  if (load === undefined) return null
+  return (
+    <span class="muted writer" title="In the last 5 minutes">
+      {bytes(load.writtenBytes)}/s written, mostly by {load.client || 'other clients'}
+    </span>
+  )
+}
+
+function tilesOf(
+  { prefix, children, rest }: Usage,
+  measure: Measure,
+): (Tile & Size & { key: Key | null })[] {
   const named = children.map(({ key, isPrefix, ...size }, at) => ({
     ...size,
+    key: key as Key | null,
     label: key.slice(prefix.lastIndexOf('/') + 1) || key,
     href: isPrefix ? hrefOf('usage', { prefix: key }) : hrefOf('keys', { key }),
     color: `var(--series-${isPrefix ? 1 + (at % SERIES_COLORS) : 1})`,
@@ -135,6 +155,7 @@ function tilesOf({ prefix, children, rest }: Usage, measure: Measure): (Tile & S
   if (rest)
     named.push({
       ...rest,
+      key: null,
       label: 'all smaller ones',
       href: hrefOf('keys', { search: prefix }),
       color: 'var(--muted)',

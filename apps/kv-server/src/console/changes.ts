@@ -1,5 +1,5 @@
 /** Streams the changes below a prefix to the page, in a few small batches a second however many there are. */
-import type { Change, ChangeBatch, ChangesRequest } from '@coracle/console/api'
+import type { Change, ChangeBatch, ChangesRequest, Key } from '@coracle/console/api'
 import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
@@ -14,7 +14,7 @@ const BATCH_CHANGES = 50
 
 /** Ends with the watch. It is not resumed, so that a member that shuts down need not wait for it. */
 export async function streamChanges(
-  { prefix, range }: ChangesRequest,
+  { prefix, range, listed }: ChangesRequest,
   { etcd, options }: Caller,
   response: Response,
 ): Promise<void> {
@@ -25,31 +25,50 @@ export async function streamChanges(
   const created = await watch.next()
   if (created?.canceled)
     throw new ClientError({ code: Code.UNKNOWN, message: created.cancel_reason })
-  let count = 0
-  let last: readonly Event[] = []
+  const batches = new Batches(keyOfText(listed))
   const flush = (): void => {
-    const batch: ChangeBatch = { count, changes: last.map(changeOf).reverse() }
-    response.write(`${JSON.stringify(batch)}\n`)
-    count = 0
-    last = []
+    response.write(`${JSON.stringify(batches.take())}\n`)
   }
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson', 'X-Accel-Buffering': 'no' })
   flush()
   const timer = setInterval(() => {
-    if (count > 0 && !response.writableNeedDrain) flush()
+    if (!batches.isEmpty && !response.writableNeedDrain) flush()
   }, BATCH_MS)
   try {
-    for (
-      let next = await watch.next();
-      next !== null && !next.canceled;
-      next = await watch.next()
-    ) {
-      count += next.events.length
-      last = last.concat(next.events).slice(-BATCH_CHANGES)
-    }
+    for (let next = await watch.next(); next !== null && !next.canceled; next = await watch.next())
+      batches.add(next.events)
   } finally {
     clearInterval(timer)
     response.end()
+  }
+}
+
+/** Gathers what is worth sending of any number of events. */
+class Batches {
+  readonly #listed: Uint8Array
+  #keys: Key[] | null = []
+  #last: readonly Event[] = []
+
+  constructor(listed: Uint8Array) {
+    this.#listed = listed
+  }
+
+  get isEmpty(): boolean {
+    return this.#keys?.length === 0
+  }
+
+  add(events: readonly Event[]): void {
+    if (this.#keys !== null && this.#keys.length + events.length > BATCH_CHANGES) this.#keys = null
+    this.#keys?.push(...events.map((event) => changeOf(event).key))
+    const listed = events.filter(({ kv }) => this.#listed.every((byte, at) => kv?.key[at] === byte))
+    this.#last = this.#last.concat(listed).slice(-BATCH_CHANGES)
+  }
+
+  take(): ChangeBatch {
+    const batch = { keys: this.#keys, changes: this.#last.map(changeOf).reverse() }
+    this.#keys = []
+    this.#last = []
+    return batch
   }
 }
 

@@ -9,7 +9,7 @@ import { streamChanges } from './changes.ts'
 import { ConsoleError, failureOf, HTTP_STATUS } from './failure.ts'
 import { sendFile } from './files.ts'
 import { refuse, type Request, type Response, send } from './http.ts'
-import { activity } from './operations/activity.ts'
+import { activity, writers } from './operations/activity.ts'
 import { clusterOperations } from './operations/cluster.ts'
 import { HISTORY_OPERATIONS } from './operations/history.ts'
 import { KEY_OPERATIONS } from './operations/keys.ts'
@@ -62,6 +62,7 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
     ...LEASE_OPERATIONS,
     usage,
     activity,
+    writers,
     backup: (_request, caller) => backups.start(caller),
   }
 

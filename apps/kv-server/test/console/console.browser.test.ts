@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { fromBigInt } from '@coracle/etcd-protocol'
 import { freePorts, isInstalled } from '@coracle/tooling-test-support'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
@@ -182,7 +183,8 @@ for (const target of ['a member', 'etcd'])
       if (target === 'etcd') await press(page, 'Read the values')
       await follow(page, '/registry/')
       await sees(page, 'pods/')
-      expect(await page.locator('tbody tr').first().innerText()).toMatch(/^pods\/.*8[89] KiB.*18$/)
+      expect(await page.locator('tbody tr').first().innerText()).toMatch(/^pods\/.*8[89] KiB.*18$/s)
+      if (target !== 'etcd') await sees(page, '/s written, mostly by 127.0.0.1')
       await follow(page, 'Locks')
       await sees(page, '2 waiting')
       await page.getByRole('row', { name: 'Holder worker-1' }).getByRole('link').last().click()
@@ -237,6 +239,49 @@ for (const target of ['a member', 'etcd'])
       expect(await page.locator('.tree .leaf').allInnerTexts()).toEqual(['b', 'c'])
     })
   })
+
+test('keys that were deleted one by one are put back together, and an old version is shown whole', async () => {
+  await using etcd = connect()
+  const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`).join('\n')
+  for (const key of ['one/a', 'one/b', 'one/c']) await etcd.put(key, lines)
+  await etcd.put('one/a', `${lines}\nmore`)
+  for (const key of ['one/a', 'one/b', 'one/c']) await etcd.delete(key)
+  const page = await openToEdit(`${consoleOf()}#/keys?key=one/a&tab=history`)
+  await sees(page, '+ more')
+  await press(page, 'Value')
+  await sees(page, 'line 0')
+  await follow(page, 'one/')
+  await follow(page, 'Deleted keys')
+  await press(page, 'Put back all')
+  await confirm(page, 'Put back 3 keys')
+  expect((await etcd.range({ prefix: 'one/' })).count).toBe(3)
+})
+
+test('the alarm of a move is not disarmed without a word of what follows', async () => {
+  await using etcd = connect()
+  const memberID = fromBigInt(0xc0ac_1234_5678_0003n)
+  await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID, alarm: 2 })
+  const page = await openToEdit(consoleOf())
+  await press(page, 'Disarm')
+  await sees(page, 'both clusters then accept writes')
+  await confirm(page, 'Disarm')
+  expect(await etcd.alarms.list()).toEqual([])
+})
+
+test.each([
+  [502, 'Disconnected from'],
+  [403, 'This may be out of date'],
+])(
+  'when a proxy answers with %i, the page does not pass old data off as new',
+  async (status, text) => {
+    const page = await open(consoleOf())
+    await sees(page, '3 of 3')
+    await page.route('**/api/*', (route) =>
+      route.fulfill({ status, contentType: 'text/html', body: '<h1>' }),
+    )
+    await sees(page, text)
+  },
+)
 
 test('the keyboard alone finds a key', async () => {
   await using etcd = connect()

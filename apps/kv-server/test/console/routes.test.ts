@@ -151,7 +151,7 @@ test('no operation tells or changes more than the roles of its user allow', asyn
   const base = `http://${address}/console/`
   const { token } = await ask('signIn', { user: 'ann', password: 'ann' }, base)
   const key = { key: 'secret', value: '', revision, modRevision: revision }
-  const prefix = { prefix: 's', from: 's', revision, mayReadValues: true }
+  const prefix = { prefix: 's', from: 's', listed: 's', revision, mayReadValues: true }
   const requests: Record<Exclude<Operation, 'signIn' | 'cluster'> | 'changes', object> = {
     get: key,
     put: key,
@@ -170,6 +170,7 @@ test('no operation tells or changes more than the roles of its user allow', asyn
     locks: {},
     grants: { user: 'root' },
     activity: {},
+    writers: prefix,
     backup: {},
     moveLeader: { id: member },
     disarm: { memberId: member, type: 'NOSPACE' },
@@ -198,6 +199,38 @@ test('a prefix is deleted only as it was shown, and putting it back overwrites n
   expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
 })
 
+test('the changes of a busy prefix do not crowd out those that the page lists', async () => {
+  const { body } = await post(`${urlOf(0)}api/changes`, { prefix: 'c/', listed: 'c/quiet/' })
+  const busy = Array.from({ length: 100 }, (_, i) => `c/busy/${i}`)
+  const { revision } = await etcd.txn({
+    success: ['c/quiet/key', ...busy].map((put) => ({ put, value: '' })),
+  })
+  let text = ''
+  for await (const part of body!.pipeThrough(new TextDecoderStream()))
+    if ((text += part).split('\n').length > 2) break
+  expect(JSON.parse(text.split('\n')[1]!)).toEqual({
+    keys: null,
+    changes: [{ key: 'c/quiet/key', revision, type: 'created' }],
+  })
+})
+
+test('a lease is listed with its first keys, and locks are found among many leases', async () => {
+  const leases = await Promise.all(Array.from({ length: 40 }, () => etcd.leases.grant(600)))
+  const keys = Array.from({ length: 100 }, (_, i) => `l/${100 + ((37 * i + 50) % 100)}`)
+  await etcd.txn({ success: keys.map((put) => ({ put, value: '', lease: leases[0]! })) })
+  await Promise.all(
+    leases.map((lease) => etcd.put(`lock/${lease.id}/${lease.id.toString(16)}`, '', { lease })),
+  )
+  const listed = await ask('leases', { offset: 0 })
+  expect(listed.leases).toHaveLength(40)
+  expect(listed.leases.find(({ count }) => count === 101)?.keys).toEqual([
+    'l/100',
+    'l/101',
+    'l/102',
+  ])
+  expect((await ask('locks', {})).locks).toHaveLength(40)
+})
+
 test('the link of a backup works once', async () => {
   const link = urlOf(0) + (await ask('backup', {})).url
   expect((await (await fetch(link)).arrayBuffer()).byteLength % 512).toBe(32)
@@ -222,6 +255,10 @@ test('activity names the writer and the watcher that lags on another member', as
     expect.objectContaining({ prefix: 'big/', client: '127.0.0.1' }),
   )
   expect(activity.missing).toEqual(['infra3'])
+  await other.put('big/er/key', Buffer.alloc(300_000))
+  expect(await ask('writers', { prefix: 'big/' })).toMatchObject([
+    { prefix: 'big/er/', client: '127.0.0.1' },
+  ])
 })
 
 test('coracle du lists the largest children, and sums up the others', async () => {

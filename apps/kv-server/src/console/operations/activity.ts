@@ -1,15 +1,16 @@
 /** Merges the statistics of all members: each knows only the requests that it has received. */
-import type { Activity, Load } from '@coracle/console/api'
+import type { Activity, Load, RequestOf } from '@coracle/console/api'
 import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
 import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../text/ids.ts'
-import { textOfKey } from '../key-text.ts'
+import { childOf, keyOfText, textOfKey } from '../key-text.ts'
 import type { Caller } from './operation.ts'
 import { MEMBER_TIMEOUT_MS } from './reports.ts'
 
 const TOP = 8
 
-export async function activity(_request: object, { etcd, options }: Caller): Promise<Activity> {
+/** The statistics of this member, and those of each member: null if it sends none. */
+async function reportsOf({ etcd, options }: Caller) {
   const { members, status } = await etcd.raw.call('coracle.Inspection/Report', {}, options)
   const own = await etcd.raw.call('coracle.Inspection/Activity', {}, options)
   const ask = async (id: Int64): Promise<ActivityResponse | null> =>
@@ -25,7 +26,11 @@ export async function activity(_request: object, { etcd, options }: Caller): Pro
   const all = await Promise.all(
     members.map(async ({ ID, name }) => ({ member: name || hexId(ID), report: await ask(ID) })),
   )
-  const reports = all.flatMap(({ report }) => report ?? [])
+  return { own, all, reports: all.flatMap(({ report }) => report ?? []) }
+}
+
+export async function activity(_request: object, caller: Caller): Promise<Activity> {
+  const { own, all, reports } = await reportsOf(caller)
   const loads = reports.flatMap(loadsOf)
   const slow = all.flatMap(({ member, report }) =>
     (report?.slow_requests ?? []).map(({ client, method, key, micros, age_ms }) => ({
@@ -54,6 +59,20 @@ export async function activity(_request: object, { etcd, options }: Caller): Pro
     laggingWatchers: lagging.sort((a, b) => b.revisions - a.revisions).slice(0, TOP),
     missing: all.filter(({ report }) => report === null).map(({ member }) => member),
   }
+}
+
+export async function writers(request: RequestOf<'writers'>, caller: Caller): Promise<Load[]> {
+  const prefix = keyOfText(request.prefix)
+  const { reports } = await reportsOf(caller)
+  const loads = reports.flatMap(loadsOf).flatMap((load) => {
+    const key = keyOfText(load.prefix)
+    const isBelow = key.length > prefix.length && prefix.equals(key.subarray(0, prefix.length))
+    return isBelow && load.writtenBytes > 0
+      ? { ...load, prefix: textOfKey(childOf(prefix, key).name) }
+      : []
+  })
+  const byBytes = summed(loads, pairOf).sort((a, b) => b.writtenBytes - a.writtenBytes)
+  return summed(byBytes, (load) => load.prefix)
 }
 
 /** Intervals are aligned by their age, so that the clocks of the members do not matter. */
@@ -93,10 +112,14 @@ function loadsOf({ loads, window_ms }: ActivityResponse): Load[] {
 
 /** Those with the most requests, and those that write the most bytes: they fill the database. */
 function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
-  const pairs = summed(loads, ({ client, prefix }) => `${client}\0${prefix}`)
+  const pairs = summed(loads, pairOf)
   const groups = summed(pairs, (load) => load[by])
   const largest = groups.toSorted((a, b) => b.writtenBytes - a.writtenBytes).slice(0, TOP / 2)
   return groups.filter((group, at) => at < TOP || largest.includes(group))
+}
+
+function pairOf({ client, prefix }: Load): string {
+  return `${client}\0${prefix}`
 }
 
 /** The busiest group first. Each has the names of its first load. */

@@ -53,7 +53,8 @@ export const KEY_OPERATIONS: Handlers<
     return guarded(caller, {
       guard: { key: keys, is: '<', modRevision: revision + 1 },
       write: { delete: keys },
-      conflict: 'A key with this prefix was written after the list was made.',
+      conflict:
+        'A key with this prefix was written after the list was made: cancel, and look at a new one.',
     })
   },
 }

@@ -1,0 +1,7 @@
+import { patience, shared } from '@coracle/tooling-vitest'
+import { defineProject } from 'vitest/config'
+
+export default defineProject({
+  ...shared,
+  test: { name: 'console', ...patience },
+})
