@@ -104,8 +104,9 @@ export async function buildTestedMutant(mutation: Mutation): Promise<TestedMutan
   try {
     await copyWorkspace(root, folder)
     await applyPatch(mutation, folder)
-    // Tests that start processes need a build of the server.
-    await run(process.execPath, [join(folder, 'apps/kv-server/build.js')])
+    // Tests that start processes need a build of the server, which contains no replica.
+    if (mutation.machine !== 'replica')
+      await run(process.execPath, [join(folder, 'apps/kv-server/build.js')])
     return { folder, [Symbol.asyncDispose]: dispose }
   } catch (error) {
     await dispose()
