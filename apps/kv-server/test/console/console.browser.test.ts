@@ -6,12 +6,15 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import { freePorts, isInstalled } from '@coracle/tooling-test-support'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test as anyTest } from 'vitest'
 import { startCluster, type TestCluster } from '../members.ts'
 import { startEtcd } from '../real-etcd.ts'
-import { launchChromium } from '@coracle/tooling-browser'
+import { hasChromium, launchChromium } from '@coracle/tooling-browser'
 import { startLocalConsole } from './local-console.ts'
 import { writeSample } from './sample.ts'
+
+// oxlint-disable-next-line vitest/no-disabled-tests -- the tests follow, and CI fails if they are left out
+const test = anyTest.runIf(hasChromium)
 
 let browser: Browser
 let cluster: TestCluster
