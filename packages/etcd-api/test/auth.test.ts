@@ -2,7 +2,7 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
 import { SignJWT } from 'jose'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Call } from '../src/call/call.ts'
 import {
   type AuthEnvironment,
@@ -231,6 +231,25 @@ describe('authorization', () => {
     expect(await waiting).toBe('answered')
   })
 
+  test.each<[string, AuthRequest, boolean]>([
+    ['an unrelated change before it', { type: 'role-add', role: 'new' }, false],
+    ['an unrelated change right after it', { type: 'role-add', role: 'new' }, true],
+    ['the deletion of its user right after it', { type: 'user-delete', user: 'ann' }, true],
+  ])('applies and answers a transaction once, despite %s', async (_, request, isAfter) => {
+    const { tokens, node, stateMachine } = await start()
+    const { revision } = stateMachine
+    const propose = node.propose.bind(node)
+    vi.spyOn(node, 'propose').mockImplementationOnce(async (data) => {
+      if (!isAfter) change(stateMachine, request)
+      const applied = await propose(data)
+      if (isAfter) change(stateMachine, request)
+      return applied
+    })
+    const txn = { success: [{ request_put: { key } }] }
+    const answer = server.client.call('KV/Txn', txn, { metadata: { token: tokens.ann } })
+    expect([await outcomeOf(answer), stateMachine.revision]).toEqual(['answered', revision + 1])
+  })
+
   test('of a read uses the permissions at the time of the response', async () => {
     const { tokens, node, stateMachine } = await start()
     await server.client.call('KV/Put', { key, value: key }, { metadata: { token: tokens.ann } })
@@ -238,10 +257,12 @@ describe('authorization', () => {
     const metadata = { token: tokens.ann }
     const waiting = outcomeOf(server.client.call('KV/Range', { key }, { metadata }))
     const streaming = outcomeOf(server.client.firstOf('KV/RangeStream', { key }, metadata))
-    await node.holding(2)
+    const txn = { success: [{ request_range: { key } }] }
+    const inTxn = outcomeOf(server.client.call('KV/Txn', txn, { metadata }))
+    await node.holding(3)
     change(stateMachine, { type: 'user-revoke-role', user: 'ann', role: 'ann' })
     node.release()
-    expect([await waiting, await streaming]).toEqual([DENIED, DENIED])
+    expect([await waiting, await streaming, await inTxn]).toEqual([DENIED, DENIED, DENIED])
   })
 
   test('is only refused behind a read barrier', async () => {

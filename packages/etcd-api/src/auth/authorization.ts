@@ -100,7 +100,7 @@ class CallAuthorizer implements Authorizer {
       case 'before':
         return this.#authorize(rule.check, request, call).then(execute)
       case 'reading':
-        return this.#read(rule.check, request, call, execute)
+        return this.#read(rule, request, call, execute)
       case 'each-message':
         throw new TypeError('a unary method cannot have a rule for each message')
     }
@@ -129,7 +129,7 @@ class CallAuthorizer implements Authorizer {
    * and read anew.
    */
   async #read<Answer>(
-    check: Check,
+    { check, writes }: Extract<Rule, { when: 'reading' }>,
     request: object,
     call: Call,
     execute: () => Answer | Promise<Answer>,
@@ -137,7 +137,8 @@ class CallAuthorizer implements Authorizer {
     for (;;) {
       const revision = await this.#authorize(check, request, call)
       const answer = await execute()
-      if (revision === this.#revision) return answer
+      if (revision === this.#revision || writes?.(request as never, this.#context.options))
+        return answer
     }
   }
 

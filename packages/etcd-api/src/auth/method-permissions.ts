@@ -28,8 +28,15 @@ export type Rule =
   | { readonly when: 'delegated' }
   /** Checked before the method runs. */
   | { readonly when: 'before'; readonly check: Check }
-  /** Checked before the read, and again if users or roles changed while it ran. */
-  | { readonly when: 'reading'; readonly check: Check }
+  /**
+   * Checked before the read. If users or roles changed while it ran, it is checked and run again, unless
+   * the request `writes`: then it was checked when it was applied, and must not be applied twice.
+   */
+  | {
+      readonly when: 'reading'
+      readonly check: Check
+      readonly writes?: (request: never, context: CheckContext) => boolean
+    }
   /** Checked for each request of the stream. */
   | { readonly when: 'each-message'; readonly check: Check }
 
@@ -53,7 +60,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     RangeStream: readRange,
     Put: applied,
     DeleteRange: applied,
-    Txn: reading(readTxn),
+    Txn: { when: 'reading', check: readTxn, writes: txnWrites },
     Compact: applied,
   },
   'etcdserverpb.Watch': { Watch: eachMessage(watch) },
@@ -151,6 +158,10 @@ function readTxn(
 ): AuthErrorCode | null {
   const asked = txnRequest(request, limits.maxTxnOps)
   return isReadOnly(asked) ? access.txn(asked) : null
+}
+
+function txnWrites(request: wire.TxnRequest, { limits }: CheckContext): boolean {
+  return !isReadOnly(txnRequest(request, limits.maxTxnOps))
 }
 
 /** The interval is passed on as the client sent it: `Access` interprets an end of one zero byte. */
