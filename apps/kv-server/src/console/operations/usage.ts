@@ -1,5 +1,6 @@
 /** Bytes and keys by prefix, for the page and `coracle du`. */
 import type { RequestOf, Size, Usage } from '@coracle/console/api'
+import { intervalOf, type Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { PrefixUsage } from '@coracle/etcd-protocol/wire'
 import { ConsoleError, nullIfUnsupported } from '../failure.ts'
@@ -14,6 +15,10 @@ interface Sizes {
 }
 
 const NOTHING: Size = { keys: 0, liveBytes: 0, historyBytes: 0 }
+
+const PAGE_BYTES = 16 << 20
+const FIRST_PAGE_PAIRS = 16
+const MAX_PAGE_PAIRS = 1_000
 
 /** With the `limit` largest children. */
 export async function usage(
@@ -69,16 +74,12 @@ async function toldSizes(
   }
 }
 
-async function countedSizes(
-  prefix: Uint8Array,
-  limit: number,
-  { etcd, options }: Caller,
-): Promise<Sizes> {
+async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): Promise<Sizes> {
   const largest = (all: Child[]): Child[] =>
     all.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, limit)
   let total = NOTHING
   let children: Child[] = []
-  for await (const { pairs } of etcd.pages({ prefix }, options)) {
+  for await (const pairs of pagesOf(prefix, caller)) {
     for (const { key, value } of pairs) {
       const size = { keys: 1, liveBytes: key.length + value.length, historyBytes: 0 }
       const { name } = childOf(prefix, key)
@@ -91,4 +92,25 @@ async function countedSizes(
     children = [...largest(children.slice(0, -1)), ...children.slice(-1)]
   }
   return { total, children: largest(children) }
+}
+
+/** etcd holds a page in memory and limits only its pairs, so their number follows the size of the last ones. */
+async function* pagesOf(
+  prefix: Uint8Array,
+  { etcd, options }: Caller,
+): AsyncIterable<readonly Pair[]> {
+  const { key, range_end: to } = intervalOf({ prefix })
+  for (let from = key, limit = FIRST_PAGE_PAIRS, revision = 0; ;) {
+    const page = await etcd.range(
+      { from, to },
+      { ...options, timeoutMs: SCAN_TIMEOUT_MS, limit, revision },
+    )
+    yield page.pairs
+    const last = page.pairs.at(-1)
+    if (!page.more || last === undefined) return
+    const bytes = page.pairs.reduce((total, pair) => total + pair.key.length + pair.value.length, 0)
+    limit = Math.min(Math.ceil((limit * PAGE_BYTES) / bytes), 4 * limit, MAX_PAGE_PAIRS)
+    from = Buffer.concat([last.key, Uint8Array.of(0)])
+    revision ||= page.revision
+  }
 }
