@@ -1,7 +1,12 @@
 /** coracle.Migration: the phases of a migration into this cluster, and the changes of its source. */
 import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { encodeCommand, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
+import {
+  encodeCommand,
+  isLeaseHeld,
+  MIGRATION_RECORDS,
+  migrationOf,
+} from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../call/context.ts'
 import { duplex, type Method, unary } from '../call/method.ts'
@@ -14,7 +19,9 @@ export function migrationService(context: ServiceContext): Record<string, Method
   return {
     Follow: unary((request: wire.FollowRequest) => follow(context, request)),
     State: unary((_request, call) => state(context, call)),
-    Transition: unary((request: wire.TransitionRequest) => transition(context, request)),
+    Transition: unary((request: wire.TransitionRequest, call) =>
+      transition(context, request, call),
+    ),
     Replay: duplex(replayStream(context)),
   }
 }
@@ -30,6 +37,7 @@ async function state(context: ServiceContext, call: Call): Promise<Init<wire.Mig
 async function transition(
   context: ServiceContext,
   request: wire.TransitionRequest,
+  call: Call,
 ): Promise<Init<wire.MigrationState>> {
   const { phase, source, source_urls: sourceUrls } = request
   const expected = {
@@ -38,10 +46,32 @@ async function transition(
   }
   const isPhase = phase === 'following' || phase === 'switched' || phase === 'finished'
   if (!isPhase || expected.epoch < 0 || expected.revision < 0) throw errors.invalidMigration
+  if (phase === 'finished') await renewCopies(context, expected.epoch, call)
   const command = { type: 'transition', phase, source, sourceUrls, ...expected } as const
   const revision = await proposeMigration(context, command)
   const header = context.header(revision)
   return { header, phase, epoch: expected.epoch + 1, revision, source, source_urls: sourceUrls }
+}
+
+const RENEWALS_PER_ENTRY = 1_000
+/** More than a renewal takes in an entry. */
+const RENEWAL_BYTES = 16
+
+/**
+ * The transition to `finished` renews the leases that are still held, and the writes of clients would wait for all
+ * of them. So they are renewed before it, a few in each entry.
+ */
+async function renewCopies(context: ServiceContext, epoch: number, call: Call): Promise<void> {
+  const { stateMachine, limits } = context.options
+  await context.readBarrier(call)
+  const migration = migrationOf(stateMachine)
+  if (migration.phase !== 'switched') return
+  const held = stateMachine.leases().filter((lease) => isLeaseHeld(migration, lease))
+  const count = Math.min(RENEWALS_PER_ENTRY, Math.ceil(limits.maxRequestBytes / RENEWAL_BYTES))
+  for (let at = 0; at < held.length && migrationOf(stateMachine).epoch === epoch; at += count) {
+    const ids = held.slice(at, at + count).map(({ id }) => id)
+    succeeded(await context.proposeOwn(encodeCommand({ type: 'lease-renew', request: { ids } })))
+  }
 }
 
 /** Uses only commands that members of earlier releases know. */

@@ -67,10 +67,12 @@ function* transition(
   }
   machine.setCluster(withMigration(machine.cluster(), after))
   // The source may have renewed a lease in its last moment.
-  if (phase === 'finished')
-    yield* forEach(yield* inOrder([...store.leases.all()]), (lease) => {
-      if (isLeaseHeld(before, lease)) renewLeases(store, { ids: [lease.id] }, leaseObserver)
+  if (phase === 'finished') {
+    const held = [...store.leases.all()].filter((lease) => isLeaseHeld(before, lease))
+    yield* forEach(yield* inOrder(held), ({ id }) => {
+      renewLeases(store, { ids: [id] }, leaseObserver)
     })
+  }
   return resultOf(store, true)
 }
 
