@@ -59,7 +59,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     if (process.getuid?.() === 0) await chown(database, 4_711, 4_711)
     expect(migrate(member.dataDir)).toMatchObject({ status: 0 })
     expect((await stat(join(member.dataDir, 'raft'))).uid).toBe((await stat(database)).uid)
-    expect(migrate(member.dataDir).stderr).toContain('not empty')
+    expect(migrate(member.dataDir).stderr).toMatch(/not empty.* starts it/)
 
     await using cluster = await createCluster({ size: 1 })
     const [own] = cluster.members as [TestMember]
@@ -76,6 +76,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await again.stop('SIGTERM')
     const flags = [`--data-dir=${member.dataDir}`]
     await expect(own.restart({ flags })).rejects.toThrow('move member.json, raft, state out')
+    expect(migrate(member.dataDir).stderr).toContain('move member.json, raft, state out')
     for (const name of ['member.json', 'raft', 'state'])
       await rm(join(member.dataDir, name), { recursive: true })
     expect(migrate(member.dataDir)).toMatchObject({ status: 0 })

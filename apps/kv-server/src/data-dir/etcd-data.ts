@@ -24,12 +24,17 @@ export async function recordEtcdData(dataDir: string): Promise<void> {
   await replaceFile(join(dataDir, ETCD_FINGERPRINT), await fingerprintOf(dataDir))
 }
 
+/** Whether etcd's data is the recorded one. */
+export async function isEtcdDataRecorded(dataDir: string): Promise<boolean> {
+  const path = join(dataDir, ETCD_FINGERPRINT)
+  return existsSync(path) && (await readFile(path, 'utf8')) === (await fingerprintOf(dataDir))
+}
+
 /** Whether there is data of etcd that differs from the recorded one. The first call in a directory records it. */
 export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean> {
-  const path = join(dataDir, ETCD_FINGERPRINT)
   const isPresent = existsSync(etcdDatabaseLocation(dataDir))
-  if (existsSync(path))
-    return isPresent && (await readFile(path, 'utf8')) !== (await fingerprintOf(dataDir))
+  if (existsSync(join(dataDir, ETCD_FINGERPRINT)))
+    return isPresent && !(await isEtcdDataRecorded(dataDir))
   if (isPresent)
     log.warn(
       { path: join(dataDir, ETCD_MEMBER) },

@@ -1,7 +1,11 @@
 /** Creates a member in the data directory of a stopped etcd. */
 import { join } from 'node:path'
 import { quoted } from '../../command-line/quoted.ts'
-import { etcdDatabaseLocation, recordEtcdData } from '../../data-dir/etcd-data.ts'
+import {
+  etcdDatabaseLocation,
+  isEtcdDataRecorded,
+  recordEtcdData,
+} from '../../data-dir/etcd-data.ts'
 import { ETCD_MEMBER, reasonAgainst } from '../../data-dir/foreign-files.ts'
 import { contentOf, foreignAmong, howToChooseData, MEMBER_FILES } from '../../data-dir/identity.ts'
 import { readRestored } from '../../data-dir/restored.ts'
@@ -40,7 +44,11 @@ export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
       'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not taken over',
     )
   say(`took over the data of etcd: data-dir ${dataDir}, ${text}, revision ${revision}
-\`coracle --data-dir ${quoted(dataDir)}\` with the other flags of etcd starts it. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
+${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
+}
+
+function howToStart(dataDir: string): string {
+  return `\`coracle --data-dir ${quoted(dataDir)}\` with the other flags of etcd starts it`
 }
 
 function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: EtcdDirectory): void {
@@ -74,10 +82,14 @@ function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
 async function otherFilesOf(dataDir: string): Promise<readonly string[]> {
   const names = await contentOf(dataDir)
   const others = names.filter((name) => !MEMBER_FILES.includes(name))
-  if (others.length < names.length && readRestored(dataDir)?.isWhole !== false)
+  if (others.length < names.length && readRestored(dataDir)?.isWhole !== false) {
+    const advice = (await isEtcdDataRecorded(dataDir))
+      ? `Nothing was changed, and etcd has not run there since. ${howToStart(dataDir)}`
+      : howToChooseData(dataDir, names)
     throw new MigrationError(
-      `data-dir "${dataDir}" not empty: it has data of Coracle already. ${howToChooseData(dataDir, names)}`,
+      `data-dir "${dataDir}" not empty: it has data of Coracle already. ${advice}`,
     )
+  }
   const reason = await reasonAgainst(
     dataDir,
     foreignAmong(names).filter((name) => name !== ETCD_MEMBER),
