@@ -60,7 +60,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
     throw new MigrationError(`the new cluster: ${explain(cause)}`, { cause })
   })
   if (step === 'finish') await finish(target, from)
-  else if (from === null) await release(target)
+  else if (from === null) await release(target, to)
   else await runStep(step, { from, target, signal: interruptible() })
 }
 

@@ -1,9 +1,11 @@
 /** A move between two servers in this process, with a failure at each of its steps. */
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import type { RangeResponse } from '@coracle/etcd-protocol/wire'
 import { until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { say } from '../../src/migration/say.ts'
 import type { Access } from '../../src/migration/access.ts'
-import { connect } from '../../src/migration/live/cluster.ts'
+import { type Cluster, connect } from '../../src/migration/live/cluster.ts'
 import { compareKeys } from '../../src/migration/live/compare.ts'
 import { connectTarget } from '../../src/migration/live/connect-target.ts'
 import { abort, finish, release } from '../../src/migration/live/endings.ts'
@@ -52,6 +54,18 @@ function atSwitch(intercept: (send: () => Promise<unknown>) => Promise<unknown>)
       throw new Error('no answer')
     },
   }
+}
+
+/** The methods that are called at a cluster from now on, and their responses. */
+function callsAt({ client: { raw } }: Cluster): readonly { path: string; response: object }[] {
+  const calls: { path: string; response: object }[] = []
+  const call = raw.call.bind(raw)
+  raw.call = async (path, request, options) => {
+    const response = await call(path, request, options)
+    calls.push({ path, response })
+    return response
+  }
+  return calls
 }
 
 /** The servers that accept writes, found without a new revision. */
@@ -108,6 +122,53 @@ test('a repeated command does not bring back a lease that has ended at the new c
   const own = await next.client.leases.grant(600)
   await move()
   expect(await next.client.leases.list()).toEqual([own.id])
+})
+
+describe('clients do not wait', () => {
+  test('for a hash of the old cluster, or behind a large response', async () => {
+    for (const { client } of [old, next]) {
+      if (client === next.client) await client.put('key', 'value')
+      await putMany(client, 600, (i) => ({ put: `a small/${i}` }))
+      for (let i = 0; i < 250; i++) await client.put(`b large/${i}`, Buffer.alloc(40_000))
+    }
+    const calls = callsAt(clusters.source)
+    await compareKeys(clusters, signal)
+    expect(calls.map(({ path }) => path)).not.toContain('etcdserverpb.Maintenance/HashKV')
+    const pages = calls.map(({ response }) => (response as Partial<RangeResponse>).kvs ?? [])
+    expect(pages.flat()).toHaveLength(851)
+    const sizes = pages.map((kvs) => kvs.reduce((sum, { value }) => sum + value.length, 0))
+    expect(Math.max(...sizes)).toBeLessThan(5 << 20)
+  })
+
+  test('for a list of all leases after the switch', async () => {
+    const lists = [clusters.source, clusters.target].map(({ client }) =>
+      vi.spyOn(client.leases, 'list'),
+    )
+    await move(
+      atSwitch((send) => {
+        vi.clearAllMocks()
+        return send()
+      }),
+    )
+    const [[listedAt], atTarget] = lists.map(({ mock }) => mock.invocationCallOrder) as [
+      [number],
+      number[],
+    ]
+    expect(atTarget).toEqual([])
+    const { calls, invocationCallOrder } = vi.mocked(say).mock
+    expect(calls[0]).toEqual([expect.stringContaining('Clients use these endpoints')])
+    expect(invocationCallOrder[0]).toBeLessThan(listedAt)
+  })
+
+  test('for one entry that renews all copied leases', async () => {
+    await move()
+    const granted = Array.from({ length: 3_000 }, (_, i) => ({ id: BigInt(i + 1), ttl: 600 }))
+    await clusters.target.apply({ granted }, signal)
+    const { raftIndex } = await next.client.status()
+    await finish(clusters.target, null)
+    expect((await next.client.status()).raftIndex - raftIndex).toBeGreaterThan(3)
+    expect(await clusters.target.state()).toMatchObject({ phase: 'finished' })
+  })
 })
 
 describe('a switch', () => {
@@ -167,8 +228,11 @@ describe('a switch', () => {
   test('needs no old cluster if that is lost', async () => {
     await follow(clusters, await clusters.target.state())
     await expect(finish(clusters.target, null)).rejects.toThrow('has not switched')
-    await release(clusters.target)
-    expect(await writable()).toContain('new')
+    await expect(release(clusters.target, accessOf(next))).rejects.toThrow('is not lost')
+    expect(await writable()).toEqual(['old'])
+    await old[Symbol.asyncDispose]()
+    await release(clusters.target, accessOf(next))
+    await next.client.put('key', 'new')
   })
 })
 
@@ -189,6 +253,12 @@ describe('nothing is changed', () => {
     await move()
     await expect(standingOf({ source: clusters.target, target })).rejects.toThrow('swapped')
   })
+})
+
+test('a comparison long after the switch does not advise to drop the new cluster', async () => {
+  await move()
+  await next.client.compact((await next.client.put('key', 'new')).revision)
+  await expect(compareKeys(clusters, signal)).rejects.toThrow('Unless clients have moved')
 })
 
 test('a comparison ignores compactions, and names the first key that differs', async () => {

@@ -4,7 +4,7 @@ import { Code } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../error.ts'
-import { ANY_KEY, type Cluster, hasCode, keyAfter, nullIf, revisionOf } from './cluster.ts'
+import { ANY_KEY, type Cluster, hasCode, keyAfter, revisionOf } from './cluster.ts'
 import { usersOf } from './users.ts'
 
 interface Sides {
@@ -25,11 +25,10 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
 
 /**
  * Resolves with a revision at which both have the same keys. Rejects with a {@link MigrationError} that names
- * the first key that differs. A hash covers history and the traces of compactions, so only equal hashes decide.
+ * the first key that differs. It asks for no hash: etcd applies no write while it hashes its database.
  */
 export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
   let revision = await commonRevisionOf(sides)
-  if (await haveEqualHashes(sides, revision, signal)) return revision
   for (let page: Page | null = { key: ANY_KEY, limit: MIN_PAGE_KEYS }; page !== null;) {
     try {
       page = await comparePage(sides, { ...page, revision }, signal)
@@ -39,7 +38,7 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       const later = await commonRevisionOf(sides)
       if (later === revision)
         throw new MigrationError(
-          `the clusters have no revision in common, because ${revision} is compacted: ${START_AGAIN}`,
+          `the clusters have no revision in common, because ${revision} is compacted. Unless clients have moved already, ${START_AGAIN}`,
           { cause },
         )
       revision = later
@@ -52,29 +51,13 @@ async function commonRevisionOf({ source, target }: Sides): Promise<number> {
   return Math.min(await revisionOf(target), await revisionOf(source))
 }
 
-/** etcd 3.4 has no hash of its compacted revision. */
-async function haveEqualHashes(
-  { source, target }: Sides,
-  revision: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const [old, copied] = await Promise.all(
-    [source, target].map(({ client }) =>
-      client.raw
-        .call('etcdserverpb.Maintenance/HashKV', { revision }, { signal })
-        .catch(nullIf(Code.OUT_OF_RANGE)),
-    ),
-  )
-  return typeof old?.hash === 'number' && old.hash === copied?.hash
-}
-
 interface Page {
   readonly key: Uint8Array
   readonly limit: number
 }
 
 const MIN_PAGE_KEYS = 16
-const MAX_PAGE_KEYS = 1_000
+const MAX_PAGE_KEYS = 500
 const PAGE_BYTES = 4 << 20
 const PAGE_TIMEOUT_MS = 60_000
 
@@ -85,16 +68,19 @@ async function comparePage(
   signal: AbortSignal,
 ): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
-  const { kvs: copied, more } = await target.client.raw.call(
+  const found = await target.client.raw.call(
     'etcdserverpb.KV/Range',
     { ...page, range_end: ANY_KEY },
     options,
   )
+  // Large values may follow small ones. The target has no clients, but the source must not send them all at once.
+  const copied = withinPage(found.kvs)
+  const more = found.more || copied.length < found.kvs.length
   // etcd visits every key of a range whatever the limit, so the range ends with the page.
   const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
   const { kvs: old } = await source.client.raw.call(
     'etcdserverpb.KV/Range',
-    { ...page, range_end: end, limit: page.limit + 1 },
+    { ...page, range_end: end, limit: copied.length + 1 },
     options,
   )
   for (let at = 0; at < Math.max(old.length, copied.length); at++) {
@@ -105,13 +91,20 @@ async function comparePage(
       )
   }
   if (!more) return null
-  const bytes = copied.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
-  const limit = Math.min(
-    Math.ceil((page.limit * PAGE_BYTES) / bytes),
-    2 * page.limit,
-    MAX_PAGE_KEYS,
-  )
-  return { key: end, limit }
+  const bytes = copied.reduce((sum, pair) => sum + bytesOf(pair), 0)
+  const fitting = Math.max(1, Math.floor((copied.length * PAGE_BYTES) / bytes))
+  return { key: end, limit: Math.min(fitting, 2 * page.limit, MAX_PAGE_KEYS) }
+}
+
+/** The first pair, and those after it that fit into a page. */
+function withinPage(pairs: readonly KeyValue[]): readonly KeyValue[] {
+  let bytes = 0
+  const beyond = pairs.findIndex((pair, at) => (bytes += bytesOf(pair)) > PAGE_BYTES && at > 0)
+  return beyond < 0 ? pairs : pairs.slice(0, beyond)
+}
+
+function bytesOf({ key, value }: KeyValue): number {
+  return key.length + value.length
 }
 
 const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const

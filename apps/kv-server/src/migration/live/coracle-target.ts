@@ -14,6 +14,8 @@ type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
 /** Every member accepts a message of this size, whatever its --max-request-bytes. */
 const FRAGMENT_BYTES = 256 << 10
 const LEASES_PER_FRAGMENT = 8_192
+/** Finishing renews every copied lease. */
+const FINISH_TIMEOUT_MS = 600_000
 
 export function coracleTarget(cluster: Cluster): Target {
   const { client } = cluster
@@ -24,7 +26,8 @@ export function coracleTarget(cluster: Cluster): Target {
     state: () => migrationStateOf(client),
     async enter(phase, { epoch, revision, source, sourceUrls }) {
       const request = { phase, epoch, revision, source, source_urls: sourceUrls }
-      return stateOf(await client.raw.call('coracle.Migration/Transition', request))
+      const options = phase === 'finished' ? { timeoutMs: FINISH_TIMEOUT_MS } : {}
+      return stateOf(await client.raw.call('coracle.Migration/Transition', request, options))
     },
     async apply(batch, signal) {
       const open = (stream ??= await client.raw.open('coracle.Migration/Replay'))

@@ -1,5 +1,5 @@
 /** The ends of a move: at the new cluster, or back at the old one. */
-import { ClientError, etcdClient } from '@coracle/etcd-client'
+import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
 import type { Access } from '../access.ts'
 import { MigrationError } from '../error.ts'
 import { say } from '../say.ts'
@@ -10,6 +10,9 @@ import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =
   'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
+
+export const HOW_TO_FINISH =
+  'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 /** Lets the copied leases expire. Without `from`, the operator vouches that the source is stopped. */
 export async function finish(target: Target, from: Access | null): Promise<void> {
@@ -27,11 +30,13 @@ export async function finish(target: Target, from: Access | null): Promise<void>
 }
 
 /** Makes a target writable whose source is lost. */
-export async function release(target: Target): Promise<void> {
+export async function release(target: Target, to: Access): Promise<void> {
   const state = await target.state()
+  if (state.phase === 'following') await checkLost(target, to, state)
   if (state.phase === 'copied' || state.phase === 'following' || !target.hasPhases)
     await target.enter('finished', { ...state, revision: 0 })
   say(`The cluster accepts writes, from revision ${(await revisionOf(target)) + 1} on.`)
+  if (state.phase === 'switched') say(HOW_TO_FINISH)
 }
 
 /** Undoes a switch, or the part of one, unless a client has written to the target. */
@@ -63,12 +68,40 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
 }
 
 /** Null if nothing listens there, or another cluster. Silence may be a partition. */
-async function doubtAbout(url: string, { tls }: Access, source: string): Promise<string | null> {
-  await using client = etcdClient({ endpoints: url, tls, waitForReady: false })
+async function doubtAbout(url: string, from: Access, source: string): Promise<string | null> {
+  const answer = await statusAt(url, from)
+  if (answer instanceof ClientError)
+    return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`
+  return answer.clusterId.toString(16) === source ? `${url} answers` : null
+}
+
+/** Catches a forgotten --from, as far as the credentials for the target open the source. */
+async function checkLost(
+  target: Target,
+  to: Access,
+  { source, sourceUrls }: TargetState,
+): Promise<void> {
+  const urls = sourceUrls.filter((url) => !target.urls.includes(url))
+  const answers = await Promise.all(urls.map((url) => statusAt(url, to)))
+  const isServing = (answer: Status | ClientError): boolean =>
+    !(answer instanceof ClientError) &&
+    answer.clusterId.toString(16) === source &&
+    answer.leader !== null
+  const url = urls[answers.findIndex(isServing)]
+  if (url !== undefined)
+    throw new MigrationError(
+      `nothing was changed: the old cluster is not lost, ${url} answers. Add --from=${sourceUrls.join()} to switch without losing writes, or stop it first`,
+    )
+}
+
+const STATUS_TIMEOUT_MS = 3_000
+
+async function statusAt(url: string, access: Access): Promise<Status | ClientError> {
+  await using client = etcdClient({ ...access, endpoints: url, waitForReady: false })
   try {
-    return (await client.status()).clusterId.toString(16) === source ? `${url} answers` : null
+    return await client.status({ timeoutMs: STATUS_TIMEOUT_MS })
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
-    return /ECONNREFUSED|ENOENT/.test(error.message) ? null : `${url}: ${error.message}`
+    return error
   }
 }

@@ -38,6 +38,11 @@ export class Follower {
     return this.#revision
   }
 
+  /** The leases that the target has. */
+  get leases(): ReadonlySet<bigint> {
+    return this.#leases.ids
+  }
+
   /**
    * Repeats the revisions that the target lacks, until a request fails. Rejects with a {@link MigrationError} if
    * another run would not help.

@@ -19,6 +19,10 @@ export class LeaseCopies {
     this.#clusters = clusters
   }
 
+  get ids(): ReadonlySet<bigint> {
+    return this.#copied
+  }
+
   async load(): Promise<void> {
     this.#copied = await leasesOf(this.#clusters.target)
   }
@@ -58,14 +62,15 @@ export class LeaseCopies {
 
 /**
  * After the switch: copies the leases without keys that came or went since the last survey. A missing lease
- * with keys was copied and has ended at the target, so it must not return.
+ * with keys was copied and has ended at the target, so it must not return. The copies are listed unless they are
+ * `known`: a long list would delay the first writes of clients.
  */
 export async function settleLeases(
   { source, target }: Clusters,
-  signal: AbortSignal,
+  { known, signal }: { readonly known: ReadonlySet<bigint> | null; readonly signal: AbortSignal },
 ): Promise<void> {
   await target.renewLeases(signal)
-  const [originals, copies] = await Promise.all([leasesOf(source), leasesOf(target)])
+  const [originals, copies] = await Promise.all([leasesOf(source), known ?? leasesOf(target)])
   const ttls = await ttlsOf(source, without(originals, copies), { keylessOnly: true })
   // Only a target with phases can tell a copy from a lease of its own clients.
   const ended = target.hasPhases ? without(copies, originals) : []

@@ -5,6 +5,7 @@ import { MigrationError } from '../error.ts'
 import { say } from '../say.ts'
 import { revisionOf } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
+import { HOW_TO_FINISH } from './endings.ts'
 import { Follower } from './follower.ts'
 import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
@@ -13,9 +14,6 @@ import { follow, revisionsOf, type Standing, standingOf } from './standing.ts'
 import { switchOver } from './switch.ts'
 import type { Clusters } from './target.ts'
 import { alongside, persistent, type Task } from './tasks.ts'
-
-export const HOW_TO_FINISH =
-  'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 export interface MoveOptions {
   /** Whether the command switches when the operator says so, as soon as it can, or only follows. */
@@ -30,16 +28,15 @@ export async function moveClients(clusters: Clusters, options: MoveOptions): Pro
     throw new MigrationError(
       'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
     )
-  const pause =
-    standing.phase === 'switched'
-      ? 'An earlier command has switched.'
-      : await new Move(clusters, standing, options).run()
+  const move = standing.phase === 'switched' ? null : new Move(clusters, standing, options)
+  const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
     // A target without phases does not tell whether the earlier command came this far.
     if (!target.hasPhases) await target.enter('switched', standing.state)
-    await settleLeases(clusters, options.signal)
-    say(`Clients use these endpoints from now on: ${target.urls.join(',')}
-The new cluster has everything up to revision ${await revisionOf(clusters.source)}. ${pause}
+    // Clients cannot write until they have moved, so this waits for nothing that grows with the leases.
+    say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
+    await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
+    say(`The new cluster has everything up to revision ${await revisionOf(clusters.source)}. ${pause}
 The old cluster serves reads only, until \`etcdctl alarm disarm\`; they are stale from now on.
 ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(standing)}`)
   } catch (cause) {
@@ -68,6 +65,11 @@ class Move {
     this.#standing = standing
     this.#options = options
     this.#follower = new Follower(clusters)
+  }
+
+  /** The leases that were copied. */
+  get leases(): ReadonlySet<bigint> {
+    return this.#follower.leases
   }
 
   /** Resolves after the switch, with a sentence about the pause. */
@@ -115,8 +117,7 @@ class Move {
     if (this.#options.mode === 'follow') return keepTidy(signal)
     if (this.#options.mode === 'ask')
       await alongside([keepTidy], signal, (ended) => this.#ask(ended))
-    // After the same compactions, the hashes are equal.
-    await tidy(signal)
+    await catchUp(signal)
     this.#progress.say('comparing the clusters')
     await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
     await this.#persistent(() => compareUsers(this.#clusters))(signal)
