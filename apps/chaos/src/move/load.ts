@@ -41,11 +41,15 @@ export class Load implements AsyncDisposable {
     this.#application = application
   }
 
+  /** Acknowledged writes a second. */
+  get rate(): number {
+    return Math.round((1_000 * this.#acknowledged) / (performance.now() - this.#begun))
+  }
+
   get summary(): string {
-    const rate = Math.round((1_000 * this.#acknowledged) / (performance.now() - this.#begun))
     const { length } = this.#failures
     const example = length > 0 ? `, the first with ${String(this.#failures[0]).trim()}` : ''
-    return `${rate} writes/s; ${length} have failed${example}`
+    return `${this.rate} writes/s; ${length} have failed${example}`
   }
 
   /** Rejects unless this application sees every acknowledged write, or a later one. */

@@ -7,7 +7,8 @@ import { parseArgs } from 'node:util'
 import { type MoveOptions, runMove } from './run.ts'
 
 const USAGE = `Moves from three members of etcd to three of Coracle under 100 writes a second, with compactions, leases and a
-held lock, and kills \`coracle migrate\` once. Checks keys, revisions, the lock and the pause.
+held lock, and kills \`coracle migrate\` once. Checks keys, revisions, leases, the lock, and every pause of writes
+from \`switch\` to the end of that command, and during --finish.
 
   pnpm chaos:move --kube-apiserver FILE --wait 120 --runs 10
 
@@ -16,6 +17,7 @@ held lock, and kills \`coracle migrate\` once. Checks keys, revisions, the lock 
   --wait 120              seconds between the steps (default: 6)
   --runs 10               the number of moves (default: 1)
   --max-pause 1000        the longest time in ms in which no cluster may accept writes (default: 1000)
+  --min-rate 90           the writes a second that each cluster must acknowledge (default: 90)
   --keys N, --leases N    data in the old cluster besides the load (default: 1000 and 100)`
 
 const interruption = new AbortController()
@@ -59,12 +61,15 @@ function parse(): (MoveOptions & { readonly runs: number }) | null {
       wait: { type: 'string', default: '6' },
       runs: { type: 'string', default: '1' },
       'max-pause': { type: 'string', default: '1000' },
+      'min-rate': { type: 'string', default: '90' },
       keys: { type: 'string', default: '1000' },
       leases: { type: 'string', default: '100' },
       help: { type: 'boolean', default: false },
     },
   })
-  const count = (name: 'wait' | 'runs' | 'max-pause' | 'keys' | 'leases'): number => {
+  const count = (
+    name: Exclude<keyof typeof values, 'etcd' | 'kube-apiserver' | 'help'>,
+  ): number => {
     if (!/^\d+$/.test(values[name]))
       throw new RangeError(`invalid value '${values[name]}' for --${name}`)
     return Number(values[name])
@@ -76,6 +81,7 @@ function parse(): (MoveOptions & { readonly runs: number }) | null {
     waitSeconds: count('wait'),
     runs: count('runs'),
     maxPauseMs: count('max-pause'),
+    minRate: count('min-rate'),
     keys: count('keys'),
     leases: count('leases'),
     interruption: interruption.signal,

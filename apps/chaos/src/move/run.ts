@@ -2,14 +2,15 @@
 import { setTimeout } from 'node:timers/promises'
 import { Violation } from '../report.ts'
 import { until } from '../until.ts'
-import { checkEqual, type Clients, measurePause, revisionOf } from './checks.ts'
+import { checkEqual, revisionOf } from './checks.ts'
 import { type Side, startNew, startOld } from './clusters.ts'
+import { compactBehind, hasCompacted } from './compactions.ts'
 import { fill } from './fill.ts'
 import { kubeApiserver } from './kube-apiserver.ts'
 import { type Application, Load, plainApplication } from './load.ts'
 import { holdLock } from './lock.ts'
+import { longestPauseDuring, pausesOfSwitch } from './pauses.ts'
 import { outputOf, type Program, startCoracle, started } from './programs.ts'
-import { repeat } from './repeat.ts'
 
 export interface MoveOptions {
   readonly etcd: string
@@ -18,6 +19,8 @@ export interface MoveOptions {
   /** Between two steps. */
   readonly waitSeconds: number
   readonly maxPauseMs: number
+  /** Acknowledged writes a second, at each cluster. */
+  readonly minRate: number
   readonly keys: number
   readonly leases: number
   readonly interruption: AbortSignal
@@ -48,7 +51,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   const migrate = (...flags: string[]): Program =>
     startCoracle('migrate', `--from=${old.urls.join()}`, `--to=${next.urls.join()}`, ...flags)
   await using _ = lock.contendAt(next.client)
-  await using compactor = compactBehind(clients)
+  await using compactor = compactBehind(clients, Math.max(3_000, (1_000 * waitSeconds) / 8))
   note('the new cluster is started')
   await wait()
 
@@ -67,15 +70,19 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   )
   await using command = migrate()
   await wait(1 - share)
+  await until('the old cluster has compacted', () => hasCompacted(old.client, restored))
 
   note(`switching under ${load.summary}`)
-  const pauseMs = await measurePause(clients, () => {
+  const oldRate = load.rate
+  const { switchMs, beforeMs, afterMs } = await pausesOfSwitch(clients, () => {
     command.enter('switch')
     return outputOf(command)
   })
   note(
-    `writes paused for ${pauseMs} ms; the command measured ${/for (\d+ ms)/.exec(command.output)?.[1]}`,
+    `writes paused for ${switchMs} ms (the command measured ${/for (\d+ ms)/.exec(command.output)?.[1]}); for at most ${beforeMs} ms before, and ${afterMs} ms after`,
   )
+  if (!(await hasCompacted(next.client, restored)))
+    throw new Violation('compactions are copied', `the new cluster still has revision ${restored}`)
   for (const each of [load, before, compactor]) await each[Symbol.asyncDispose]()
   note(`both clusters have ${await checkEqual(clients)}`)
 
@@ -86,20 +93,15 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   await outputOf(migrate('--finish'), 1)
   await wait()
   await old.stop()
-  await outputOf(migrate('--finish'))
+  const finishMs = await longestPauseDuring(next.client, () => outputOf(migrate('--finish')))
   await lock.handedOver()
-  note(`finished under ${movedLoad.summary}; the lock had one holder at a time`)
+  note(`finished with a pause of at most ${finishMs} ms, under ${movedLoad.summary}`)
+  note('the lock had one holder at a time')
   await after.write('last', 'write')
+  const pauseMs = Math.max(switchMs, beforeMs, afterMs, finishMs)
   if (pauseMs > options.maxPauseMs)
-    throw new Violation('the pause is short', `it was ${pauseMs} ms`)
-}
-
-/** Compacts the old cluster far more often than Kubernetes does, but never what is still to be copied. */
-function compactBehind({ old, next }: Clients): AsyncDisposable {
-  let revision = 1
-  return repeat(3_000, async () => {
-    const earlier = revision
-    revision = await revisionOf(next)
-    await old.compact(earlier)
-  })
+    throw new Violation('every pause is short', `the longest was ${pauseMs} ms`)
+  const rate = Math.min(oldRate, movedLoad.rate)
+  if (rate < options.minRate)
+    throw new Error(`a cluster acknowledged only ${rate} writes/s, so the run proves too little`)
 }

@@ -1,0 +1,24 @@
+/** Compacts the old cluster far more often than Kubernetes does, but never what is still to be copied. */
+import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { type Clients, PROBE, revisionOf } from './checks.ts'
+import { repeat } from './repeat.ts'
+
+export function compactBehind({ old, next }: Clients, pauseMs: number): AsyncDisposable {
+  let revision = 1
+  return repeat(pauseMs, async () => {
+    const earlier = revision
+    revision = await revisionOf(next)
+    // With many keys, etcd takes longer than the pause, and would queue the compactions.
+    await old.compact(earlier, { physical: true })
+  })
+}
+
+export async function hasCompacted(client: EtcdClient, revision: number): Promise<boolean> {
+  try {
+    await client.get(PROBE, { revision })
+    return false
+  } catch (error) {
+    if (error instanceof ClientError && error.code === Code.OUT_OF_RANGE) return true
+    throw error
+  }
+}

@@ -1,0 +1,81 @@
+/** The times in which no cluster acknowledges a write, as a client measures them. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { Violation } from '../report.ts'
+import { until } from '../until.ts'
+import { type Clients, PROBE, revisionOf } from './checks.ts'
+import { repeat } from './repeat.ts'
+
+interface Write {
+  readonly revision: number
+  readonly at: number
+}
+
+export interface SwitchPauses {
+  /** From the last acknowledgement of the old cluster to the first of the new one. */
+  readonly switchMs: number
+  /** The longest while the command prepares the switch, and while it ends. */
+  readonly beforeMs: number
+  readonly afterMs: number
+}
+
+/** Writes to both clusters during the switch. Rejects unless the new one continues where the old one ends. */
+export async function pausesOfSwitch(
+  { old, next }: Clients,
+  switchOver: () => Promise<unknown>,
+): Promise<SwitchPauses> {
+  await using atOld = probe(old)
+  await using atNew = probe(next)
+  await atOld.acknowledged()
+  await switchOver()
+  await atNew.acknowledged()
+  const [last, first] = [atOld.writes.at(-1), atNew.writes[0]] as [Write, Write]
+  const end = await revisionOf(old)
+  if (first.revision !== end + 1)
+    throw new Violation(
+      'revisions continue',
+      `the old cluster ends at ${end}, the new one begins at ${first.revision}`,
+    )
+  return {
+    switchMs: Math.ceil(first.at - last.at),
+    beforeMs: longestGapOf(atOld.writes),
+    afterMs: longestGapOf(atNew.writes),
+  }
+}
+
+/** In milliseconds. */
+export async function longestPauseDuring(
+  client: EtcdClient,
+  work: () => Promise<unknown>,
+): Promise<number> {
+  await using writer = probe(client)
+  await writer.acknowledged()
+  await work()
+  await writer.acknowledged()
+  return longestGapOf(writer.writes)
+}
+
+interface Probe extends AsyncDisposable {
+  readonly writes: readonly Write[]
+  /** Resolves after the next acknowledgement. */
+  acknowledged(): Promise<unknown>
+}
+
+function probe(client: EtcdClient): Probe {
+  const writes: Write[] = []
+  return {
+    ...repeat(10, async () => {
+      const { revision } = await client.put(PROBE, '')
+      writes.push({ revision, at: performance.now() })
+    }),
+    writes,
+    acknowledged() {
+      const { length } = writes
+      return until('a write is acknowledged', () => Promise.resolve(writes.length > length))
+    },
+  }
+}
+
+function longestGapOf(writes: readonly Write[]): number {
+  const gaps = writes.map(({ at }, index) => at - (writes[index - 1]?.at ?? at))
+  return Math.ceil(gaps.reduce((longest, gap) => Math.max(longest, gap), 0))
+}
