@@ -30,10 +30,10 @@ const (
 var (
 	keyCount     = flag.Int("keys", 10_000, "number of keys")
 	valueBytes   = flag.Int("value-bytes", 256, "size of a value")
-	compactEvery = flag.Int64("compact-every", 0, "revisions between compactions by puts; 0: none")
+	compactEvery = flag.Int64("compact-every", 0, "puts between compactions; 0: none")
 
 	value string
-	// filled counts the keys that "fill" has taken.
+	// filled counts the keys that "fill" or "churn" has taken.
 	filled atomic.Int64
 	// errDone ends a client before its time is over.
 	errDone = errors.New("all keys are written")
@@ -53,7 +53,7 @@ type result struct {
 
 func main() {
 	addresses := flag.String("addresses", "127.0.0.1:2379", "host:port of the servers, with commas")
-	operation := flag.String("operation", "put", "get, put, txn or fill")
+	operation := flag.String("operation", "put", "get, put, txn, fill or churn")
 	connections := flag.Int("connections", 1, "connections, in turn to each server")
 	clients := flag.Int("clients", 1, "clients, in turn on each connection")
 	seconds := flag.Float64("seconds", 2, "duration")
@@ -93,16 +93,16 @@ var operations = map[string]operation{
 		return err
 	},
 	"fill": func(ctx context.Context, client *clientv3.Client, _ string) error {
-		putsPerFill := min(maxPutsPerFill, max(1, maxBytesPerFill/(len(value)+1)))
-		end := int(filled.Add(int64(putsPerFill)))
-		var puts []clientv3.Op
-		for at := end - putsPerFill; at < min(end, *keyCount); at++ {
-			puts = append(puts, clientv3.OpPut(keyAt(at), value))
+		_, err := putNext(ctx, client, func(at int) int { return at })
+		return err
+	},
+	"churn": func(ctx context.Context, client *clientv3.Client, _ string) error {
+		// A large prime as the stride: the keys of a transaction are far apart, and none occurs twice.
+		first := rand.IntN(*keyCount)
+		revision, err := putNext(ctx, client, func(at int) int { return (first + at*15_485_863) % *keyCount })
+		if err == nil && *compactEvery > 0 && revision%max(1, *compactEvery/int64(putsPerFill())) == 0 {
+			compact(ctx, client, revision)
 		}
-		if len(puts) == 0 {
-			return errDone
-		}
-		_, err := client.Txn(ctx).Then(puts...).Commit()
 		return err
 	},
 	"txn": func(ctx context.Context, client *clientv3.Client, key string) error {
@@ -111,6 +111,27 @@ var operations = map[string]operation{
 		_, err := client.Txn(ctx).If(exists).Then(then...).Else(then...).Commit()
 		return err
 	},
+}
+
+func putsPerFill() int {
+	return min(maxPutsPerFill, max(1, maxBytesPerFill/(len(value)+1)))
+}
+
+// putNext writes the next of as many keys as there are, in one transaction, and returns its revision.
+func putNext(ctx context.Context, client *clientv3.Client, choose func(at int) int) (int64, error) {
+	end := int(filled.Add(int64(putsPerFill())))
+	var puts []clientv3.Op
+	for at := end - putsPerFill(); at < min(end, *keyCount); at++ {
+		puts = append(puts, clientv3.OpPut(keyAt(choose(at)), value))
+	}
+	if len(puts) == 0 {
+		return 0, errDone
+	}
+	response, err := client.Txn(ctx).Then(puts...).Commit()
+	if err != nil {
+		return 0, err
+	}
+	return response.Header.Revision, nil
 }
 
 // compact ends the program if it fails during the run: without it, the load would be another one.

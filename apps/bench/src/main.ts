@@ -1,5 +1,5 @@
 import { benchClient } from './client.ts'
-import { benchCapacity, benchEtcd, benchObjects, benchScale } from './etcd/bench.ts'
+import { benchCapacity, benchCleaning, benchEtcd, benchObjects, benchScale } from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchProtocol } from './protocol.ts'
@@ -18,6 +18,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   objects: benchObjects,
   capacity: benchCapacity,
   scale: benchScale,
+  cleaning: benchCleaning,
 }
 
 const chosen = process.argv.slice(2)

@@ -1,5 +1,6 @@
 /** Our server beside the etcd on the path, if there is one: three members each, with fsync, on one machine. */
 import type { Bench, Row } from '../report.ts'
+import { measureCleaning } from './cleaning.ts'
 import { goClient, loadGenerator } from './generator.ts'
 import { measureObjects } from './objects.ts'
 import { measureOutage, measureStart } from './restarts.ts'
@@ -45,9 +46,20 @@ export const benchCapacity: Bench = async function* benchCapacity(progress) {
 export const benchScale: Bench = async function* benchScale(progress) {
   await using generator = await goClient()
   const products = await findProducts(progress)
-  const sizes = (process.env['CORACLE_BENCH_KEYS'] ?? '1e3,1e6,1e7').split(',').map(Number)
+  for (const dataSet of dataSets('1e3,1e6,1e7')) yield* measureScale(products, generator, dataSet)
+}
+
+/** The cost of a write when cleaning keeps up with it. Needs Go. */
+export const benchCleaning: Bench = async function* benchCleaning(progress) {
+  await using generator = await goClient()
+  const products = await findProducts(progress)
+  for (const dataSet of dataSets('1e6')) yield* measureCleaning(products, generator, dataSet)
+}
+
+function dataSets(defaultSizes: string): { keys: number; valueBytes: number }[] {
+  const sizes = (process.env['CORACLE_BENCH_KEYS'] ?? defaultSizes).split(',').map(Number)
   const valueBytes = Number(process.env['CORACLE_BENCH_VALUE_BYTES'] ?? 512)
-  for (const keys of sizes) yield* measureScale(products, generator, { keys, valueBytes })
+  return sizes.map((keys) => ({ keys, valueBytes }))
 }
 
 async function findProducts(progress: (what: string) => void): Promise<Round<Product>> {

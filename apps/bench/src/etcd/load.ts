@@ -17,13 +17,16 @@ export interface Load {
 export interface DataSet {
   readonly keys: number
   readonly valueBytes: number
-  /** The revisions between two compactions. */
+  /** The puts between two compactions. */
   readonly compactEvery: number
 }
 
-/** `fill` writes each key once, in transactions of up to 100 puts, and then ends. */
+/**
+ * `fill` writes each key once, in transactions of up to 100 puts, and then ends. `churn` writes as many,
+ * at random, and compacts.
+ */
 export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
-  readonly operation: Operation | 'fill'
+  readonly operation: Operation | 'churn' | 'fill'
 }
 
 export interface Measured {

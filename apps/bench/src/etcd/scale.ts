@@ -6,17 +6,18 @@ import { compare, inTurn, type Round } from './rounds.ts'
 import { type Cluster, CORACLE, type Product, startCluster, startClusters } from './servers.ts'
 import { transfer, transferUnderLoad } from './transfer.ts'
 
-const KEY_BYTES = 27
+export const KEY_BYTES = 27
 const FEW_KEYS = 1_000
 const ROUNDS = 5
 const SECONDS = 10
 const LOAD = { connections: 4, clients: 64 }
 /** 100,000 values of the default size. */
 const BYTES_PER_COMPACTION = 51_200_000
-const FLAGS = [`--quota-backend-bytes=${2 ** 35}`]
-const MAX_SECONDS = 1_800
+export const FLAGS: readonly string[] = [`--quota-backend-bytes=${2 ** 35}`]
+export const MAX_SECONDS = 1_800
 
 type Run = (cluster: Cluster, load: Partial<DataSetLoad>) => Promise<Measured>
+type Written = Measured & { readonly writtenBytes: number }
 
 export async function* measureScale(
   products: Round<Product>,
@@ -25,9 +26,7 @@ export async function* measureScale(
 ): AsyncGenerator<Row> {
   await using clusters = await startClusters(products, 1, FLAGS)
   const { all } = clusters
-  const dataSet = { keys, valueBytes, compactEvery: Math.ceil(BYTES_PER_COMPACTION / valueBytes) }
-  const run: Run = ({ addresses }, load) =>
-    generator.run({ ...LOAD, ...dataSet, addresses, operation: 'put', seconds: SECONDS, ...load })
+  const run = runnerOf(generator, { keys, valueBytes })
   const size = `${figure(keys)} keys`
   const row = <Result>(
     [what, unit]: readonly [string, string],
@@ -40,14 +39,8 @@ export async function* measureScale(
   yield row(['put', '/s'], puts, ({ calls, seconds }) => calls / seconds)
   yield row(['p99.9 of a put', 'ms'], puts, ({ p999Ms }) => p999Ms)
   yield row(['slowest put of a round', 'ms'], puts, ({ maxMs }) => maxMs)
-  // Of all rounds together: a checkpoint of a large store falls into only one of them.
-  const perByte = (server: 0 | 1): number => {
-    const sum = (field: 'calls' | 'writtenBytes'): number =>
-      puts.reduce((total, round) => total + (round[server]?.[field] ?? 0), 0)
-    return sum('writtenBytes') / sum('calls') / (KEY_BYTES + valueBytes)
-  }
-  const written: Round<number> = all[1] === undefined ? [perByte(0)] : [perByte(0), perByte(1)]
-  yield row(['written for each byte put', 'bytes'], [written], (bytes) => bytes)
+  const written = writtenPerByte(puts, KEY_BYTES + valueBytes)
+  yield { what: `written for each byte put, ${size}`, unit: 'bytes', ...written }
   if (keys > FEW_KEYS) yield await compareWithFewKeys(all[0], run, keys)
   const memory = await inTurn(all, 1, (cluster) => cluster.memory())
   yield row(['memory', 'MiB'], memory, ([bytes = 0]) => bytes / 2 ** 20)
@@ -67,6 +60,30 @@ export async function* measureScale(
   yield row(['graceful shutdown', 's'], await inTurn(all, 1, stop), (seconds) => seconds)
 }
 
+/** Runs a load, by default that of puts to random keys for a round. */
+export function runnerOf(
+  generator: Generator<DataSetLoad>,
+  { keys, valueBytes }: Omit<DataSet, 'compactEvery'>,
+): Run {
+  const dataSet = { keys, valueBytes, compactEvery: Math.ceil(BYTES_PER_COMPACTION / valueBytes) }
+  return ({ addresses }, load) =>
+    generator.run({ ...LOAD, ...dataSet, addresses, operation: 'put', seconds: SECONDS, ...load })
+}
+
+/** Of all rounds together: a checkpoint of a large store falls into only one of them. */
+export function writtenPerByte(
+  rounds: readonly Round<Written>[],
+  pairBytes: number,
+): ReturnType<typeof compare> {
+  const perByte = (server: 0 | 1): number => {
+    const sum = (field: 'calls' | 'writtenBytes'): number =>
+      rounds.reduce((total, round) => total + (round[server]?.[field] ?? 0), 0)
+    return sum('writtenBytes') / sum('calls') / pairBytes
+  }
+  const hasEtcd = rounds[0]?.[1] !== undefined
+  return compare([hasEtcd ? [perByte(0), perByte(1)] : [perByte(0)]], (bytes) => bytes)
+}
+
 /** In turn, because the speed of a shared machine changes more within minutes than by the size. */
 async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promise<Row> {
   await using small = await startCluster(CORACLE, 1, FLAGS)
@@ -84,12 +101,13 @@ async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promi
   }
 }
 
-async function overwrite(
+export async function overwrite(
   cluster: Cluster,
   run: Run,
-): Promise<Measured & { readonly writtenBytes: number }> {
+  load: Partial<DataSetLoad> = {},
+): Promise<Written> {
   const [before = 0] = await cluster.writtenBytes()
-  const measured = await run(cluster, {})
+  const measured = await run(cluster, load)
   const [after = 0] = await cluster.writtenBytes()
   return { ...measured, writtenBytes: after - before }
 }

@@ -14,7 +14,7 @@ import {
 } from '@coracle/server/processes'
 import { addLearner, leadFirst } from './leader.ts'
 import type { Round } from './rounds.ts'
-import { cpuMsOf, memoryOf, writtenBytesOf } from './usage.ts'
+import { cpuMsOf, diskBytesOf, memoryOf, writtenBytesOf } from './usage.ts'
 
 interface ServerProcess {
   readonly pid: number
@@ -87,6 +87,8 @@ export interface Cluster extends AsyncDisposable {
   memory(): Promise<readonly number[]>
   /** What each member has written to the disk so far. */
   writtenBytes(): Promise<readonly number[]>
+  /** The size of all data directories. */
+  diskBytes(): Promise<number>
   /** Adds a learner and starts it. Disposal removes it. */
   join(): Promise<Learner>
   /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
@@ -130,6 +132,7 @@ export async function startCluster(
     cpuMs: () => Promise.all(members.map(({ pid }) => cpuMsOf(pid))),
     memory: () => Promise.all(members.map(({ pid }) => memoryOf(pid))),
     writtenBytes: () => Promise.all(members.map(({ pid }) => writtenBytesOf(pid))),
+    diskBytes: () => diskBytesOf(directory),
     async join() {
       const learner = withLearner.members[size] as MemberPlan
       const remove = await addLearner(addresses[0] ?? '', `http://127.0.0.1:${learner.peerPort}`)

@@ -1,5 +1,7 @@
-/** What the kernel reports about a process. */
+/** What the kernel reports about a process and its files. */
+import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
+import { promisify } from 'node:util'
 
 /** The resident memory, in bytes. */
 export async function memoryOf(pid: number): Promise<number> {
@@ -21,4 +23,13 @@ export async function cpuMsOf(pid: number): Promise<number> {
 export async function writtenBytesOf(pid: number): Promise<number> {
   const io = await readFile(`/proc/${pid}/io`, 'utf8')
   return Number(/^write_bytes: (\d+)$/m.exec(io)?.[1])
+}
+
+/** The allocated size of a directory. */
+export async function diskBytesOf(directory: string): Promise<number> {
+  // A file that is removed meanwhile makes `du` fail, after it has counted the others.
+  const { stdout } = await promisify(execFile)('du', ['-sk', directory]).catch(
+    (failure: { readonly stdout: string }) => failure,
+  )
+  return Number.parseInt(stdout, 10) * 1_024
 }
