@@ -131,6 +131,8 @@ export interface MemberStatus {
   readonly sizeInUseBytes: number
   /** 0 if there is none, or the member does not tell. */
   readonly quotaBytes: number
+  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  readonly quotaUsedBytes: number
   /** 0 without recent writes. etcd does not tell. */
   readonly fsyncMs?: number
 }

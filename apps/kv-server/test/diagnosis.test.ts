@@ -1,3 +1,4 @@
+import { codecOf } from '@coracle/etcd-protocol'
 import { expect, test } from 'vitest'
 import {
   type ClusterFacts,
@@ -5,15 +6,16 @@ import {
   type MemberFacts,
   type StatusFacts,
 } from '../src/health/diagnosis.ts'
+import { reportOf } from '../src/health/survey.ts'
 
 const WELL: StatusFacts = {
   leaderId: '1',
   term: 2,
   appliedIndex: 20_000,
   version: '3.6.0',
-  sizeBytes: 100,
   sizeInUseBytes: 100,
   quotaBytes: 1_024,
+  quotaUsedBytes: 100,
   errors: [],
 }
 
@@ -63,7 +65,7 @@ test.each<[string, string, ClusterFacts]>([
   [
     'warning',
     'm2 uses 87 % of its quota of 1.0 KiB',
-    cluster({ sizeBytes: 850 }, { sizeBytes: 900 }),
+    cluster({ quotaUsedBytes: 850 }, { quotaUsedBytes: 900 }),
   ],
   ['warning', 'm2 is 19,000 entries behind', cluster({}, { appliedIndex: 1_000 }, {})],
   ['warning', 'disk of m1 is slow', cluster({ fsyncMs: 256 })],
@@ -80,4 +82,14 @@ test.each<[string, string, ClusterFacts]>([
 test('the worst finding comes first', () => {
   const findings = diagnose(cluster({}, { errors: ['disk full'] }, null))
   expect(findings.map(({ severity }) => severity)).toEqual(['critical', 'warning'])
+})
+
+test.each([
+  [300, 'ok'],
+  [900, 'warning'],
+])('of Coracle’s files, only the %d bytes in use count towards the quota', (inUse, severity) => {
+  const reports = codecOf('coracle.ReportResponse')
+  const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
+  const report = reportOf(reports.decode(reports.encode({ status, version: WELL.version })))
+  expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
 })

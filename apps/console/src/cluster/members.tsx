@@ -51,8 +51,8 @@ function Vitals({
   status: MemberStatus
   leaderIndex: number | undefined
 }) {
-  const { appliedIndex, fsyncMs, sizeBytes, quotaBytes, version } = status
-  const share = sizeBytes / quotaBytes
+  const { appliedIndex, fsyncMs, quotaUsedBytes, quotaBytes, version } = status
+  const share = quotaUsedBytes / quotaBytes
   return (
     <dl class="facts">
       <Fact label="Lag">
@@ -65,7 +65,7 @@ function Vitals({
       )}
       <Fact label="Version">{version}</Fact>
       <Fact label="Size">
-        {appliedIndex > 0 ? bytes(sizeBytes) : '–'}
+        {appliedIndex > 0 ? bytes(quotaUsedBytes) : '–'}
         {quotaBytes > 0 && (
           <>
             {' '}

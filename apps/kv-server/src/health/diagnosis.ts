@@ -29,10 +29,11 @@ export interface StatusFacts {
   /** 0 if the member does not tell. */
   readonly appliedIndex: number
   readonly version: string
-  readonly sizeBytes: number
   readonly sizeInUseBytes: number
   /** 0 if there is none, or the member does not tell. */
   readonly quotaBytes: number
+  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  readonly quotaUsedBytes: number
   /** The `errors` of its status response. */
   readonly errors: readonly string[]
   /** The 99th percentile of recent log writes. */
@@ -165,7 +166,7 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
   if (names('CORRUPT') !== '')
     yield critical(
       `The data of ${names('CORRUPT')} differs from that of the other members (alarm CORRUPT). The cluster rejects writes.`,
-      'Replace the member, then disarm the alarm.',
+      'Stop the member that differs from the majority, disarm the alarm, then replace the member.',
     )
   if (names('NOSPACE') !== '')
     yield critical(
@@ -178,14 +179,14 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
   const share = ({ status }: Answering): number =>
-    status.quotaBytes > 0 ? status.sizeBytes / status.quotaBytes : 0
+    status.quotaBytes > 0 ? status.quotaUsedBytes / status.quotaBytes : 0
   const [fullest] = facts.members.filter(isAnswering).sort((a, b) => share(b) - share(a))
   if (fullest === undefined || share(fullest) < QUOTA_SHARE) return
-  const { sizeBytes, sizeInUseBytes, quotaBytes } = fullest.status
+  const { quotaUsedBytes, sizeInUseBytes, quotaBytes } = fullest.status
   yield warning(
     `${nameOf(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
-    sizeInUseBytes < sizeBytes / 2
-      ? `Run \`etcdctl defrag\`, which frees ${formatBytes(sizeBytes - sizeInUseBytes)}.`
+    sizeInUseBytes < quotaUsedBytes / 2
+      ? `Run \`etcdctl defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
       : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
   )
 }

@@ -27,7 +27,7 @@ export interface Survey extends ClusterFacts {
 
 export interface SurveyedMember extends MemberFacts {
   readonly clientUrls: readonly string[]
-  readonly status: (StatusFacts & { readonly revision: number }) | null
+  readonly status: (StatusFacts & { readonly revision: number; readonly sizeBytes: number }) | null
   /** Where it has answered. */
   readonly endpoint?: string
   /** Why its client URLs gave no answer. */
@@ -184,6 +184,7 @@ export function reportOf({
     id: hexId(status?.header?.member_id),
     status: {
       ...facts,
+      quotaUsedBytes: facts.sizeInUseBytes,
       version: version || facts.version,
       fsyncMs: toSafeInteger(fsync_micros) / 1_000,
     },
@@ -209,6 +210,7 @@ function statusOf(response: StatusResponse): Report['status'] {
     sizeBytes: toSafeInteger(response.dbSize),
     sizeInUseBytes: toSafeInteger(response.dbSizeInUse),
     quotaBytes: toSafeInteger(response.dbSizeQuota),
+    quotaUsedBytes: toSafeInteger(response.dbSize),
     errors: response.errors,
   }
 }

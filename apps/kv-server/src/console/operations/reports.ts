@@ -50,6 +50,7 @@ function ofEarlierRelease(id: Member['ID'], own: Report): Report {
     sizeBytes: 0,
     sizeInUseBytes: 0,
     quotaBytes: 0,
+    quotaUsedBytes: 0,
     errors: [],
   }
   return { id: hexId(id), status, elections: [], silences: [] }
