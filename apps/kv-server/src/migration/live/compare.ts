@@ -1,10 +1,11 @@
 /** Compares two clusters while clients write. */
 import { inspect } from 'node:util'
-import { Code } from '@coracle/etcd-client'
+import { ClientError } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
+import { compacted } from '@coracle/etcd-protocol/errors'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../error.ts'
-import { ANY_KEY, type Cluster, hasCode, keyAfter, revisionOf } from './cluster.ts'
+import { ANY_KEY, type Cluster, keyAfter, revisionOf } from './cluster.ts'
 import { usersOf } from './users.ts'
 
 interface Sides {
@@ -33,7 +34,7 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
     try {
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
-      if (!hasCode(cause, Code.OUT_OF_RANGE)) throw cause
+      if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
       // The keys before this page stay equal, since both clusters apply the same writes.
       const later = await commonRevisionOf(sides)
       if (later === revision)
@@ -68,9 +69,11 @@ async function comparePage(
   signal: AbortSignal,
 ): Promise<Page | null> {
   const options = { signal, timeoutMs: PAGE_TIMEOUT_MS }
+  // The revision decides the result, so no page waits for a read barrier.
+  const request = { ...page, serializable: true }
   const found = await target.client.raw.call(
     'etcdserverpb.KV/Range',
-    { ...page, range_end: ANY_KEY },
+    { ...request, range_end: ANY_KEY },
     options,
   )
   // Large values may follow small ones. The target has no clients, but the source must not send them all at once.
@@ -80,7 +83,7 @@ async function comparePage(
   const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
   const { kvs: old } = await source.client.raw.call(
     'etcdserverpb.KV/Range',
-    { ...page, range_end: end, limit: copied.length + 1 },
+    { ...request, range_end: end, limit: copied.length + 1 },
     options,
   )
   for (let at = 0; at < Math.max(old.length, copied.length); at++) {
