@@ -22,7 +22,9 @@ export class Member<Kind extends Transport = Transport> {
   readonly transport: Kind
   readonly received: Message[] = []
   readonly unreachable: NodeId[] = []
-  readonly greeted: Set<NodeId> = new Set()
+  /** The number of the last greeting from each peer. */
+  readonly greeted: Map<NodeId, number> = new Map()
+  #greetingsAwaited = 0
   /** The handler of the next snapshot. */
   onSnapshot: OnSnapshot = (): Promise<void> =>
     Promise.reject(new Error('no snapshot was expected'))
@@ -37,7 +39,7 @@ export class Member<Kind extends Transport = Transport> {
       onMessage: (message) => {
         // Greetings are sent repeatedly, so they are recorded separately from the messages of the
         // test.
-        if (message.type === 'timeout-now') this.greeted.add(message.from)
+        if (message.type === 'timeout-now') this.greeted.set(message.from, message.term)
         else this.received.push(message)
       },
       onSnapshot: (message, open) => this.onSnapshot(message, open),
@@ -45,16 +47,16 @@ export class Member<Kind extends Transport = Transport> {
     })
   }
 
-  greet(to: NodeId): void {
-    this.transport.send({ type: 'timeout-now', from: this.id, to, term: 1 })
+  greet(to: NodeId, number: number = 1): void {
+    this.transport.send({ type: 'timeout-now', from: this.id, to, term: number })
   }
 
-  /** Waits until its messages reach a peer. */
+  /** Waits until its messages reach a peer. A greeting of an earlier wait may still arrive, and does not count. */
   async reaches(to: Member): Promise<void> {
-    to.greeted.delete(this.id)
+    const number = ++to.#greetingsAwaited
     await eventually(`what ${this.id} sends reaches ${to.id}`, () => {
-      this.greet(to.id)
-      return to.greeted.has(this.id)
+      this.greet(to.id, number)
+      return to.greeted.get(this.id) === number
     })
   }
 
