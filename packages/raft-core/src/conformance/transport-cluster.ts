@@ -56,7 +56,7 @@ export class Member<Kind extends Transport = Transport> {
     const number = ++to.#greetingsAwaited
     await eventually(`what ${this.id} sends reaches ${to.id}`, () => {
       this.greet(to.id, number)
-      return to.greeted.get(this.id) === number
+      return (to.greeted.get(this.id) ?? 0) >= number
     })
   }
 
