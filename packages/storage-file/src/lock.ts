@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { close, existsSync, open } from 'node:fs'
-import { mkdir, readdir, realpath, rm, stat, symlink } from 'node:fs/promises'
+import { mkdir, readdir, realpath, stat, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -69,14 +69,14 @@ async function lockInside(directory: string): Promise<Lock> {
   const server = await listen(join(short.path, name))
   const unlock = async (): Promise<void> => {
     await stopListening(server)
-    await rm(file, { force: true })
+    await removeSocket(file)
   }
   let isLocked = false
   try {
     for (const other of await locksIn(directory)) {
       if (other === name) continue
       if (await isListening(join(short.path, other))) return null
-      await rm(join(directory, other), { force: true })
+      await removeSocket(join(directory, other))
     }
     // Another process may have removed the file, if it connected just before this one listened.
     isLocked = existsSync(file)
@@ -133,7 +133,7 @@ async function shortPathTo(
   }
   const path = join(TEMPORARY, `coracle-${newLockName()}`)
   await symlink(resolve(directory), path)
-  return { path, [Symbol.asyncDispose]: () => rm(path) }
+  return { path, [Symbol.asyncDispose]: () => unlink(path) }
 }
 
 function newLockName(): string {
@@ -159,6 +159,16 @@ async function listen(path: string): Promise<Server> {
     server.listen({ path, exclusive: true }, listening)
   })
   return server.unref()
+}
+
+/**
+ * Not `rm`, which looks at the file first: after it has seen a socket, Node 20 follows no links to modules, and
+ * so breaks the next import of a program that pnpm has installed (nodejs/node#51142).
+ */
+async function removeSocket(path: string): Promise<void> {
+  await unlink(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error
+  })
 }
 
 async function stopListening(server: Server): Promise<void> {

@@ -1,5 +1,7 @@
 /** The lock on other systems and file systems, which are imitated. */
+import { spawnSync } from 'node:child_process'
 import { mkdir, readdir, symlink } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { type ListenOptions, Server } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -54,4 +56,17 @@ describe.each([...new Set([process.platform, 'darwin' as const])])('on %s', (pla
     )
     await expectExclusive(directory.data)
   })
+})
+
+test('after a stale lock is removed, Node still resolves modules through links', async () => {
+  await mkdir(directory.data)
+  const killed = `net.createServer().listen('lock-${'0'.repeat(16)}', () => process.kill(process.pid, 9))`
+  spawnSync(process.execPath, ['-e', killed], { cwd: directory.data })
+  expect(await readdir(directory.data)).toHaveLength(1)
+  const link = join(directory.root, 'link')
+  await symlink(import.meta.dirname, link)
+  const require = createRequire(import.meta.url)
+  require.resolve(join(link, 'support.ts'))
+  await using _ = await lockDirectory(directory.data)
+  expect(require.resolve(join(link, 'lock.test.ts'))).toBe(import.meta.filename)
 })
