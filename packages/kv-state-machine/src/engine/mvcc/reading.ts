@@ -5,11 +5,11 @@
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
 import type { Page } from '../index/page.ts'
-import { newestOf, pageOf, rank, type Root, scan, scanPages } from '../index/tree.ts'
+import { newestOf, pageOf, rank, type Root, scanPages } from '../index/tree.ts'
 import type { Bounds, Key } from '../key.ts'
 import { endOfRevision, type LogView, newestBefore } from '../log/change-log.ts'
 import type { Pins } from '../log/pins.ts'
-import { isLive, NO_REF, sequenceOf } from '../ref.ts'
+import { isLive, NO_REF, type Sequence, sequenceOf } from '../ref.ts'
 import { KeyList } from './key-list.ts'
 import { Selection } from './selection.ts'
 
@@ -44,7 +44,7 @@ export function* select(
     if (slot >= 0) selection.addVersion(log, page, slot, end)
     return selection
   }
-  yield* scanned(root, bounds, (page, slot) => {
+  yield* scanned(root, bounds, end, (page, slot) => {
     selection.addVersion(log, page, slot, end)
     return selection.length < limit
   })
@@ -54,7 +54,7 @@ export function* select(
 /** The keys that exist in an interval, in order. */
 export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
   const keys: Key[] = []
-  yield* scanned(root, bounds, (page, slot) => {
+  yield* scanned(root, bounds, Infinity, (page, slot) => {
     if (isLive(page.ref(slot))) keys.push(page.key(slot))
     return true
   })
@@ -65,6 +65,7 @@ export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
 export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<KeyList> {
   const keys = new KeyList(of.log, of.readRevision)
   yield* scannedPages(of.root, bounds, (page, from, to) => {
+    if (page.live === 0) return 1
     if (keys.length + to - from <= limit) keys.addNewest(page, from, to)
     else
       for (let slot = from; slot < to && keys.length < limit; slot++)
@@ -83,7 +84,7 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
   let total = 0
   // Only the pages in which a key was created or deleted since are visited key by key.
   yield* scannedPages(root, bounds, (page, from, to) => {
-    if (sequenceOf(page.stableSince) < end && to - from === page.count) {
+    if (isStable(page, end) && to - from === page.count) {
       total += page.live
       return 1
     }
@@ -101,18 +102,30 @@ export function countNewest(root: Root, { from, to, single }: Bounds): number {
   return Math.max(below - rank(root, from), 0)
 }
 
-/** Visits the entries of an interval, in order, until `visit` returns false. */
+/** Whether the keys of a page that exist now are those that existed before the change `end`. */
+function isStable(page: Page, end: Sequence): boolean {
+  return sequenceOf(page.stableSince) < end
+}
+
+/**
+ * Visits the entries of an interval, in order, until `visit` returns false. Of a page in which no key
+ * existed before the change `end`, it visits only the last entry.
+ */
 function* scanned(
   root: Root,
-  { from, to }: Bounds,
+  bounds: Bounds,
+  end: Sequence,
   visit: (page: Page, slot: number) => boolean,
 ): Task<void> {
-  for (let next = from; ;) {
+  for (let next = bounds.from; ;) {
     let left = BATCH_SIZE
-    scan(root, { from: next, to }, (page, slot) => {
-      if (!visit(page, slot)) return false
-      left -= 1
-      if (left === 0) next = `${page.key(slot)}\0`
+    scanPages(root, { from: next, to: bounds.to }, (page, from, to) => {
+      const first = page.live === 0 && isStable(page, end) ? to - 1 : from
+      for (let slot = first; slot < to && left > 0; slot++) {
+        if (!visit(page, slot)) return false
+        left -= 1
+        if (left === 0) next = `${page.key(slot)}\0`
+      }
       return left > 0
     })
     // The scan ended before the batch was full: the interval is complete.

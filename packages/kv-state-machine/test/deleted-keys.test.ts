@@ -1,0 +1,46 @@
+/** Reads of an interval whose keys are mostly deleted, and not compacted yet: a queue, for example. */
+import { afterEach, expect, test, vi } from 'vitest'
+import { Page } from '../src/engine/index/page.ts'
+import { type KvStateMachine, kvStateMachine } from '../src/index.ts'
+import { fetched, loop } from './on-disk.ts'
+import { applyDelete, applyPut, range, read } from './requests.ts'
+
+const KEYS = 6_000
+const keyAt = (at: number): string => `k${1_000 + at}`
+
+function filled(): KvStateMachine {
+  const machine = kvStateMachine({ eventLoop: loop })
+  for (let at = 0; at < KEYS; at++) applyPut(machine, keyAt(at))
+  return machine
+}
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+test('a few keys among them are listed as of one revision, while commands are applied', async () => {
+  const machine = filled()
+  for (let at = 0; at < KEYS; at += 100) applyDelete(machine, keyAt(at + 1), keyAt(at + 100))
+  const request = range('k', 'l', { keysOnly: true })
+  const expected = machine.range(request)
+  const listing = machine.cooperative(loop).range(request)
+  expect(listing).toBeInstanceOf(Promise)
+  applyDelete(machine, keyAt(KEYS - 100))
+  applyPut(machine, keyAt(KEYS - 1))
+  expect(await fetched(await listing)).toEqual(expected)
+})
+
+test.each([
+  { limit: 1 },
+  { limit: 1, revision: KEYS + 2 },
+  { keysOnly: true },
+  { keysOnly: true, limit: 1 },
+])('pages without a key are skipped for %o', (options) => {
+  const machine = filled()
+  applyDelete(machine, 'k', keyAt(KEYS - 1))
+  applyPut(machine, 'later')
+  const visits = vi.spyOn(Page.prototype, 'ref')
+  expect(read(machine, 'k', 'l', options).kvs).toMatchObject([{ createRevision: KEYS + 1 }])
+  expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
+  expect(read(machine, 'k', 'l', { revision: KEYS + 1 }).kvs).toHaveLength(KEYS)
+})
