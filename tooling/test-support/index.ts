@@ -1,4 +1,5 @@
 /** What the tests, benchmarks and demos of several packages need. */
+export { collectGarbage } from './garbage.ts'
 export { freeAddresses, freePorts } from './ports.ts'
 export { hasTerminals, isInstalled } from './programs.ts'
 export { PROMISED_VERSION, ReleasedData } from './released-data.ts'

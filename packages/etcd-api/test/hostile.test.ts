@@ -1,9 +1,8 @@
 /** Arbitrary bytes over gRPC and HTTP to a live server. */
 import { Agent, request } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
+import { collectGarbage } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
 import { gatewayPaths } from '../src/gateway/paths.ts'
@@ -15,10 +14,6 @@ const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 20_000)
 const AT_ONCE = 32
 /** The retention of auto-compaction, so that stored data does not count as a leak. */
 const BATCH = 5_000
-/** Undefined without `--expose-gc`. */
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
-
 const MEBIBYTE = 2 ** 20
 
 /** Excluded: methods that hash passwords, wait for others, or change the membership or end all writes. */

@@ -1,11 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SendQueue } from '../src/http2/send-queue.ts'
-
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
 
 test('a long message does not keep the chunks that were sent', async () => {
   const chunks: WeakRef<Uint8Array>[] = []
