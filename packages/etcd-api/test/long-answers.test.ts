@@ -1,7 +1,14 @@
 import { connect } from 'node:http2'
+import { setImmediate } from 'node:timers/promises'
 import { codecOf } from '@coracle/etcd-protocol'
-import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
+import {
+  encodeCommand,
+  type KvStateMachine,
+  kvStateMachine,
+  type RangeResult,
+} from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
+import { collectGarbage, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { jsonEncoder } from '../src/gateway/json-encode.ts'
 import { type Harness, startHarness, text } from './harness.ts'
@@ -46,12 +53,11 @@ beforeAll(async () => {
 })
 afterAll(() => harness[Symbol.asyncDispose]())
 
-/** The expected response, encoded by the ordinary codec. */
-function expected(from: string, to: string): object {
+function pairsOf(stateMachine: KvStateMachine, from: string, to: string): RangeResult {
   const request = { key: text(from), rangeEnd: text(to) }
   const all = { limit: 0, revision: 0, sortOrder: 'none', sortTarget: 'key' } as const
   const off = { keysOnly: false, countOnly: false, minModRevision: 0, maxModRevision: 0 }
-  const result = harness.stateMachine.range({
+  const result = stateMachine.range({
     ...request,
     ...all,
     ...off,
@@ -59,6 +65,12 @@ function expected(from: string, to: string): object {
     maxCreateRevision: 0,
   })
   if (result.type === 'failure') throw new Error(result.code)
+  return result
+}
+
+/** The expected response, encoded by the ordinary codec. */
+function expected(from: string, to: string): object {
+  const result = pairsOf(harness.stateMachine, from, to)
   return {
     kvs: result.kvs.map((kv) => ({
       key: kv.key,
@@ -173,4 +185,36 @@ test('a stream without a sort order accepts any target, and returns what a range
   expect(chunks.flatMap(({ result }) => result.range_response.kvs)).toEqual(
     (JSON.parse(await ask('/v3/kv/range')) as Answer).kvs,
   )
+})
+
+test('a client that stops reading does not keep compacted values in memory', async () => {
+  const stateMachine = kvStateMachine({ maxHeldBytes: 1 })
+  await using stalled = await startHarness({ stateMachine })
+  const keys = Array.from({ length: 20 }, (_, at) => `k${at}`)
+  for (const key of keys) put(stateMachine, key, new Uint8Array(300_000))
+  const buffers = pairsOf(stateMachine, 'k', 'l').kvs.map(({ value }) => new WeakRef(value.buffer))
+
+  const session = connect(`http://${stalled.address}`)
+  const stream = session.request({
+    ':method': 'POST',
+    ':path': '/etcdserverpb.KV/Range',
+    'content-type': 'application/grpc',
+  })
+  const request = codecOf('etcdserverpb.RangeRequest').encode({
+    key: text('k'),
+    range_end: text('l'),
+  })
+  stream.end(Uint8Array.of(0, 0, 0, 0, request.length, ...request))
+  await until(() => stream.readableLength > 0)
+
+  for (const key of keys) put(stateMachine, key, NOTHING)
+  await stalled.client.call('KV/Compact', { revision: stateMachine.revision, physical: true })
+  put(stateMachine, 'later', NOTHING)
+  await setImmediate()
+  collectGarbage()
+  const kept = buffers.filter((buffer) => buffer.deref() !== undefined)
+  const { closed } = stream
+  session.destroy()
+  expect(closed).toBe(false)
+  expect(kept.length).toBeLessThan(5)
 })

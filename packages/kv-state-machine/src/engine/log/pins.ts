@@ -6,7 +6,7 @@ import type { Segment } from './segment.ts'
 export type Unpin = () => void
 
 interface Pin {
-  readonly segments: readonly Segment[]
+  segments: readonly Segment[]
   /** Those of their files that would be removed without it. */
   readonly files: Set<StoredFile>
 }
@@ -30,7 +30,10 @@ export class Pins {
     this.#pins.add(pin)
     if (this.#obsolete.size > 0) finish(this.#pinFiles(pin))
     return () => {
-      if (this.#pins.delete(pin)) for (const file of pin.files) file.unpin()
+      if (!this.#pins.delete(pin)) return
+      for (const file of pin.files) file.unpin()
+      // A call that is stalled keeps this function long after its result has expired.
+      pin.segments = []
     }
   }
 
