@@ -211,6 +211,22 @@ describe('KV', () => {
     expect(parts.map(({ kvs }) => kvs.length)).toEqual([10, 5, 5, 5, 5])
   })
 
+  test('a chunk of a stream stays small where large values follow small ones', async () => {
+    await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
+    for (let i = 10; i < 40; i++)
+      await fresh.client.call('KV/Put', {
+        key: text(`k${i}`),
+        value: new Uint8Array(i < 20 ? 1 : 15_000),
+      })
+    const chunks = await fresh.client.stream('KV/RangeStream', {
+      key: text('k'),
+      range_end: text('l'),
+    })
+    const parts = chunks.map((chunk) => chunk['range_response'] as { kvs: unknown[] })
+    expect(parts.flatMap(({ kvs }) => kvs)).toHaveLength(30)
+    expect(Math.max(...parts.slice(1).map(({ kvs }) => kvs.length))).toBe(3)
+  })
+
   test('a client that disconnects during a stream affects no other', async () => {
     await using fresh = await startHarness()
     const value = new Uint8Array(100_000)

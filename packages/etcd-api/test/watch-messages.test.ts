@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises'
 import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
+import { collectGarbage, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import type { DuplexCall } from '../src/call/call.ts'
 import { type Encoded, joined } from '../src/protocol/encoded.ts'
@@ -74,4 +76,31 @@ test('watchers of the same change share the encoded bytes, each with its own id'
   // Two events, with and without their previous values.
   expect(events).toHaveLength(10)
   expect(new Set(events).size).toBe(4)
+})
+
+test('watchers that come and go at the last revision leave no encoded events behind', async () => {
+  await using harness = await startHarness()
+  const { node, stateMachine, client } = harness
+  const parts = { node, stateMachine, cluster: { id: 1n }, member: { id: 1n } }
+  await using services = createEtcdServices(parts)
+  const watch = services.rpcs.get('/etcdserverpb.Watch/Watch')
+  if (watch?.kind !== 'duplex') throw new Error('there is no Watch')
+  await client.call('KV/Put', { key: text('a') })
+  const events: WeakRef<Uint8Array>[] = []
+  const call = new FakeCall<object, object>()
+  call.write = (message, taken) => {
+    if (Array.isArray(message)) events.push(new WeakRef(message.at(-1) as Uint8Array))
+    taken?.()
+    return true
+  }
+  watch.call(call)
+  const ask = (request: object): void => call.ask(requests.decode(requests.encode(request)))
+  for (let id = 1; id <= 20; id++) {
+    ask({ create_request: { key: text('a'), start_revision: stateMachine.revision, watch_id: id } })
+    await until(() => events.length === id)
+    ask({ cancel_request: { watch_id: id } })
+  }
+  await setImmediate()
+  collectGarbage()
+  expect(events.filter((event) => event.deref() !== undefined).length).toBeLessThan(5)
 })

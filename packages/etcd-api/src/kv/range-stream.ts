@@ -25,8 +25,9 @@ const MAX_CHUNK_KEYS = 1_000
 
 /**
  * The first chunk is small, for a short time to the first response. The number of keys doubles while
- * chunks stay within `chunkBytes`, and halves after one that did not. The last chunk has the header,
- * the count and `more`. Pairs are read when their chunk is requested.
+ * chunks stay within `chunkBytes`, and halves after one that did not. At twice that size a chunk ends
+ * early, since large values may follow small ones. The last chunk has the header, the count and
+ * `more`. Pairs are read when their chunk is requested.
  */
 export async function* rangeChunks(
   header: ResponseHeader,
@@ -44,7 +45,8 @@ export async function* rangeChunks(
         chunk.push(keyValue(pair))
         bytes += pair.key.length + pair.value.length
         left -= 1
-        if (chunk.length < keys || left === 0) continue
+        const isFull = chunk.length === keys || bytes >= 2 * chunkBytes
+        if (!isFull || left === 0) continue
         yield { range_response: { kvs: chunk } }
         if (2 * bytes <= chunkBytes) keys = Math.min(2 * keys, MAX_CHUNK_KEYS)
         else if (bytes > chunkBytes) keys = Math.max(1, keys >> 1)

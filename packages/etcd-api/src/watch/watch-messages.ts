@@ -21,8 +21,11 @@ export class WatchMessages {
   #batch: WatchBatch | null = null
   #header: Uint8Array = new Uint8Array(0)
   #events: readonly Uint8Array[] = []
-  /** Events of that batch's revision: batches of other watchers may contain some of them. */
-  readonly #encoded = new Map<WatchEvent, Uint8Array>()
+  /**
+   * Events of that batch's revision: batches of other watchers may contain some of them. Weak, because
+   * each watcher that starts at this revision reads its own, for as long as nothing is written.
+   */
+  #encoded = new WeakMap<WatchEvent, Uint8Array>()
   /** Encoded parts of large batches, by their first event, until that event is garbage-collected. */
   readonly #parts = new WeakMap<WatchEvent, EncodedPart>()
 
@@ -93,7 +96,7 @@ export class WatchMessages {
   }
 
   #encode(batch: WatchBatch): void {
-    if (batch.revision !== this.#batch?.revision) this.#encoded.clear()
+    if (batch.revision !== this.#batch?.revision) this.#encoded = new WeakMap()
     this.#batch = batch
     this.#header = responses.encode({ header: this.#context.header(batch.revision) })
     const { events, revision } = batch
