@@ -2,7 +2,13 @@ import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ErrorCode, FrameType } from '../src/http2/frames.ts'
-import { type DuplexCall, type GrpcServer, grpcServer, type LongMessage } from '../src/index.ts'
+import {
+  Code,
+  type DuplexCall,
+  type GrpcServer,
+  grpcServer,
+  type LongMessage,
+} from '../src/index.ts'
 import { SendQueue } from '../src/http2/send-queue.ts'
 import {
   bytes,
@@ -170,6 +176,13 @@ describe('a message encoded while it is sent', () => {
     await until(() => join(...payloads(client, 1)).length > 200_000)
     clearInterval(counting)
     expect(Math.max(...madeInTurn.values())).toBeLessThan(PIECES.length / 2)
+  })
+
+  test('is refused if its length does not fit in the prefix', async () => {
+    using _ = await opened(1)
+    expect(() => calls[0]!.write({ ...long([]), byteLength: 2 ** 32 })).toThrow(
+      expect.objectContaining({ code: Code.RESOURCE_EXHAUSTED }),
+    )
   })
 
   test.each([

@@ -2,13 +2,21 @@
  * Checks for handlers in plain JavaScript. A wrong type must fail its own call, before it reaches the
  * buffer and the callbacks that all calls of a connection share.
  */
-import type { OutgoingMessage } from './outgoing-message.ts'
-import type { Status } from './status.ts'
+import { lengthOf, type OutgoingMessage } from './outgoing-message.ts'
+import { Code, GrpcError, type Status } from './status.ts'
+
+/** The prefix of a message has 32 bits for its length. */
+const MAX_SENT_BYTES = 2 ** 32 - 1
 
 export function checkMessage(message: OutgoingMessage): void {
-  if (isBytes(message)) return
-  if (Array.isArray(message) ? message.every(isBytes) : isLongMessage(message)) return
-  throw new TypeError('a message must be a Uint8Array, an array of them, or a LongMessage')
+  if (!isMessage(message))
+    throw new TypeError('a message must be a Uint8Array, an array of them, or a LongMessage')
+  const length = lengthOf(message)
+  if (length > MAX_SENT_BYTES)
+    throw new GrpcError(
+      Code.RESOURCE_EXHAUSTED,
+      `grpc: trying to send message larger than max (${length} vs. ${MAX_SENT_BYTES})`,
+    )
 }
 
 export function checkStatus(name: string, status: Status): void {
@@ -19,6 +27,10 @@ export function checkStatus(name: string, status: Status): void {
 export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function')
     throw new TypeError(`${name} must be a function, not ${typeof value}`)
+}
+
+function isMessage(value: unknown): boolean {
+  return isBytes(value) || (Array.isArray(value) ? value.every(isBytes) : isLongMessage(value))
 }
 
 function isBytes(value: unknown): boolean {
