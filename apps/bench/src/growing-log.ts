@@ -1,5 +1,6 @@
 import { bootstrapMembership, type LogIndex, ORIGIN, resolveOptions } from '@coracle/raft-core'
 import { type ProtocolMessage, Raft } from '@coracle/raft-core/protocol'
+import { collectGarbage } from '@coracle/tooling-test-support'
 import type { Row } from './report.ts'
 
 const COMMAND = new Uint8Array(256)
@@ -33,14 +34,12 @@ export function benchGrowingLog(progress: (what: string) => void): readonly Row[
   })
 }
 
-function memoryNote(before: number | null, after: number | null): string {
-  if (before === null || after === null) return 'run node with --expose-gc to measure the memory'
+function memoryNote(before: number, after: number): string {
   return `${((after - before) / 2 ** 20).toFixed(1)} MiB in memory`
 }
 
-function memoryInUse(): number | null {
-  if (globalThis.gc === undefined) return null
-  globalThis.gc()
+function memoryInUse(): number {
+  collectGarbage()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
 }
