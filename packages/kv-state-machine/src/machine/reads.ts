@@ -164,9 +164,10 @@ export class Reads {
 
   /** A few pairs are fetched now. Many are fetched while they are sent. */
   *#answer({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
+    const isFetchedNow = isShort(found)
     // Among many deleted keys, even a few take several batches, between which the index changes.
-    if (found instanceof KeyList && (found.batchCount > 1 || !isShort(found))) this.#freezeKeys()
-    if (isShort(found)) return yield* found.pairs()
+    if (found instanceof KeyList && (!isFetchedNow || found.batchCount > 1)) this.#freezeKeys()
+    if (isFetchedNow) return yield* found.pairs()
     const pairs = this.views.open(found)
     call?.onceOver?.(pairs.pin())
     return pairs

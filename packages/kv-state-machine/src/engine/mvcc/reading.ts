@@ -109,7 +109,8 @@ function isStable(page: Page, end: Sequence): boolean {
 
 /**
  * Visits the entries of an interval, in order, until `visit` returns false. Of a page in which no key
- * existed before the change `end`, it visits only the last entry.
+ * existed before the change `end`, it visits only the last entry: so the page still counts towards a
+ * batch, and the next batch can begin after it.
  */
 function* scanned(
   root: Root,
