@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -206,6 +207,52 @@ describe('a message encoded while it is sent', () => {
       expect(join(...payloads(client, 3))).toEqual(message(bytes('other')))
     },
   )
+})
+
+describe('a call that is cut short', () => {
+  const TIMED = requestWith({ ':path': '/test.Test/Open', 'grpc-timeout': '50m' })
+  /** Two messages of 10 bytes fill it. */
+  const WINDOW = frame(FrameType.SETTINGS, 0, 0, setting(4, 30))
+  const typesOn = ({ received }: RawClient): number[] =>
+    received.filter(({ streamId }) => streamId === 1).map(({ type }) => type)
+
+  /** A server that answers each call with messages of these lengths. */
+  function answering(lengths: readonly number[]): Promise<GrpcServer> {
+    const handle = (call: DuplexCall): void => {
+      for (const length of lengths) call.write(numbered(1, length))
+    }
+    return grpcServer({
+      listen: ['127.0.0.1:0'],
+      limits: { shutdownTimeoutMs: 1 },
+      services: { '/test.Test/Open': { kind: 'duplex', handle } },
+    })
+  }
+
+  test.each([
+    ['a message', [10, 11]],
+    ['the prefix of a message', [10, 8, 10]],
+  ])('by its deadline within %s is reset, without trailers', async (_, lengths) => {
+    await using own = await answering(lengths)
+    using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
+    expect(await client.reset(1)).toBe(ErrorCode.CANCEL)
+    expect(typesOn(client).slice(-2)).toEqual([FrameType.DATA, FrameType.RST_STREAM])
+  })
+
+  test('by its deadline between two messages gets its status', async () => {
+    await using own = await answering([10, 10, 10])
+    using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, TIMED)))
+    expect(await client.reset(1)).toBe(ErrorCode.NO_ERROR)
+    const blocks = client.received.filter(({ type }) => type === FrameType.HEADERS)
+    expect(blocks.map((each) => client.fields(each)['grpc-status'])).toEqual([undefined, '4'])
+  })
+
+  test('by a shutdown within a message ends with its connection, so that it is tried again', async () => {
+    await using own = await answering([100])
+    using client = await rawClient(own.addresses[0]!, join(PREFACE, WINDOW, headers(1, OPEN)))
+    await client.answered()
+    await Promise.all([once(client.socket, 'close'), own[Symbol.asyncDispose]()])
+    expect(typesOn(client)).toEqual([FrameType.HEADERS, FrameType.DATA])
+  })
 })
 
 describe('a message in parts', () => {

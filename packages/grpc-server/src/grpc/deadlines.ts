@@ -10,8 +10,8 @@ const EXCEEDED: Status = { code: Code.DEADLINE_EXCEEDED, message: 'context deadl
 export interface Expiring {
   /** On the clock of `performance.now()`; null for none. */
   readonly deadline: number | null
-  /** Ends the call with `status`. The client may still be listening. */
-  terminate(status: Status): void
+  /** Ends the call, with `status` if that can be sent. The client may still be listening. */
+  expire(status: Status): void
 }
 
 export class Deadlines {
@@ -65,7 +65,7 @@ export class Deadlines {
     for (const [slot, calls] of this.#slots)
       if (slot * SLOT_MS <= now) {
         this.#slots.delete(slot)
-        for (const call of calls) call.terminate(this.#status)
+        for (const call of calls) call.expire(this.#status)
       } else if (slot < next) next = slot
     if (next < this.#timerSlot && next !== Infinity) this.#waitFor(next)
   }

@@ -1,4 +1,5 @@
 /** One gRPC call on an HTTP/2 stream. */
+import { ErrorCode } from '../http2/frames.ts'
 import type { Http2Stream, StreamConnection } from '../http2/http2-stream.ts'
 import { ReceiveWindow } from '../http2/receive-window.ts'
 import type { RequestHead } from '../http2/request-head.ts'
@@ -318,7 +319,20 @@ export class GrpcStream implements DuplexCall, Http2Stream {
     }
   }
 
+  /** Clients take CANCEL after their deadline for DEADLINE_EXCEEDED. */
+  expire(status: Status): void {
+    if (this.#queue?.isWithinMessage === true) this.abort(ErrorCode.CANCEL)
+    else this.#cancelWith(status)
+  }
+
+  /** Clients take a closed connection for UNAVAILABLE. After CANCEL, they would not try again. */
   terminate(status: Status): void {
+    if (this.#queue?.isWithinMessage === true) this.cancel()
+    else this.#cancelWith(status)
+  }
+
+  /** Only between messages: trailers after a part of one are a protocol error for the client. */
+  #cancelWith(status: Status): void {
     if (this.isClosed) return
     this.cancelled = true
     this.#notify(this.#onCancelled)

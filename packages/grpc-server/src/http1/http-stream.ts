@@ -129,6 +129,10 @@ export class HttpStream implements Http2Stream {
     for (const notify of sent) notify()
   }
 
+  expire(): void {
+    this.abort(ErrorCode.CANCEL)
+  }
+
   terminate(): void {
     this.abort(ErrorCode.CANCEL)
   }

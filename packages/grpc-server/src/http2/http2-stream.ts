@@ -32,7 +32,7 @@ export interface Http2Stream extends Expiring {
   halfClose(): void
   /** The client has reset the stream, or the connection has closed. */
   cancel(): void
-  /** The server aborts the call, after its deadline or the shutdown timeout, and sends `status`. */
+  /** The shutdown timeout has passed, and the connection closes next. Sends `status` if it can. */
   terminate(status: Status): void
   /** Resets the stream with this error code. */
   abort(code: number): void

@@ -38,6 +38,11 @@ export class SendQueue implements PendingData {
   bytes = 0
   isRepeatable = true
 
+  /** A part of the first message has been sent. */
+  get isWithinMessage(): boolean {
+    return this.#messages[0]?.isBegun === true
+  }
+
   push(message: OutgoingMessage, onSent: (() => void) | undefined): void {
     const queued = new QueuedMessage(message, onSent)
     this.#messages.push(queued)
@@ -97,6 +102,10 @@ class QueuedMessage {
     this.#source = this.#long?.pieces() ?? null
     this.#encodedBytes = isLong(message) ? 0 : this.#length
     this.#parts = isLong(message) ? [] : message instanceof Uint8Array ? [message] : [...message]
+  }
+
+  get isBegun(): boolean {
+    return this.#sent > 0
   }
 
   get left(): number {
