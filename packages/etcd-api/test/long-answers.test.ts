@@ -9,9 +9,10 @@ import {
 } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { collectGarbage, until } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { jsonEncoder } from '../src/gateway/json-encode.ts'
 import { type Harness, startHarness, text } from './harness.ts'
+import { base64, http } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'
 
 const NOTHING = new Uint8Array(0)
@@ -19,6 +20,9 @@ const KEYS = 9_000
 
 /** The number of times that the server yielded to the event loop. */
 let turns = 0
+/** The callbacks of the server's timers, by their interval. */
+const timers = new Map<number, () => void>()
+let onTurn = (): void => {}
 let harness: Harness
 
 function put(stateMachine: KvStateMachine, key: string, value: Uint8Array, lease = 0n): void {
@@ -39,7 +43,12 @@ beforeAll(async () => {
     ...system,
     schedule(turn: () => void) {
       turns += 1
+      onTurn()
       system.schedule(turn)
+    },
+    every(intervalMs: number, callback: () => void) {
+      timers.set(intervalMs, callback)
+      return system.every(intervalMs, callback)
     },
   }
   harness = await startHarness({ environment })
@@ -163,6 +172,17 @@ describe.each(LISTS)('$what is sent in pieces', ({ from, to, leastTurns }) => {
     const answer = await harness.server.client.call<object>('etcdserverpb.KV/Range', request)
     expect(plain(withoutHeader(answer))).toEqual(plain(expected(from, to)))
   })
+})
+
+test('a deadline within a long response of the gateway breaks the connection', async () => {
+  const TIMEOUT_MS = 987_000
+  const body = JSON.stringify({ key: base64('large/'), range_end: base64('large0') })
+  const headers = { 'grpc-timeout': `${TIMEOUT_MS}m` }
+  const before = turns
+  onTurn = () => turns === before + 3 && timers.get(TIMEOUT_MS)?.()
+  onTestFinished(() => void (onTurn = () => {}))
+  const answer = http(harness.address, '/v3/kv/range', { body, headers })
+  await expect(answer.then(({ status }) => status)).rejects.toMatchObject({ code: 'ECONNRESET' })
 })
 
 test('a stream without a sort order accepts any target, and returns what a range does', async () => {

@@ -170,6 +170,32 @@ test('precedes all later messages, and is sent once per watcher of a stream', as
   expect(keysOf(of(1))).toEqual([...expected, 'k'])
 })
 
+test('has nothing between its fragments, also if the transport takes each at once', async () => {
+  const client = new Client(
+    { fragment: true, prev_kv: true },
+    { key: text('a'), range_end: text('b') },
+  )
+  const { call } = client
+  const messages: Message[] = []
+  // As gRPC does when flow control has room: the request that waited is delivered within `resume`.
+  const write = call.write.bind(call)
+  call.write = (message, taken) => {
+    write(message)
+    messages.push(...client.take())
+    taken?.()
+    return true
+  }
+  call.resume = () => client.ask({ cancel_request: { watch_id: 1 } })
+  deleteAll()
+  client.ask({ create_request: { key: text('a'), watch_id: 2 } })
+  await takeTurns()
+  expect(keysOf(messages.slice(0, -2))).toEqual(expected)
+  expect(messages.slice(-2)).toMatchObject([
+    { watch_id: 2, created: true },
+    { watch_id: 1, canceled: true },
+  ])
+})
+
 test('is aborted when the client disconnects', async () => {
   const client = new Client({})
   const before = pairsMade

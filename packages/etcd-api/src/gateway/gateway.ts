@@ -9,7 +9,6 @@ import type { Traffic } from '../metrics/rpc-metrics.ts'
 import { timeout, unexpected } from '../protocol/errors.ts'
 import { LongResponse } from '../protocol/long-response.ts'
 import {
-  beginMessage,
   type Exchange,
   HttpCall,
   HttpDuplexCall,
@@ -75,30 +74,24 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
     } else await sendAll(rpc.call(request, call), call, codec)
   }
   respond()
-    .catch((error: unknown) => {
-      if (!exchange.response.writableEnded) sendError(exchange, unexpected(malformedJson(error)))
-    })
+    .catch((error: unknown) => call.fail(unexpected(malformedJson(error))))
     .finally(() => stopDeadline())
 }
 
-/** Streams a long message with backpressure. If encoding fails, the connection is reset. */
+/** Streams a long message with backpressure. */
 async function sendPieces(
   call: HttpCall,
   pieces: AsyncIterable<string>,
   environment: Environment,
 ): Promise<void> {
   const { response } = call.exchange
-  beginMessage(call.exchange)
-  try {
-    for await (const piece of pieces) {
-      if (call.cancelled) return
-      if (!response.write(piece)) await drained(call)
-      await yieldToEventLoop(environment)
-    }
-    response.end()
-  } catch {
-    response.destroy()
+  call.beginMessage()
+  for await (const piece of pieces) {
+    if (call.cancelled) return
+    if (!response.write(piece)) await drained(call)
+    await yieldToEventLoop(environment)
   }
+  response.end()
 }
 
 /** Backpressure: the next message is requested when the client has room for it. */
@@ -163,8 +156,7 @@ function startDeadline(call: HttpCall, environment: Environment): () => void {
   if (given === undefined) return () => {}
   const stop = environment.every(timeoutMsOf(String(given)), () => {
     stop()
-    call.expire()
-    sendError(call.exchange, timeout)
+    call.fail(timeout)
   })
   return stop
 }

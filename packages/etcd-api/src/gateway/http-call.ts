@@ -24,11 +24,6 @@ export function sendMessage({ response }: Exchange, json: string): void {
   send(response, 200, json)
 }
 
-/** Starts a response of unknown length. */
-export function beginMessage({ response }: Exchange): void {
-  response.writeHead(200, HEADERS)
-}
-
 /** Responds with an error; after the first message of a stream, as its last line. */
 export function sendError({ response }: Exchange, error: EtcdError): void {
   if (response.headersSent) response.end(`${errorLine(error)}\n`)
@@ -70,6 +65,7 @@ export class HttpCall implements Call {
   readonly commonName = undefined
   readonly exchange: Exchange
   #isOver = false
+  #isWithinMessage = false
 
   constructor(exchange: Exchange) {
     this.exchange = exchange
@@ -95,9 +91,22 @@ export class HttpCall implements Call {
     else this.exchange.response.once('close', listener)
   }
 
-  /** The deadline has passed: the call is canceled, although the connection is still open. */
-  expire(): void {
+  /** Starts a response that is one message of unknown length. */
+  beginMessage(): void {
+    this.#isWithinMessage = true
+    this.exchange.response.writeHead(200, HEADERS)
+  }
+
+  /**
+   * Cancels the call with an error. After a part of a message it breaks the connection instead, since a
+   * regular end would pass that part off as the whole response.
+   */
+  fail(error: EtcdError): void {
+    const { response } = this.exchange
     this.#isOver = true
+    if (response.writableEnded || response.destroyed) return
+    if (this.#isWithinMessage) response.destroy()
+    else sendError(this.exchange, error)
   }
 }
 

@@ -26,6 +26,11 @@ export class WatchQueue {
   #events = 0
   #isPaused = false
   #isClosed = false
+  /**
+   * Several messages are being written that nothing may come between. The transport may take each one
+   * within `write`, and resuming then would answer the client's next request at once.
+   */
+  #isInSequence = false
   /** Sends that must follow a large message that is still being encoded. Null if there is none. */
   #deferred: (() => void)[] | null = null
 
@@ -34,7 +39,7 @@ export class WatchQueue {
     this.#options = options
   }
 
-  /** `events` is the number of events to count: the first fragment of a batch counts for all of them. */
+  /** `events` is the number of events to count. */
   send(message: Encoded, events: number): void {
     if (this.#deferred !== null) {
       this.#deferred.push(() => this.send(message, events))
@@ -46,6 +51,14 @@ export class WatchQueue {
     this.#options.counts.pending += events
     this.#call.write(message, () => this.#sent(bytes, events))
     if (this.#bytes >= this.#options.maxBytes) this.#pause()
+  }
+
+  /**
+   * Sends the fragments of a response, with nothing between them: etcd's Go client forgets the
+   * fragments that it has when any other response arrives.
+   */
+  sendFragments(fragments: Iterable<Encoded>, events: number): void {
+    this.#inSequence(() => this.#sendEach(fragments, events))
   }
 
   /** Encodes and sends large messages. Later sends wait for them, and the watchers are paused. */
@@ -66,9 +79,29 @@ export class WatchQueue {
     const deferred = this.#deferred ?? []
     this.#deferred = null
     if (this.#isClosed) return
-    for (const [at, message] of made.entries()) this.send(message, at === 0 ? events : 0)
-    for (const send of deferred) send()
+    this.#inSequence(() => {
+      this.#sendEach(made, events)
+      for (const send of deferred) send()
+    })
+  }
+
+  #inSequence(send: () => void): void {
+    this.#isInSequence = true
+    try {
+      send()
+    } finally {
+      this.#isInSequence = false
+    }
     this.#maybeResume()
+  }
+
+  /** The first fragment counts for the events of all. */
+  #sendEach(fragments: Iterable<Encoded>, events: number): void {
+    let uncounted = events
+    for (const fragment of fragments) {
+      this.send(fragment, uncounted)
+      uncounted = 0
+    }
   }
 
   *#whileOpen(messages: Task<readonly Encoded[]>): Task<readonly Encoded[]> {
@@ -97,7 +130,7 @@ export class WatchQueue {
 
   #maybeResume(): void {
     const isFull = this.#bytes > this.#options.maxBytes / 2
-    if (!this.#isPaused || this.#deferred !== null || isFull) return
+    if (!this.#isPaused || this.#deferred !== null || this.#isInSequence || isFull) return
     this.#isPaused = false
     this.#options.resume()
   }

@@ -44,7 +44,7 @@ interface Lag {
 export interface WatchOutlet {
   readonly messages: WatchMessages
   readonly counts: Pick<EventCounts, 'previous'>
-  readonly queue: Pick<WatchQueue, 'send' | 'sendLong'>
+  readonly queue: Pick<WatchQueue, 'send' | 'sendFragments' | 'sendLong'>
   /** Ends the stream with an error after which clients reopen it. */
   readonly end: (error: EtcdError) => void
 }
@@ -251,12 +251,9 @@ class Subscription implements WatchSink {
     const { messages, counts, queue } = this.#session.outlet
     if (isLong(batch)) return queue.sendLong(this.#long(batch), batch.events.length)
     if (this.#prevKv) counts.previous += replacements(batch.events)
-    let events = batch.events.length
-    if (!this.#fragment) return queue.send(messages.events(this.#encodedId, batch), events)
-    for (const piece of messages.pieces(this.#id, batch)) {
-      queue.send(piece, events)
-      events = 0
-    }
+    const { length } = batch.events
+    if (this.#fragment) queue.sendFragments(messages.pieces(this.#id, batch), length)
+    else queue.send(messages.events(this.#encodedId, batch), length)
   }
 
   *#long(batch: WatchBatch): Task<readonly Encoded[]> {
