@@ -25,6 +25,13 @@ export interface StateMachine<Result = unknown> {
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
   /**
+   * Work that must precede a snapshot and should not block, such as an encoding that may fail.
+   * Called before `canSnapshot`. Returns nothing if no work is left. After a promise, the node
+   * applies nothing until it has resolved, and then asks again if a snapshot is still due.
+   */
+  prepareSnapshot?(): Promise<void> | undefined
+
+  /**
    * Whether the state can be written now. If it returns true, `snapshot` is the next call. While it
    * returns false the log grows, and the node asks again in every turn. Default: always.
    */

@@ -18,3 +18,20 @@ test('a snapshot waits while the state machine cannot take one, and commands do 
   const [{ index }] = await Promise.all([node.propose(text('y')), world.settle()])
   expect(node.status().snapshotIndex).toBe(index)
 })
+
+test('nothing is applied between the preparation of a snapshot and the snapshot', async () => {
+  let finish: (() => void) | undefined
+  const stateMachine = Object.assign(new ListMachine(), {
+    prepareSnapshot: () => (finish ? undefined : new Promise<void>((done) => (finish = done))),
+  })
+  await using world = await World.of(['a'], { stateMachine })
+  const { node } = world.at('a')
+  const [{ index }] = await Promise.all([node.propose(text('x')), world.settle()])
+  const [snapshot, later] = [node.snapshot(), node.propose(text('y'))]
+  await world.settle()
+  expect(node.status()).toMatchObject({ snapshotIndex: 0, appliedIndex: index })
+
+  finish!()
+  await Promise.all([snapshot, later, world.settle()])
+  expect(node.status()).toMatchObject({ snapshotIndex: index, appliedIndex: index + 1 })
+})

@@ -29,6 +29,13 @@ export class MemoryState implements StateSnapshots {
     return this.#isReadingState
   }
 
+  prepare(): Promise<void> | undefined {
+    const preparing = this.#machine.prepareSnapshot?.()
+    if (preparing === undefined) return undefined
+    this.#isReadingState = true
+    return Promise.resolve(preparing).then(() => this.#resume())
+  }
+
   canTake(): boolean {
     return this.#machine.canSnapshot?.() ?? true
   }
@@ -46,6 +53,10 @@ export class MemoryState implements StateSnapshots {
   /** Commands wait for the last chunk, not for the storage's fsync. */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks
+    this.#resume()
+  }
+
+  #resume(): void {
     this.#isReadingState = false
     this.#turns.request()
   }

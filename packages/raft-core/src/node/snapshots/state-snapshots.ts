@@ -12,8 +12,10 @@ export type SnapshotInterval = number
  * `take` and `write` runs at a time.
  */
 export interface StateSnapshots {
-  /** `take` is reading the current state, which must not change meanwhile. */
+  /** `prepare` or `take` is reading the current state, which must not change meanwhile. */
   readonly isReadingState: boolean
+  /** Begins the work that precedes `take`; undefined if none is left. */
+  prepare?(): Promise<void> | undefined
   /** Whether `take` is possible now. Default: always. */
   canTake?(): boolean
   /**

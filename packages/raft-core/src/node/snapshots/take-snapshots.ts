@@ -26,7 +26,7 @@ export interface AppliedState {
 export class SnapshotTaker {
   readonly #raft: Raft
   readonly #applier: AppliedState
-  readonly #snapshots: Pick<StateSnapshots, 'canTake'>
+  readonly #snapshots: Pick<StateSnapshots, 'isReadingState' | 'prepare' | 'canTake'>
   readonly #store: SnapshotStore
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
@@ -46,7 +46,7 @@ export class SnapshotTaker {
   constructor(parts: {
     readonly raft: Raft
     readonly applier: AppliedState
-    readonly snapshots: Pick<StateSnapshots, 'canTake'>
+    readonly snapshots: Pick<StateSnapshots, 'isReadingState' | 'prepare' | 'canTake'>
     readonly store: SnapshotStore
     readonly sender: SnapshotSender
     readonly receiver: SnapshotReceiver
@@ -114,6 +114,12 @@ export class SnapshotTaker {
       // Only one snapshot is written at a time, so the received part of another one goes first.
       this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
       return false
+    }
+    if (this.#snapshots.isReadingState) return false
+    const preparing = this.#snapshots.prepare?.()
+    if (preparing !== undefined) {
+      this.#lifetime.spawn(preparing)
+      return true
     }
     if (this.#snapshots.canTake?.() === false) {
       this.#requestedIndex = 0
