@@ -1,6 +1,6 @@
 /** Keys and values. */
 import type { Init } from '@coracle/etcd-protocol'
-import type { RangeRequest } from '@coracle/etcd-protocol/wire'
+import type { RangeRequest, TxnRequest } from '@coracle/etcd-protocol/wire'
 import { flag, integer, positive, wrongType } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import type { CallOptions } from '../call/options.ts'
@@ -55,7 +55,10 @@ export interface Kv {
   pages(keys: Keys, options?: PageOptions): AsyncIterable<RangeAnswer>
   put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutAnswer>
   delete(keys: Keys, options?: DeleteOptions): Promise<DeleteAnswer>
-  /** Executes `success` or `failure` atomically, depending on the comparisons. */
+  /**
+   * Executes `success` or `failure` atomically, depending on the comparisons. These see the latest
+   * state, unless there are operations and each is a `get` with `serializable`.
+   */
   txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome>
   /** Discards the history before the revision. OUT_OF_RANGE if it is compacted already, or in the future. */
   compact(revision: number, options?: CompactOptions): Promise<void>
@@ -81,8 +84,7 @@ export function kv(caller: Caller): Kv {
       deleteAnswer(
         await caller.call('etcdserverpb.KV/DeleteRange', deleteRequest(keys, options), options),
       ),
-    txn: async (txn, options) =>
-      txnOutcome(await caller.call('etcdserverpb.KV/Txn', txnRequest(txn), options)),
+    txn: async (txn, options) => await transact(caller, txnRequest(txn), options),
     async compact(revision, options = {}) {
       const request = {
         revision: integer('revision', revision),
@@ -91,6 +93,23 @@ export function kv(caller: Caller): Kv {
       await caller.call('etcdserverpb.KV/Compact', request, options)
     },
   }
+}
+
+/**
+ * A member answers from its own state if all operations are serializable reads, and so also if there is
+ * none. A read of a compared key, which needs no further permission, makes it ask the leader.
+ */
+async function transact(
+  caller: Caller,
+  request: Init<TxnRequest>,
+  options: CallOptions | undefined,
+): Promise<TxnOutcome> {
+  const key = request.compare?.[0]?.key
+  if (key === undefined || request.success?.length || request.failure?.length)
+    return txnOutcome(await caller.call('etcdserverpb.KV/Txn', request, options))
+  const failure = [{ request_range: { key, count_only: true } }]
+  const response = await caller.call('etcdserverpb.KV/Txn', { ...request, failure }, options)
+  return { ...txnOutcome(response), results: [], answers: [] }
 }
 
 /** Pairs to convert before yielding to the event loop, which a member in this process needs. */

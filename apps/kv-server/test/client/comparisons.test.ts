@@ -1,0 +1,24 @@
+import { startCluster } from '@coracle/etcd-api'
+import { Code } from '@coracle/etcd-client'
+import { expect, test } from 'vitest'
+
+test('a member that is cut off does not answer a transaction that only compares', async () => {
+  await using cluster = await startCluster({ members: 3 })
+  const leader = await cluster.leader()
+  const follower = cluster.members.find((member) => member !== leader)!
+  const { revision } = await follower.client.put('lock', '')
+  const held = { compare: [{ key: 'lock', createRevision: revision }] }
+  expect(await follower.client.txn(held)).toMatchObject({ succeeded: true, answers: [] })
+
+  await cluster.partition([follower])
+  await leader.client.delete('lock')
+  await expect(follower.client.txn(held, { timeoutMs: 100 })).rejects.toMatchObject({
+    code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
+    outcome: 'not-applied',
+  })
+  expect(await leader.client.txn(held)).toMatchObject({
+    succeeded: false,
+    answers: [],
+    results: [],
+  })
+})
