@@ -7,6 +7,7 @@ import type { Caller } from '../call/caller.ts'
 import { ClientError } from '../call/client-error.ts'
 import type { CallOptions } from '../call/options.ts'
 import { revisionOf } from '../kv/answers.ts'
+import { withPrintableIds } from '../printable.ts'
 
 export interface Status {
   readonly clusterId: bigint
@@ -76,10 +77,12 @@ function alarms(caller: Caller): Alarms {
   return {
     async list(options) {
       const response = await caller.call('etcdserverpb.Maintenance/Alarm', { action: GET }, options)
-      return response.alarms.map(({ memberID, alarm }) => ({
-        memberId: toUnsigned(memberID),
-        type: alarm === NOSPACE ? 'NOSPACE' : 'CORRUPT',
-      }))
+      return response.alarms.map(({ memberID, alarm }) =>
+        withPrintableIds<Alarm>({
+          memberId: toUnsigned(memberID),
+          type: alarm === NOSPACE ? 'NOSPACE' : 'CORRUPT',
+        }),
+      )
     },
     async disarm({ memberId, type }, options) {
       const alarm = choice('type', type, { NOSPACE, CORRUPT })
@@ -90,7 +93,7 @@ function alarms(caller: Caller): Alarms {
 }
 
 function statusOf(response: wire.StatusResponse): Status {
-  return {
+  return withPrintableIds({
     clusterId: toUnsigned(response.header?.cluster_id),
     memberId: toUnsigned(response.header?.member_id),
     leader: toUnsigned(response.leader) || null,
@@ -103,7 +106,7 @@ function statusOf(response: wire.StatusResponse): Status {
     dbSizeBytes: toSafeInteger(response.dbSize),
     dbSizeInUseBytes: toSafeInteger(response.dbSizeInUse),
     errors: response.errors,
-  }
+  })
 }
 
 const DIGEST_BYTES = 32

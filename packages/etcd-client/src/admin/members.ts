@@ -4,6 +4,7 @@ import type * as wire from '@coracle/etcd-protocol/wire'
 import { checkNames, flag, id64, list, text } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import { CALL_OPTIONS, type CallOptions } from '../call/options.ts'
+import { withPrintableIds } from '../printable.ts'
 
 export interface Member {
   readonly id: bigint
@@ -53,7 +54,8 @@ export function members(caller: Caller): Members {
       checkNames('options', options, ['learner', ...CALL_OPTIONS])
       const request = { peerURLs: urlsOf(peerUrls), isLearner: flag('learner', options.learner) }
       const response = await caller.call('etcdserverpb.Cluster/MemberAdd', request, options)
-      return { ...listOf(response), added: memberOf(response.member as wire.Member) }
+      const added = memberOf(response.member as wire.Member)
+      return withPrintableIds({ ...listOf(response), added })
     },
     async promote(id, options) {
       const request = { ID: id64('id', id) }
@@ -75,12 +77,18 @@ function urlsOf(peerUrls: readonly string[]): readonly string[] {
 }
 
 function listOf(response: wire.MemberListResponse): MemberList {
-  return {
+  return withPrintableIds({
     clusterId: toUnsigned(response.header?.cluster_id),
     members: response.members.map(memberOf),
-  }
+  })
 }
 
 function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: wire.Member): Member {
-  return { id: toUnsigned(ID), name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner }
+  return withPrintableIds({
+    id: toUnsigned(ID),
+    name,
+    peerUrls: peerURLs,
+    clientUrls: clientURLs,
+    isLearner,
+  })
 }

@@ -1,6 +1,7 @@
 /** Keys and ranges of keys, as users write them and as etcd does. */
 import { types } from 'node:util'
 import { checkNames, wrongType } from '../arguments.ts'
+import { printableBytes } from '../printable.ts'
 
 /** Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array
@@ -53,10 +54,10 @@ export function intervalOf(keys: Keys): Interval {
 
 /** The inverse of {@link intervalOf}. */
 export function keysOf({ key, range_end: end }: Interval): Keys {
-  const from = new Uint8Array(key)
+  const from = printableBytes(key)
   if (end.length === 0) return from
   if (Buffer.compare(end, endOfPrefix(key)) === 0) return { prefix: from }
-  return Buffer.compare(end, ZERO) === 0 ? { from } : { from, to: new Uint8Array(end) }
+  return Buffer.compare(end, ZERO) === 0 ? { from } : { from, to: printableBytes(end) }
 }
 
 /** The first key after this one. */

@@ -2,8 +2,14 @@ import { isUtf8 } from 'node:buffer'
 import { inspect } from 'node:util'
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
+import { printableBytes } from '../printable.ts'
 
-/** A key with its value. The bytes are the caller's own. */
+/**
+ * A key with its value. The bytes are the caller's own, and their `toString()` decodes them as UTF-8.
+ *
+ * In JSON, a pair has `keyText` and `text`, or `key` and `value` in base64 where they are no UTF-8. Its
+ * lease is a decimal string.
+ */
 export interface Pair {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -52,8 +58,8 @@ class StoredPair implements Pair {
 
   constructor(kv: Partial<KeyValue>) {
     // Copies: a view would keep the whole response in memory.
-    this.key = new Uint8Array(kv.key ?? [])
-    this.value = new Uint8Array(kv.value ?? [])
+    this.key = printableBytes(kv.key ?? [])
+    this.value = printableBytes(kv.value ?? [])
     this.createRevision = toSafeInteger(kv.create_revision)
     this.modRevision = toSafeInteger(kv.mod_revision)
     this.version = toSafeInteger(kv.version)
@@ -67,6 +73,19 @@ class StoredPair implements Pair {
       return JSON.parse(this.text)
     } catch (cause) {
       throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is no JSON`, { cause })
+    }
+  }
+
+  toJSON(): object {
+    const { createRevision, modRevision, version, lease } = this
+    const [key, value] = [Buffer.from(this.key), Buffer.from(this.value)]
+    return {
+      ...(isUtf8(key) ? { keyText: key.toString() } : { key: key.toString('base64') }),
+      ...(isUtf8(value) ? { text: value.toString() } : { value: value.toString('base64') }),
+      createRevision,
+      modRevision,
+      version,
+      lease: String(lease),
     }
   }
 

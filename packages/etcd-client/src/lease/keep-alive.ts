@@ -6,6 +6,7 @@ import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
 import { after } from '../call/environment.ts'
 import type { CallOptions } from '../call/options.ts'
+import { withPrintableIds } from '../printable.ts'
 import { grant, type GrantedLease, renew, revoke } from './leases.ts'
 
 export interface Lease extends GrantedLease, AsyncDisposable {
@@ -113,5 +114,12 @@ function keepAlive(
     stopRenewal()
     leaveClient()
   })
-  return { id, ttl, ended: signal, revoke: end, close, [Symbol.asyncDispose]: close }
+  return withPrintableIds({
+    id,
+    ttl,
+    ended: signal,
+    revoke: end,
+    close,
+    [Symbol.asyncDispose]: close,
+  })
 }

@@ -8,6 +8,7 @@ import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
 import type { CallOptions } from '../call/options.ts'
 import { type LeaseId, leaseIdOf } from '../kv/requests.ts'
+import { printableBytes, withPrintableIds } from '../printable.ts'
 
 export interface GrantedLease {
   readonly id: bigint
@@ -42,7 +43,7 @@ export function leases(caller: Caller): Leases {
   return {
     async grant(ttl, options) {
       using attempts = caller.begin(options)
-      return await grant(attempts, ttl)
+      return withPrintableIds(await grant(attempts, ttl))
     },
     async renew(lease, options) {
       using attempts = caller.begin(options)
@@ -57,13 +58,17 @@ export function leases(caller: Caller): Leases {
         options,
       )
       const remainingTtl = toSafeInteger(TTL)
-      return remainingTtl < 0
-        ? null
-        : { id: toBigInt(ID), ttl: toSafeInteger(grantedTTL), remainingTtl, keys }
+      if (remainingTtl < 0) return null
+      return withPrintableIds({
+        id: toBigInt(ID),
+        ttl: toSafeInteger(grantedTTL),
+        remainingTtl,
+        keys: keys.map(printableBytes),
+      })
     },
     async list(options) {
       const response = await caller.call('etcdserverpb.Lease/LeaseLeases', {}, options)
-      return response.leases.map(({ ID }) => toBigInt(ID))
+      return withPrintableIds(response.leases.map(({ ID }) => toBigInt(ID)))
     },
   }
 }
