@@ -99,7 +99,8 @@ function secureServer(options: ListenOptions): TlsServer {
 function bind(server: Server, target: ListenAddress['target']): Promise<number | null> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ ...target }, () => {
+    // In a worker of node:cluster, a port is otherwise shared with the other workers.
+    server.listen({ ...target, exclusive: true }, () => {
       server.off('error', reject)
       // Accepting can fail, for example without a free file descriptor; the listener continues.
       server.on('error', () => {})

@@ -64,7 +64,8 @@ export function openSharedPort(
   })
   return new Promise((resolve, reject) => {
     listener.once('error', reject)
-    listener.listen({ ...place }, () => {
+    // In a worker of node:cluster, a port is otherwise shared with the other workers.
+    listener.listen({ ...place, exclusive: true }, () => {
       listener.off('error', reject)
       // An error of one inbound connection does not affect the others.
       listener.on('error', () => {})

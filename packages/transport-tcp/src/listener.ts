@@ -123,7 +123,8 @@ export class Listener {
       server.once('error', (cause) =>
         reject(new Error(`cannot listen on ${formatPlace(place)}: ${cause.message}`, { cause })),
       )
-      server.listen({ ...place }, () => {
+      // In a worker of node:cluster, a port is otherwise shared with the other workers.
+      server.listen({ ...place, exclusive: true }, () => {
         // From now on an error concerns only one connection, for example a lack of file
         // descriptors.
         server.on('error', (error) => this.#report('unknown', error.message))
