@@ -13,16 +13,22 @@ import type { Endpoint } from './network.ts'
 
 const PATH = '/coracle/cluster/v1'
 
+/** A request holds a few names, of which JSON may escape every byte. */
+const MAX_REQUEST_BYTES = 16 << 10
 /** A reply holds a membership, with up to 1024 removed members. */
-const MAX_BODY_LENGTH = 1 << 20
+const MAX_REPLY_BYTES = 1 << 20
 
-/** Returns the `onHttp` of a transport, which owns and closes the sockets. */
+/**
+ * Returns the `onHttp` of a transport, which owns and closes the sockets. The transport passes a
+ * socket on only after its TLS handshake has proved the secret or the certificate of the caller.
+ */
 export function serveRequests({ reply, timeoutMs }: Endpoint): (socket: Socket) => void {
   const server = createServer((request, response) => {
     response.setHeader('connection', 'close')
-    if (request.method !== 'POST' || request.url !== PATH) response.writeHead(404).end()
+    const refusal = refuseByHeaders(request)
+    if (refusal !== null) response.writeHead(refusal).end()
     else
-      bodyOf(request)
+      readBody(request, MAX_REQUEST_BYTES)
         .then(reply)
         .then(
           (body) => response.end(body),
@@ -30,7 +36,16 @@ export function serveRequests({ reply, timeoutMs }: Endpoint): (socket: Socket) 
         )
   })
   server.timeout = timeoutMs
+  server.maxRequestsPerSocket = 1
   return (socket) => server.emit('connection', socket)
+}
+
+/** The status with which a request is refused before its body is read, or null. */
+function refuseByHeaders({ method, url, headers }: IncomingMessage): number | null {
+  if (method !== 'POST' || url !== PATH) return 404
+  // With `insecure`, any web page could otherwise change a cluster that its browser reaches.
+  if (headers.origin !== undefined) return 403
+  return Number(headers['content-length']) > MAX_REQUEST_BYTES ? 413 : null
 }
 
 export class HttpClient {
@@ -59,7 +74,7 @@ export class HttpClient {
     this.#open.add(request)
     try {
       const [response] = (await once(request.end(body), 'response')) as [IncomingMessage]
-      const reply = await bodyOf(response)
+      const reply = await readBody(response, MAX_REPLY_BYTES)
       if (response.statusCode === 200) return reply
       throw new Error(`status ${response.statusCode}: ${reply.slice(0, 300)}`)
     } finally {
@@ -72,11 +87,13 @@ export class HttpClient {
   }
 }
 
-async function bodyOf(message: IncomingMessage): Promise<string> {
-  let body = ''
-  for await (const chunk of message.setEncoding('utf8')) {
-    body += chunk as string
-    if (body.length > MAX_BODY_LENGTH) throw new RangeError('the body is too large')
+async function readBody(message: IncomingMessage, maxBytes: number): Promise<string> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of message as AsyncIterable<Buffer>) {
+    bytes += chunk.length
+    if (bytes > maxBytes) throw new RangeError(`the body has more than ${maxBytes} bytes`)
+    chunks.push(chunk)
   }
-  return body
+  return Buffer.concat(chunks).toString()
 }

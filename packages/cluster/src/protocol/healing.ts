@@ -7,7 +7,7 @@ import type {
   PeerProgress,
 } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
-import type { Request } from './messages.ts'
+import { MAX_MEMBERS, type Request } from './messages.ts'
 
 type Policy = Pick<
   Settings,
@@ -61,7 +61,8 @@ export function requestedChange(
   policy: Policy,
 ): Changes {
   const known = status.membership.peers.find(({ id }) => id === peer.id)
-  if (known === undefined) return type === 'join' ? [{ type: 'add-learner', peer }] : []
+  const hasRoom = status.membership.peers.length < MAX_MEMBERS
+  if (known === undefined) return type === 'join' && hasRoom ? [{ type: 'add-learner', peer }] : []
   if (type === 'remove') return removal(peer.id, status, policy)
   return known.address === peer.address ? [] : [{ type: 'move', peer }]
 }

@@ -1,5 +1,12 @@
 /** The requests between members, as JSON. Every reply is the state of its sender. */
-import type { LogIndex, Membership, NodeId, Peer } from '@coracle/raft-core'
+import {
+  type LogIndex,
+  MAX_REMOVED,
+  type Membership,
+  type NodeId,
+  type Peer,
+} from '@coracle/raft-core'
+import { count, flag, list, name, oneOf, record, text } from './shape.ts'
 
 export interface Request {
   /**
@@ -31,24 +38,47 @@ export interface MemberReply {
 /** The replies to one request, by address. */
 export type Replies = ReadonlyMap<string, Reply>
 
-const TYPES: readonly unknown[] = ['join', 'found', 'announce', 'remove']
-const STATES: readonly unknown[] = ['empty', 'starting', 'member']
+/** Beyond this many, a leader adds no member: each of them costs a connection. */
+export const MAX_MEMBERS = 1_024
+
+const PEER = record<Peer>({ id: name, address: text })
+const IDS = list(name, MAX_MEMBERS)
+
+const REQUEST = record<Request>({
+  type: oneOf('join', 'found', 'announce', 'remove'),
+  cluster: name,
+  peer: record<Peer>({ id: name, address: name }),
+})
+
+const REPLIES = {
+  empty: record({ state: oneOf('empty'), id: name, founders: list(name, MAX_MEMBERS) }),
+  starting: record({ state: oneOf('starting') }),
+  member: record<MemberReply>({
+    state: oneOf('member'),
+    membership: record<Membership>({
+      voters: IDS,
+      outgoing: IDS,
+      learners: IDS,
+      peers: list(PEER, MAX_MEMBERS),
+      removed: list(PEER, MAX_REMOVED),
+    }),
+    membershipIndex: count,
+    isCommitted: flag,
+  }),
+}
+const STATE = record({ state: oneOf('empty', 'starting', 'member') })
 
 /** Throws if the request is invalid, or belongs to another cluster. */
-export function parseRequest(text: string, cluster: string): Request {
-  const request = JSON.parse(text) as Partial<Request> | null
-  const { id, address } = request?.peer ?? {}
-  if (!TYPES.includes(request?.type) || !isName(id) || !isName(address))
-    throw new TypeError('invalid request')
-  if (request?.cluster !== cluster) throw new RangeError(`its cluster is named ${cluster}`)
-  return request as Request
+export function parseRequest(json: string, cluster: string): Request {
+  const request = REQUEST(JSON.parse(json), 'request')
+  if (request.cluster !== cluster) throw new RangeError(`its cluster is named ${cluster}`)
+  return request
 }
 
 /** Throws if the reply is not that of a member. */
-export function parseReply(text: string): Reply {
-  const reply = JSON.parse(text) as Partial<Reply> | null
-  if (!STATES.includes(reply?.state)) throw new TypeError('invalid reply')
-  return reply as Reply
+export function parseReply(json: string): Reply {
+  const reply: unknown = JSON.parse(json)
+  return REPLIES[STATE(reply, 'reply').state](reply, 'reply')
 }
 
 export function membersAmong(replies: Replies): readonly MemberReply[] {
@@ -61,8 +91,4 @@ export function isRemoved(id: NodeId, replies: Replies): boolean {
     ({ membership, isCommitted }) =>
       isCommitted && membership.removed.some((peer) => peer.id === id),
   )
-}
-
-function isName(value: unknown): boolean {
-  return typeof value === 'string' && value !== '' && Buffer.byteLength(value) <= 255
 }

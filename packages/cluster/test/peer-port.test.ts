@@ -1,0 +1,95 @@
+import { connect } from 'node:net'
+import { freeAddresses } from '@coracle/tooling-test-support'
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { ClusterOptions } from '../src/index.ts'
+import { parseReply } from '../src/protocol/messages.ts'
+import { COMMAND, start } from './support.ts'
+
+const JOIN = { type: 'join', cluster: 'coracle', peer: { id: 'b', address: '127.0.0.1:1' } }
+
+async function startAlone(options: ClusterOptions) {
+  const [address = ''] = await freeAddresses(1)
+  return { address, member: await start({ address, founders: [address], ...options }) }
+}
+
+/** Resolves with all that the member sends before it closes the connection. */
+async function send(address: string, headers: string, body: string): Promise<string> {
+  const socket = connect(Number(address.split(':')[1]), '127.0.0.1')
+  let received = ''
+  socket.on('data', (chunk) => (received += chunk.toString()))
+  // A member that refuses a body does not read the rest of it.
+  socket.on('error', () => {})
+  socket.write(`POST /coracle/cluster/v1 HTTP/1.1\r\nhost: member\r\n${headers}\r\n\r\n${body}`)
+  await new Promise((closed) => socket.on('close', closed))
+  return received
+}
+
+const post = (address: string, body: string) =>
+  send(address, `content-length: ${Buffer.byteLength(body)}`, body)
+
+const notAName = fc.oneof(
+  fc.jsonValue().filter((value) => typeof value !== 'string'),
+  fc.constantFrom('', 'x'.repeat(256), 'é'.repeat(128), '\ud800', { length: 1e8 }),
+)
+const malformed = fc.oneof(
+  fc.string(),
+  fc.json(),
+  fc.nat(8_000).map((depth) => '['.repeat(depth) + ']'.repeat(depth)),
+  fc
+    .tuple(notAName, fc.nat(4))
+    .map(
+      ([wrong, at]) =>
+        [
+          { type: wrong },
+          { cluster: wrong },
+          { peer: wrong },
+          { peer: { ...JOIN.peer, id: wrong } },
+          { peer: { ...JOIN.peer, address: wrong } },
+        ][at],
+    )
+    .map((change) => JSON.stringify({ ...JOIN, ...change })),
+)
+
+test('a malformed request gets a short refusal, and writes nothing', async () => {
+  const { address, member } = await startAlone({ insecure: true })
+  const { lastIndex } = member.node.status()
+  const runs = 200
+  const before = process.cpuUsage()
+  await fc.assert(
+    fc.asyncProperty(malformed, async (body) => {
+      const response = await post(address, body)
+      expect(response).toMatch(/^HTTP\/1.1 400/)
+      expect(response.length).toBeLessThan(400)
+    }),
+    { seed: 1, numRuns: runs },
+  )
+  expect(process.cpuUsage(before).user / 1_000 / runs).toBeLessThan(25)
+  expect(member.node.status().lastIndex).toBe(lastIndex)
+  expect((await member.node.propose(COMMAND)).result).toBe(1)
+})
+
+test('a body that is too large, or comes from a web page, is refused unread', async () => {
+  const { address } = await startAlone({ insecure: true })
+  expect(await send(address, 'content-length: 20000', '')).toMatch(/^HTTP\/1.1 413/)
+  expect(await send(address, 'content-length: 9\r\norigin: null', '')).toMatch(/^HTTP\/1.1 403/)
+  const padded = JSON.stringify(JOIN).padEnd(0x5000)
+  const chunked = await send(
+    address,
+    'transfer-encoding: chunked',
+    `5000\r\n${padded}\r\n0\r\n\r\n`,
+  )
+  expect(chunked).not.toContain('"member"')
+})
+
+test('a caller without the secret gets no reply, and is not added', async () => {
+  const { address, member } = await startAlone({ secret: 's'.repeat(32) })
+  expect(await post(address, JSON.stringify(JOIN))).not.toContain('HTTP')
+  expect(member.node.status().membership.peers).toHaveLength(1)
+})
+
+test('a malformed reply is refused by name', () => {
+  expect(() => parseReply('{"state":"member","membership":{"voters":7}}')).toThrow(
+    'reply.membership.voters must be a list',
+  )
+})
