@@ -31,6 +31,8 @@ export interface Member {
   readonly peerUrl: string
   /** Starts a new process with the existing data. Does not wait until it serves. */
   start(flags?: readonly string[]): void
+  /** Has every later start run this version of the server. */
+  upgrade(): void
   /** Crashes the process with SIGKILL. */
   kill(): Promise<void>
   /** Graceful shutdown by SIGTERM. */
@@ -97,10 +99,12 @@ export interface ClusterOptions {
   readonly size: number
   /** The program of the first member, if it is of another version. */
   readonly otherProgram: string | null
+  /** The program of an earlier release, which all members run until they are upgraded. */
+  readonly earlierProgram: string | null
 }
 
 export async function startCluster(
-  { size, otherProgram }: ClusterOptions,
+  { size, otherProgram, earlierProgram }: ClusterOptions,
   report: Report,
 ): Promise<Cluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-chaos-'))
@@ -114,7 +118,7 @@ export async function startCluster(
   })
   const links = newLinks()
   const members = plan.members.map((each, i) => {
-    const program = i === 0 && otherProgram !== null ? otherProgram : memberProgram()
+    const program = (i === 0 ? otherProgram : null) ?? earlierProgram ?? memberProgram()
     const listenPort = ports[2 * size + i] as number
     // Every second member uses LevelDB.
     const flags = i % 2 === 1 ? ['--storage=level'] : []
@@ -178,9 +182,9 @@ class RealMember implements Member {
   readonly port: number
   readonly listenPort: number
   readonly log: string[] = []
-  readonly #program: string
   readonly #flags: readonly string[]
   readonly #report: Report
+  #program: string
   #process: MemberProcess | null = null
   /** Whether this run has stopped the process. */
   #mayEnd = false
@@ -232,6 +236,10 @@ class RealMember implements Member {
     const exit = await process.exited
     if (this.#process === process && !this.#mayEnd)
       this.#report.violation('no unexpected exit', `${this.name} exited: ${describeExit(exit)}`)
+  }
+
+  upgrade(): void {
+    this.#program = memberProgram()
   }
 
   async kill(): Promise<void> {

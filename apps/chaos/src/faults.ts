@@ -117,6 +117,15 @@ async function stopOne({ cluster, random, report }: FaultContext): Promise<void>
   member.start()
 }
 
+/** One step of a rolling upgrade, as the manual describes it. */
+export async function upgrade(member: Member, { report }: FaultContext): Promise<void> {
+  await member.stop()
+  member.upgrade()
+  member.start()
+  report.log(`${member.name} upgraded`)
+  report.count('members upgraded')
+}
+
 async function isolate({ cluster, random, report }: FaultContext): Promise<void> {
   const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
   report.log(`${victim.name} isolated`)

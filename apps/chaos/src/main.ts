@@ -11,10 +11,11 @@ every call finishes and that disk space, descriptors and memory are given back. 
 
   pnpm chaos --minutes 60
 
-  --seed 7          replays the faults of another run, in the same order (default: random)
-  --members 5       the size of the cluster, 3 or 5 (default: 3)
-  --only replaced   injects only faults whose names contain this
-  --other FILE      runs another version on the first member`
+  --seed 7              replays the faults of another run, in the same order (default: random)
+  --members 5           the size of the cluster, 3 or 5 (default: 3)
+  --only replaced       injects only faults whose names contain this
+  --other FILE          runs another version on the first member
+  --upgrade-from FILE   starts all members on an earlier release, and upgrades one after the other`
 
 /** An interrupted run still prints its summary. */
 const interruption = new AbortController()
@@ -63,15 +64,18 @@ function parse(): RunOptions | null {
       members: { type: 'string', default: '3' },
       only: { type: 'string', default: '' },
       other: { type: 'string' },
+      'upgrade-from': { type: 'string' },
       help: { type: 'boolean', default: false },
     },
   })
   if (values.help) return null
+  const { other, 'upgrade-from': earlier } = values
   return {
     seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),
-    otherProgram: values.other === undefined ? null : resolve(values.other),
+    otherProgram: other === undefined ? null : resolve(other),
+    earlierProgram: earlier === undefined ? null : resolve(earlier),
     only: values.only,
     interruption: interruption.signal,
   }

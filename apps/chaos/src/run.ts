@@ -2,7 +2,13 @@
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
-import { type FaultContext, injectFaults, leaveBehind, restoreElsewhere } from './faults.ts'
+import {
+  type FaultContext,
+  injectFaults,
+  leaveBehind,
+  restoreElsewhere,
+  upgrade,
+} from './faults.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
 import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
 import { History } from './load/history.ts'
@@ -51,7 +57,6 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
 
 async function loadUnderFaults(context: FaultContext, options: RunOptions): Promise<void> {
   const { cluster, history, report } = context
-  const endsAt = performance.now() + options.seconds * 1_000
   const load = new AbortController()
   const signal = AbortSignal.any([load.signal, report.signal])
   const checker = newWatchChecker(report)
@@ -72,13 +77,24 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
     await expectNoneOverdue(leases, report, OVERDUE_MS)
     report.signal.throwIfAborted()
   }
-  while (performance.now() < endsAt && !options.interruption.aborted) {
-    await injectFaults(context, options.only)
+  const injectFor = async (seconds: number): Promise<void> => {
+    const endsAt = performance.now() + seconds * 1_000
+    while (performance.now() < endsAt && !options.interruption.aborted) {
+      await injectFaults(context, options.only)
+      await expectRecovery()
+    }
+    // So that the shortest run has a transfer.
+    await leaveBehind(context)
     await expectRecovery()
   }
-  // So that the shortest run has a transfer.
-  await leaveBehind(context)
-  await expectRecovery()
+  if (options.earlierProgram === null) await injectFor(options.seconds)
+  else
+    for (const member of context.random.shuffled(cluster.members)) {
+      await upgrade(member, context)
+      await expectRecovery()
+      // Every mixture of the two versions gets its share of the faults.
+      await injectFor(options.seconds / cluster.members.length)
+    }
   load.abort()
   await finishes('the load', work)
   await expectAllEnd(leases)
