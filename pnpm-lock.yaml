@@ -886,7 +886,11 @@ importers:
 
   tooling/typescript: {}
 
-  tooling/vitest: {}
+  tooling/vitest:
+    dependencies:
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.27.7
 
 packages:
 

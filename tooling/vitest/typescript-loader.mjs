@@ -9,12 +9,8 @@ if (isMainThread) register(import.meta.url)
 
 export async function load(url, context, nextLoad) {
   if (!url.endsWith('.ts')) return nextLoad(url, context)
-  const { default: typescript } = await import('typescript')
-  const { outputText } = typescript.transpileModule(await readFile(fileURLToPath(url), 'utf8'), {
-    compilerOptions: {
-      target: typescript.ScriptTarget.ES2022,
-      module: typescript.ModuleKind.ESNext,
-    },
-  })
-  return { format: 'module', shortCircuit: true, source: outputText }
+  const { transform } = await import('esbuild')
+  const source = await readFile(fileURLToPath(url), 'utf8')
+  const { code } = await transform(source, { loader: 'ts', format: 'esm', target: 'node20' })
+  return { format: 'module', shortCircuit: true, source: code }
 }
