@@ -3,6 +3,7 @@ import {
   concurrently,
   expectAllHold,
   putSomewhere,
+  SHORT_TIMEOUTS,
   startCluster,
   type TestCluster,
   type TestMember,
@@ -11,7 +12,7 @@ import {
 // Every test leaves all members running.
 let cluster: TestCluster
 beforeAll(async () => {
-  cluster = await startCluster()
+  cluster = await startCluster({ flags: SHORT_TIMEOUTS })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 

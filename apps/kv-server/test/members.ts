@@ -19,6 +19,12 @@ import {
   startMember,
 } from '../src/processes/index.ts'
 
+/** Half of the defaults, for tests that wait for many elections. */
+export const SHORT_TIMEOUTS: readonly string[] = [
+  '--heartbeat-interval=50',
+  '--election-timeout=500',
+]
+
 export function builtProgram(name: 'main' | 'local-cluster'): string {
   const path = fileURLToPath(new URL(`../dist/${name}.js`, import.meta.url))
   if (!existsSync(path)) throw new Error(`${path} is missing: run pnpm build before these tests`)

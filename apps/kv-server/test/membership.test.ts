@@ -8,6 +8,7 @@ import {
   concurrently,
   expectAllHold,
   putSomewhere,
+  SHORT_TIMEOUTS,
   startCluster,
   type StartOptions,
   type TestCluster,
@@ -73,11 +74,11 @@ class Growing implements AsyncDisposable {
   }
 }
 
-const EXISTING = ['--initial-cluster-state=existing']
+const EXISTING = ['--initial-cluster-state=existing', ...SHORT_TIMEOUTS]
 const REMOVED = 'the member has been permanently removed from the cluster'
 
 async function growing(size: number, flags: readonly string[] = []): Promise<Growing> {
-  return new Growing(await startCluster({ size, flags }))
+  return new Growing(await startCluster({ size, flags: [...SHORT_TIMEOUTS, ...flags] }))
 }
 
 async function membersOf(member: TestMember): Promise<readonly Member[]> {

@@ -10,6 +10,7 @@ import {
   builtProgram,
   createCluster,
   expectAllHold,
+  SHORT_TIMEOUTS,
   startCluster,
   type TestCluster,
   type TestMember,
@@ -41,7 +42,7 @@ function coracle(...args: string[]): { status: number | null; stdout: string; st
 
 /** Members that are planned, but have no data yet. */
 async function planned(size: number): Promise<TestCluster> {
-  const cluster = await createCluster({ size })
+  const cluster = await createCluster({ size, flags: SHORT_TIMEOUTS })
   await Promise.all(cluster.members.map((member) => member.kill()))
   return cluster
 }

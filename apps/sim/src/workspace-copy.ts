@@ -35,6 +35,8 @@ async function copyMade(root: string, folder: string, path: string): Promise<voi
 async function linkInstalled(root: string, folder: string): Promise<void> {
   const [from, to] = [join(root, 'node_modules'), join(folder, 'node_modules')]
   await mkdirs(to)
-  const names = (await readdir(from)).filter((name) => !/^\.(?:vite|cache)/.test(name))
+  const names = (await readdir(from)).filter(
+    (name) => !/^\.(?:vite|cache|experimental-vitest-cache)/.test(name),
+  )
   await Promise.all(names.map((name) => symlink(join(from, name), join(to, name))))
 }

@@ -10,10 +10,11 @@ import { rawClient, type RawClient, wireId } from './harness.ts'
 import { random, type Random } from './random.ts'
 import { randomRequests } from './random-requests.ts'
 
-const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 20_000)
+/** `.ci/nightly` sends more. */
+const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 4_000)
 const AT_ONCE = 32
 /** The retention of auto-compaction, so that stored data does not count as a leak. */
-const BATCH = 5_000
+const BATCH = 1_000
 const MEBIBYTE = 2 ** 20
 
 /** Excluded: methods that hash passwords, wait for others, or change the membership or end all writes. */

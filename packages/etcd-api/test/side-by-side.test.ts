@@ -8,7 +8,8 @@ import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.
 import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
 
-const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 200)
+/** `.ci/nightly` compares more. */
+const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 60)
 const FIRST_SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const STEPS = 25
 /** One of this many sequences has watches, which are slow: etcd reads past events ten times per second. */
