@@ -1,0 +1,81 @@
+# What .ci/run and .ci/nightly share: the programs that the tests need, and how steps are run.
+#
+# A step that fails does not stop the later ones, so that one run reports every failure. Call
+# `finish` last: it prints the time of each step, and fails if any step has failed.
+
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+exec </dev/null
+
+export CI=true
+# A test that is left out because a program is missing counts as failed.
+export CORACLE_ALL_TESTS=true
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin"
+
+pnpm() { npx -y pnpm@12 "$@"; }
+
+# step NAME COMMAND...: runs the command, and records its outcome and its time.
+step() {
+  local name=$1 outcome=ok began=$SECONDS
+  shift
+  printf '\n=== %s\n' "$name"
+  "$@" || outcome=FAILED
+  printf '%6d s  %-6s  %s\n' $((SECONDS - began)) "$outcome" "$name" | tee -a "$scratch/steps"
+}
+
+# in_background FUNCTION: runs the steps of the function beside the following ones. They have a low
+# priority, so they use the time in which the others wait. `finish` prints their output.
+in_background() {
+  (
+    renice -n 15 -p "$BASHPID" >/dev/null
+    "$1"
+  ) >>"$scratch/background" 2>&1 &
+}
+
+finish() {
+  wait
+  if [ -e "$scratch/background" ]; then cat "$scratch/background"; fi
+  printf '\n=== all steps, in %d min %d s\n' $((SECONDS / 60)) $((SECONDS % 60))
+  cat "$scratch/steps"
+  ! grep -q ' FAILED ' "$scratch/steps"
+}
+
+# The tests compare Coracle with these programs, or have them check its files. A program that is
+# already on the PATH is used as it is, so any version of etcd can be put there.
+install_programs() {
+  as_root apt-get update -qq
+  has etcd || unpack etcd-server
+  has etcdctl || unpack etcd-client
+  has nginx || unpack nginx
+  has promtool || unpack promtool || unpack prometheus
+  has chromium || install chromium
+  has systemd-analyze || install systemd
+  has helm || micromamba create -q -y -p "$scratch/helm" -c conda-forge kubernetes-helm=4.2
+}
+
+has() { command -v "$1" >/dev/null; }
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n "$@"; fi; }
+
+install() { as_root apt-get install -qq -y --no-install-recommends "$1" >/dev/null; }
+
+# A server is only unpacked, because installing it would start it as a service.
+unpack() { (cd "$scratch" && apt-get download -qq "$1" && dpkg --extract "$1"_*.deb .); }
+
+# on_other_node COMMAND...: Coracle supports Node 20 and later, and its image and archives contain
+# Node 24. This runs the command on the one of the two that the machine does not have.
+on_other_node() {
+  local major=24 package node
+  if [ "$(node -p 'parseInt(process.versions.node)')" -ge 24 ]; then major=20; fi
+  package="node-$(node -p 'process.platform + "-" + process.arch')@$major"
+  node=$(npx -y -p "$package" node -p process.execPath) || return
+  "$node" --version | grep "^v$major\." && PATH="$(dirname "$node"):$PATH" "$@"
+}
+
+prepare() {
+  step 'install the programs that tests need' install_programs
+  step 'install packages' pnpm install --frozen-lockfile --reporter=append-only
+  step 'build' pnpm build
+}
