@@ -144,6 +144,9 @@ catalogs:
     yauzl:
       specifier: ^3.2.0
       version: 3.4.0
+    zod:
+      specifier: ^4.6.7
+      version: 4.6.7
 
 importers:
 
@@ -406,6 +409,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
       '@coracle/tooling-browser':
         specifier: workspace:*
         version: link:../../tooling/browser
@@ -755,6 +761,25 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
+
+  packages/tables:
+    dependencies:
+      '@coracle/coordination':
+        specifier: workspace:^
+        version: link:../coordination
+      '@coracle/etcd-client':
+        specifier: workspace:^
+        version: link:../etcd-client
+    devDependencies:
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../etcd-api
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/transport-grpc:
     dependencies:

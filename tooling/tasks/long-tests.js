@@ -23,6 +23,8 @@ export const LONG_TESTS = [
   'apps/kv-server/test/parallel-writes.test.ts',
   'apps/kv-server/test/restoring.test.ts',
   'apps/kv-server/test/state-on-disk.test.ts',
+  'apps/kv-server/test/tables/faults.test.ts',
+  'apps/kv-server/test/tables/servers.test.ts',
   'apps/kv-server/test/tls.test.ts',
   'apps/playground/test/playground.browser.test.ts',
   'packages/simulator/test/browser.test.ts',

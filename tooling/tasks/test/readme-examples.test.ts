@@ -15,12 +15,14 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const folders = new Map<string, string>(
   libraries(root).map(({ folder, manifest }) => [manifest.name, join(root, folder)]),
 )
+/** What the guides install besides. */
+const others = new Map([['zod', join(root, 'packages/tables/node_modules/zod')]])
 const TIMEOUT_MS = 60_000
 
 /** The packages that a text has its reader install. */
 function installedBy(text: string): readonly string[] {
   const commands = text.match(/^(?:pnpm add|npm install) .*/gm) ?? []
-  return commands.join(' ').match(/@coracle\/[\w-]+/g) ?? []
+  return commands.join(' ').match(/@coracle\/[\w-]+|\bzod\b/g) ?? []
 }
 
 /** An empty project with these packages, as they were last built. */
@@ -30,8 +32,8 @@ async function projectWith(names: Iterable<string>): Promise<string> {
   for (const name of new Set(names)) {
     const link = join(project, 'node_modules', name)
     await mkdir(dirname(link), { recursive: true })
-    expect([...folders.keys()]).toContain(name)
-    await symlink(folders.get(name)!, link, 'junction')
+    expect([...folders.keys(), ...others.keys()]).toContain(name)
+    await symlink((folders.get(name) ?? others.get(name))!, link, 'junction')
   }
   return project
 }

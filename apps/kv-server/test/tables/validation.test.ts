@@ -1,0 +1,217 @@
+/** Each rule of validation is needed: without it, the checker finds an anomaly that it does not find with it. */
+import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
+import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
+import { database, table } from '@coracle/tables'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import {
+  AUDIT,
+  FILL,
+  History,
+  LOST_ANSWER,
+  newRow,
+  randomSteps,
+  seeded,
+  type Step,
+  unreliable,
+} from './history.ts'
+
+let cluster: EmbeddedCluster
+let databases = 0
+
+beforeAll(async () => void (cluster = await startCluster({ members: 1 })))
+afterAll(() => cluster.close())
+
+type Sabotage = (etcd: EtcdClient) => EtcdClient
+
+function rewriting(rewrite: (txn: Txn) => Txn): Sabotage {
+  return (etcd) => ({ ...etcd, txn: (txn, options) => etcd.txn(rewrite(txn), options) })
+}
+
+function withoutComparing(pattern: RegExp | 'ranges'): Sabotage {
+  const matches = ({ key }: Condition): boolean =>
+    typeof key === 'string' ? pattern !== 'ranges' && pattern.test(key) : pattern === 'ranges'
+  return rewriting((txn) => ({
+    ...txn,
+    compare: txn.compare?.filter((each) => !matches(each)) ?? [],
+  }))
+}
+
+const isCommit = ({ success = [] }: Txn): boolean =>
+  success.some((each) => 'put' in each && String(each.put).includes('/rows/'))
+
+/** A client that waits for `before` ahead of its next commit. */
+function interrupted(
+  etcd: EtcdClient,
+  hook: { before?: (() => Promise<unknown>) | undefined },
+): EtcdClient {
+  return {
+    ...etcd,
+    async txn(txn, options) {
+      const { before } = hook
+      if (isCommit(txn)) hook.before = undefined
+      if (isCommit(txn)) await before?.()
+      return await etcd.txn(txn, options)
+    },
+  }
+}
+
+/** Another process commits between the reads of a transaction and its commit. */
+async function race(
+  sabotage: Sabotage,
+  first: readonly Step[],
+  second: readonly Step[],
+): Promise<string | null> {
+  const history = new History(`db${databases++}/`)
+  const hook: Parameters<typeof interrupted>[1] = {}
+  await using a = history.open(interrupted(sabotage(cluster.client), hook))
+  await using b = history.open(cluster.client)
+  await b.run([...FILL, { type: 'delete', key: 21 }])
+  hook.before = () => b.run(second)
+  await a.run(first)
+  await b.run(AUDIT)
+  return history.findAnomaly()
+}
+
+const get = (key: number): Step => ({ type: 'get', key })
+const remove = (key: number): Step => ({ type: 'delete', key })
+const put = (key: number, ...row: Parameters<typeof newRow>): Step => ({
+  type: 'put',
+  key,
+  row: newRow(...row),
+})
+const list = (from: number, limit = 99): Step => ({ type: 'list', from, limit, reverse: false })
+const blue: Step = { type: 'by-color', color: 'blue' }
+
+test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
+  ['a row that was read', /\/rows\//, [get(5), put(0, 1)], [get(0), put(5, 2)]],
+  ['a row that was missing', /\/rows\//, [get(21), put(0, 1)], [get(0), put(21, 2)]],
+  ['a range, for new rows', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
+  [
+    'the rows of a short range, for deletions',
+    /\/rows\//,
+    [list(20), put(0, 1)],
+    [get(0), remove(22)],
+  ],
+  [
+    'the marker of a long range, for deletions',
+    /\.deleted/,
+    [list(1), put(0, 1)],
+    [get(0), remove(22)],
+  ],
+  ['a range of an index', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
+  ['the entry of a unique index', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
+])('a commit must compare %s', async ([, pattern, first, second]) => {
+  expect(await race((etcd) => etcd, first, second)).toBeNull()
+  expect(await race(withoutComparing(pattern), first, second)).toBeTypeOf('string')
+})
+
+test('a commit must compare the catalog, or it misses an index that was added meanwhile', async () => {
+  async function findAfterRace(sabotage: Sabotage): Promise<unknown> {
+    const prefix = `db${databases++}/`
+    const hook: Parameters<typeof interrupted>[1] = {}
+    const open = () =>
+      database(cluster.client, {
+        prefix,
+        tables: { rows: table({ indexes: { byColor: { on: ['color'] } } }) },
+      })
+    await using old = database(interrupted(sabotage(cluster.client), hook), {
+      prefix,
+      tables: { rows: table() },
+    })
+    hook.before = async () => {
+      await using db = open()
+      await db.ready()
+    }
+    await old.transaction(({ rows }) => rows.put('a', { color: 'red' }))
+    await using db = open()
+    return (await db.read(({ rows }) => rows.byColor.get('red')))?.key
+  }
+  expect(await findAfterRace((etcd) => etcd)).toBe('a')
+  expect(await findAfterRace(withoutComparing(/\.catalog/))).toBeUndefined()
+})
+
+test('a commit must compare its session, or it is applied again when it arrives late', async () => {
+  async function deliverLate(sabotage: Sabotage): Promise<string | null> {
+    const history = new History(`db${databases++}/`)
+    const etcd = sabotage(cluster.client)
+    let late: Txn | undefined
+    await using a = history.open({
+      ...etcd,
+      txn(txn, options) {
+        if (late !== undefined || !isCommit(txn)) return etcd.txn(txn, options)
+        late = txn
+        return Promise.reject(LOST_ANSWER)
+      },
+    })
+    await a.run([put(0, 1)])
+    await a.run([remove(0)])
+    await etcd.txn(late!)
+    await a.run(AUDIT)
+    return history.findAnomaly()
+  }
+  expect(await deliverLate((etcd) => etcd)).toBeNull()
+  expect(await deliverLate(withoutComparing(/\.sessions/))).toBeTypeOf('string')
+})
+
+function reading(fields: object): Sabotage {
+  return rewriting((txn) => ({
+    ...txn,
+    success: txn.success?.map((each) => ('get' in each ? { ...each, ...fields } : each)) ?? [],
+  }))
+}
+
+test('all reads of an attempt must be at one revision', async () => {
+  async function readAcrossTransfer(sabotage: Sabotage): Promise<string | null> {
+    const history = new History(`db${databases++}/`)
+    await using a = history.open(sabotage(cluster.client))
+    await using b = history.open(cluster.client)
+    await b.run(FILL)
+    await a.run([get(0), { type: 'pause' }, get(1)], () =>
+      b.run([{ type: 'transfer', key: 0, to: 1 }]),
+    )
+    return history.findAnomaly()
+  }
+  expect(await readAcrossTransfer((etcd) => etcd)).toBeNull()
+  expect(await readAcrossTransfer(reading({ revision: 0 }))).toBeTypeOf('string')
+})
+
+test('the first read must be linearizable, or a member that is cut off answers with old rows', async () => {
+  await using three = await startCluster({ members: 3 })
+  const leader = await three.leader()
+  const follower = three.members.find((member) => member !== leader)!
+  async function readCutOff(sabotage: Sabotage): Promise<string | null> {
+    const history = new History(`db${databases++}/`)
+    const etcd = sabotage(follower.client)
+    let onAnswer = (): void => {}
+    // The partition heals when the member has answered or refused.
+    const answered = (): Promise<void> => new Promise((resolve) => (onAnswer = resolve))
+    const txn: EtcdClient['txn'] = (each, options) =>
+      etcd
+        .txn(each, { ...options, retry: false, metadata: { hasleader: 'false' }, timeoutMs: 200 })
+        .finally(() => onAnswer())
+    await using a = history.open({ ...etcd, txn })
+    await using b = history.open(three.client)
+    await a.run([put(0, 1)])
+    await three.partition([follower])
+    await b.run([put(0, 2)])
+    await Promise.all([answered().then(() => three.heal()), a.run([get(0), { type: 'throw' }])])
+    return history.findAnomaly()
+  }
+  expect(await readCutOff((etcd) => etcd)).toBeNull()
+  expect(await readCutOff(reading({ serializable: true }))).toBeTypeOf('string')
+})
+
+test('random transactions that share batches and lose answers are strictly serializable', async () => {
+  const below = seeded(1)
+  const history = new History(`db${databases++}/`)
+  await using a = history.open(unreliable(cluster.client, below))
+  await using b = history.open(unreliable(cluster.client, below))
+  await a.run(FILL)
+  await Promise.all(
+    [a, a, a, a, a, b, b].map(async (each) => {
+      for (let count = 0; count < 25; count++) await each.run(randomSteps(below))
+    }),
+  )
+  await a.run(AUDIT)
+  expect(history.findAnomaly()).toBeNull()
+})

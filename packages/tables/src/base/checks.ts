@@ -1,0 +1,42 @@
+/** Checks of arguments, for callers without types. */
+
+/** An ignored option, such as a misspelt `unique`, would silently change what a call means. */
+export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw new TypeError(`${name} must be an object`)
+  for (const each in options)
+    if (known?.includes(each) === false)
+      throw new TypeError(`unknown property ${each} in ${name}; known are ${known.join(', ')}`)
+}
+
+export function checkType(
+  name: string,
+  value: unknown,
+  type: 'string' | 'number' | 'boolean' | 'function',
+): void {
+  if (typeof value !== type) throw new TypeError(`${name} must be a ${type}, not ${typeof value}`)
+}
+
+export function checkInteger(name: string, value: number, min: number): void {
+  checkType(name, value, 'number')
+  if (!Number.isSafeInteger(value) || value < min)
+    throw new RangeError(`${name} must be a whole number from ${min}, not ${value}`)
+}
+
+/** A whole number, or Infinity for no limit. */
+export function checkLimit(name: string, value: number, min: number): void {
+  if (value !== Infinity) checkInteger(name, value, min)
+}
+
+export function checkSignal(signal: AbortSignal | undefined): void {
+  if (signal !== undefined && typeof signal?.addEventListener !== 'function')
+    throw new TypeError('signal must be an AbortSignal')
+}
+
+/** Names become parts of keys, where `.` and `/` end them. */
+export function checkName(what: string, name: string): void {
+  if (typeof name !== 'string' || !/^[a-z][\w-]*$/i.test(name))
+    throw new TypeError(
+      `the name of ${what} must begin with a letter and have only letters, digits, _ and -, not ${name}`,
+    )
+}

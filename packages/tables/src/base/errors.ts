@@ -1,0 +1,70 @@
+/** The errors of this package, and what it makes of the client's. */
+import { ClientError, Code } from '@coracle/etcd-client'
+
+/**
+ * After every code but `OUTCOME_UNKNOWN`, the transaction has written nothing and never will.
+ *
+ * - `UNIQUE_VIOLATION`: two rows have the same values in a unique index.
+ * - `INDEX_NOT_READY`: the index is still being filled, or was dropped.
+ * - `TOO_LARGE`: a row or a transaction exceeds a limit of the server.
+ * - `UNREADABLE`: a stored key or row is not in the format of this package.
+ * - `INCOMPATIBLE`: the database has another index under a declared name, or a later format.
+ * - `JOB_LOST`: the job is no longer this handler's to finish.
+ * - `BUSY`: too many transactions are waiting in this process.
+ * - `TIMEOUT`: the time ran out; `cause` is the last failure, if there was one.
+ * - `CLOSED`: the database was closed.
+ * - `OUTCOME_UNKNOWN`: a commit was sent, and it may have been applied, or may still be.
+ */
+export type TablesErrorCode =
+  | 'UNIQUE_VIOLATION'
+  | 'INDEX_NOT_READY'
+  | 'TOO_LARGE'
+  | 'UNREADABLE'
+  | 'INCOMPATIBLE'
+  | 'JOB_LOST'
+  | 'BUSY'
+  | 'TIMEOUT'
+  | 'CLOSED'
+  | 'OUTCOME_UNKNOWN'
+
+/** A failure that a program can act on. Codes are stable; messages are not. */
+export class TablesError extends Error {
+  override readonly name = 'TablesError'
+  readonly code: TablesErrorCode
+  /** Of `UNIQUE_VIOLATION` and `INDEX_NOT_READY`: the index, as `table.index`. */
+  declare readonly index?: string
+
+  constructor(
+    code: TablesErrorCode,
+    message: string,
+    options: { readonly cause?: unknown; readonly index?: string } = {},
+  ) {
+    super(message, options.cause === undefined ? {} : { cause: options.cause })
+    this.code = code
+    if (options.index !== undefined) this.index = options.index
+  }
+}
+
+export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+  return error instanceof ClientError && codes.includes(error.code)
+}
+
+/** By text, since etcd gives one code to errors that need different answers. */
+export function hasMessage(error: unknown, pattern: RegExp): boolean {
+  return error instanceof ClientError && pattern.test(error.message)
+}
+
+/** Whether another attempt may succeed. OUT_OF_RANGE is a revision that the member does not have. */
+export function isTransient(error: unknown): boolean {
+  if (error instanceof TablesError)
+    return ['TIMEOUT', 'BUSY', 'OUTCOME_UNKNOWN'].includes(error.code)
+  const { UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN, INTERNAL, OUT_OF_RANGE, ABORTED } = Code
+  return (
+    hasCode(error, UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN, INTERNAL, OUT_OF_RANGE, ABORTED) ||
+    hasMessage(error, /(?:too many requests|cancell?ed)$/)
+  )
+}
+
+export function formatError(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}

@@ -1,0 +1,60 @@
+/**
+ * The transactions of a process that wait for a round, and fairness between them.
+ *
+ * A slow body would lose to quick ones for ever. So once it has lost, it reserves what it has read, and
+ * transactions that write there are parked until it has ended. All others go on.
+ */
+import type { Attempt } from './attempt.ts'
+import type { Call } from './call.ts'
+
+export class Backlog {
+  readonly #fresh: Call[] = []
+  /** These have been in a round already, and come first. */
+  #returned: Call[] = []
+  #parked: Call[] = []
+  /** The attempt that lost, in the order of reservation. Only an earlier one parks a later one. */
+  readonly #reservations = new Map<Call, Attempt>()
+
+  get isEmpty(): boolean {
+    return this.#fresh.length + this.#returned.length === 0
+  }
+
+  add(call: Call): void {
+    this.#fresh.push(call)
+  }
+
+  putBack(call: Call): void {
+    this.#returned.push(call)
+  }
+
+  take(count: number): Call[] {
+    const taken: Call[] = []
+    for (const calls of [this.#returned, this.#fresh])
+      while (taken.length < count && calls.length > 0)
+        for (const call of calls.splice(0, count - taken.length))
+          if (!call.isSettled && !this.maybePark(call)) taken.push(call)
+    return taken
+  }
+
+  reserve(call: Call, lost: Attempt): void {
+    this.#reservations.set(call, lost)
+  }
+
+  /** Parks the call if its latest attempt writes what another has reserved. */
+  maybePark(call: Call): boolean {
+    for (const [holder, reserved] of this.#reservations) {
+      if (holder === call) break
+      for (const key of call.attempt?.writes.keys() ?? [])
+        if (reserved.dependsOn(key)) return this.#parked.push(call) > 0
+    }
+    return false
+  }
+
+  /** Ends the reservation of a call that has settled, and tells whether it had one. */
+  release(call: Call): boolean {
+    if (!this.#reservations.delete(call)) return false
+    this.#returned = [...this.#parked, ...this.#returned]
+    this.#parked = []
+    return true
+  }
+}

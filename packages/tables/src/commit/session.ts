@@ -1,0 +1,145 @@
+/** Sends commits, and finds out what became of one whose answer was lost. */
+import { ClientError, Code, type Operation, type Pair } from '@coracle/etcd-client'
+import { hasCode, hasMessage, TablesError } from '../base/errors.ts'
+import { persist } from '../base/waiting.ts'
+import type { Batch } from './batch.ts'
+import type { Store } from './store.ts'
+
+/** In seconds. A key is used for the first half of its life, and is evidence for the second. */
+const SESSION_TTL = 600
+/** Results share a lease for this long, and up to this number, which the server deletes at once. */
+const RESULT_LEASE_SECONDS = 60
+const RESULTS_PER_LEASE = 1_000
+const FENCED = 'fenced'
+
+interface SessionKey {
+  readonly key: string
+  readonly lease: bigint
+  readonly usableUntil: number
+  modRevision: number
+  commits: number
+}
+
+/**
+ * Each commit compares a key of this process, and writes its own number there. So the key tells whether
+ * a commit was applied, and any other write to the key makes sure that it never will be.
+ */
+export class Session {
+  /** The revision of the latest commit. */
+  revision = 0
+  readonly #store: Store
+  #own: SessionKey | null = null
+  #results: { readonly lease: bigint; readonly usableUntil: number; count: number } | null = null
+
+  constructor(store: Store) {
+    this.#store = store
+  }
+
+  /** Gets the leases that a commit of the batch needs. */
+  async prepare(batch: Batch): Promise<void> {
+    const { etcd, layout, idempotencyTtl, closed: signal } = this.#store
+    const now = performance.now()
+    if (this.#own === null || now > this.#own.usableUntil) {
+      const { id } = await etcd.leases.grant(SESSION_TTL, { signal })
+      const [key, usableUntil] = [layout.sessions + id.toString(16), now + SESSION_TTL * 500]
+      this.#own = { key, lease: id, usableUntil, modRevision: 0, commits: 0 }
+    }
+    const results = this.#results
+    if (results !== null && now < results.usableUntil && results.count < RESULTS_PER_LEASE) return
+    if (![...batch.writes.keys()].some((key) => key.startsWith(layout.results))) return
+    const { id } = await etcd.leases.grant(idempotencyTtl + RESULT_LEASE_SECONDS, { signal })
+    this.#results = { lease: id, usableUntil: now + RESULT_LEASE_SECONDS * 1_000, count: 0 }
+  }
+
+  /**
+   * Resolves with whether the prepared batch was committed; if not, it never will be. Rejects with
+   * OUTCOME_UNKNOWN if that is still open when the signal aborts, or with the client's error if the
+   * batch was not applied.
+   */
+  async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
+    const own = this.#own as SessionKey
+    const { key, lease, modRevision } = own
+    const value = String(++own.commits)
+    const txn = {
+      compare: [{ key, modRevision }, ...batch.conditions.values()],
+      success: [
+        { put: key, value, lease },
+        ...Array.from(batch.writes, (write) => this.#toOperation(write)),
+      ],
+      failure: [{ get: key }],
+    }
+    try {
+      const { succeeded, revision, results } = await this.#store.etcd.txn(txn, { signal })
+      if (succeeded) this.revision = own.modRevision = revision
+      // A proxy may have sent the request twice.
+      return succeeded || this.#adopt(own, results[0]?.[0])
+    } catch (error) {
+      if (error instanceof ClientError && error.outcome === 'not-applied') {
+        if (!hasCode(error, Code.NOT_FOUND)) throw error
+        // A lease was revoked, or the cluster was restored from a backup.
+        this.#own = this.#results = null
+        return false
+      }
+      return await this.#resolve(own, error, signal)
+    }
+  }
+
+  /** Removes the key. If that fails, it expires. */
+  async close(): Promise<void> {
+    if (this.#own === null) return
+    await Promise.allSettled([
+      this.#store.etcd.leases.revoke(this.#own.lease, { timeoutMs: 1_000 }),
+    ])
+  }
+
+  async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
+    const { etcd } = this.#store
+    const { key, lease, modRevision } = own
+    // A full database takes no fence. It needs none, since it has answered.
+    const isFull = hasMessage(failure, /database space exceeded$/)
+    const get = { get: key }
+    const fence = {
+      compare: [{ key, modRevision }],
+      success: [{ put: key, value: FENCED, lease }, get],
+      failure: [get],
+    }
+    let pair: Pair | undefined
+    try {
+      const { results } = await persist(
+        () => etcd.txn(isFull ? { success: [get] } : fence, { signal }),
+        signal,
+      )
+      pair = results.at(-1)?.[0]
+      if (pair === undefined && !(isFull && modRevision === 0)) throw new Error(`${key} is gone`)
+    } catch (cause) {
+      this.#own = null
+      throw unknownOutcome(signal.aborted ? failure : cause)
+    }
+    const isCommitted = this.#adopt(own, pair)
+    if (isFull && !isCommitted) throw new ClientError(failure as ClientError)
+    return isCommitted
+  }
+
+  /** Continues from the key as it is stored, and tells whether the latest commit wrote it. */
+  #adopt(own: SessionKey, pair: Pair | undefined): boolean {
+    own.modRevision = pair?.modRevision ?? 0
+    if (pair?.text !== String(own.commits)) return false
+    this.revision = pair.modRevision
+    return true
+  }
+
+  #toOperation([key, value]: [string, string | undefined]): Operation {
+    if (value === undefined) return { delete: key }
+    if (this.#results === null || !key.startsWith(this.#store.layout.results))
+      return { put: key, value }
+    this.#results.count++
+    return { put: key, value, lease: this.#results.lease }
+  }
+}
+
+export function unknownOutcome(cause: unknown): TablesError {
+  const advice = 'repeat it with the same idempotencyKey, or read what it writes'
+  return new TablesError('OUTCOME_UNKNOWN', `the transaction may have been committed: ${advice}`, {
+    cause,
+  })
+}

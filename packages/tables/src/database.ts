@@ -1,0 +1,128 @@
+/** The public interface. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { OpenDatabase } from './open-database.ts'
+import type { DatabaseOptions, Definitions, ReadOptions, TransactionOptions } from './options.ts'
+import type {
+  Delivery,
+  Queue,
+  QueueDefinition,
+  ReadonlyQueue,
+  WorkOptions,
+} from './queues/definition.ts'
+import type { ReadonlyTable, Table, TableDefinition } from './tables/definition.ts'
+
+/** What the body of a transaction gets: its tables and queues by name. */
+export type Transaction<Tables extends Definitions> = {
+  readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
+    ? Table<Types>
+    : Tables[Name] extends QueueDefinition<infer Payload, infer Input>
+      ? Queue<Payload, Input>
+      : never
+}
+
+/** What a query gets: the tables and queues by name, at one revision. */
+export type View<Tables extends Definitions> = {
+  readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
+    ? ReadonlyTable<Types>
+    : Tables[Name] extends QueueDefinition<infer Payload, unknown>
+      ? ReadonlyQueue<Payload>
+      : never
+}
+
+/** The type of the payload of each queue, by name. */
+export type Payloads<Tables extends Definitions> = {
+  [
+    Name in keyof Tables as Tables[Name] extends QueueDefinition ? Name : never
+  ]: Tables[Name] extends QueueDefinition<infer Payload, unknown> ? Payload : never
+}
+
+/**
+ * Calls reject with what their body throws, with a {@link TablesError}, with the client's error if the
+ * cluster refuses them, with the reason of their signal, or with a TypeError or RangeError for misuse.
+ */
+export interface Database<Tables extends Definitions = Definitions> extends AsyncDisposable {
+  /**
+   * Runs the body and commits its writes, all or none, as if no other transaction ran meanwhile. If it
+   * resolves, they were committed exactly once. If the body throws, nothing is written.
+   *
+   * The body may run several times, so it must have no effect but on its tables. Add a job to a queue
+   * for anything else.
+   */
+  transaction<Result>(
+    body: (tables: Transaction<Tables>) => Result | PromiseLike<Result>,
+    options?: TransactionOptions,
+  ): Promise<Result>
+  /**
+   * Runs a query at one revision, which includes every transaction that resolved before the call. It
+   * conflicts with nothing and may read any amount. After a failed read, it runs again.
+   */
+  read<Result>(
+    query: (tables: View<Tables>) => Result | PromiseLike<Result>,
+    options?: ReadOptions,
+  ): Promise<Result>
+  /**
+   * Yields the result of the query, and a new one whenever something that it has read was written. A
+   * slow consumer gets the latest result and misses those between. The iteration waits through outages,
+   * throws what the query throws, and ends when it is left, the signal aborts or the database closes.
+   */
+  watch<Result>(
+    query: (tables: View<Tables>) => Result | PromiseLike<Result>,
+    options?: Pick<ReadOptions, 'signal'>,
+  ): AsyncIterable<Result>
+  /**
+   * Calls the handler for each job of a queue, at least once. A job is finished when its handler
+   * returns, and is tried again later if it throws. Waits through outages, and resolves when the signal
+   * has aborted or the database closes, and the handlers have ended.
+   */
+  work<Name extends keyof Payloads<Tables> & string>(
+    queue: Name,
+    handler: (payload: Payloads<Tables>[Name], delivery: Delivery<Transaction<Tables>>) => unknown,
+    options?: WorkOptions,
+  ): Promise<void>
+  /**
+   * Resolves when all declared indexes are filled, so that they answer queries and `unique` holds.
+   * Rejects with `UNIQUE_VIOLATION` or `UNREADABLE` if a row is in the way; repair it and call again.
+   */
+  ready(options?: Pick<ReadOptions, 'signal'>): Promise<void>
+  /**
+   * Deletes an index, named as `table.index`, if it exists. Do this when no running code declares it: a
+   * process that starts with its declaration creates it again. Safe to repeat.
+   */
+  dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
+  /**
+   * Ends live queries and workers, and waits for handlers and for the calls under way. Later calls reject
+   * with `CLOSED`. The client stays open; close it afterwards. Idempotent.
+   */
+  close(): Promise<void>
+}
+
+/**
+ * Opens the tables under a prefix, and begins to create the indexes that are new. Throws a TypeError or
+ * a RangeError that names a wrong option.
+ *
+ * @example
+ * ```ts
+ * const db = database(etcd, { prefix: 'shop/', tables: { seats: table<{ buyer: string }>() } })
+ * await db.transaction(async ({ seats }) => {
+ *   if (await seats.get('A1')) throw new Error('the seat is taken')
+ *   seats.put('A1', { buyer: 'ada' })
+ * })
+ * ```
+ */
+export function database<Tables extends Definitions>(
+  etcd: EtcdClient,
+  options: DatabaseOptions<Tables>,
+): Database<Tables> {
+  const open = new OpenDatabase(etcd, options)
+  const close = (): Promise<void> => open.close()
+  return {
+    transaction: open.transaction.bind(open),
+    read: open.read.bind(open),
+    watch: open.watch.bind(open),
+    work: open.work.bind(open),
+    ready: open.ready.bind(open),
+    dropIndex: open.dropIndex.bind(open),
+    close,
+    [Symbol.asyncDispose]: close,
+  } as unknown as Database<Tables>
+}

@@ -1,0 +1,34 @@
+/**
+ * Typed tables with serializable transactions, indexes, live queries and queues, on etcd or Coracle.
+ *
+ * @packageDocumentation
+ */
+export { TablesError, type TablesErrorCode } from './base/errors.ts'
+export { type Database, database, type Payloads, type Transaction, type View } from './database.ts'
+export type { Key, Scalar } from './format/keys.ts'
+export type { DatabaseOptions, Definitions, ReadOptions, TransactionOptions } from './options.ts'
+export {
+  type Delivery,
+  type Job,
+  type Queue,
+  queue,
+  type QueueDefinition,
+  type ReadonlyQueue,
+  type WorkOptions,
+} from './queues/definition.ts'
+export {
+  type Entry,
+  type Index,
+  type IndexableField,
+  type IndexOptions,
+  type ListOptions,
+  type ReadonlyTable,
+  type Table,
+  table,
+  type TableDefinition,
+  type TableListOptions,
+  type TableReader,
+  type TableTypes,
+  type TableWriter,
+} from './tables/definition.ts'
+export { type Schema, typed } from './tables/schema.ts'

@@ -1,0 +1,107 @@
+/** The options of a database and of its calls. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
+import { formatError } from './base/errors.ts'
+import { Tasks } from './base/waiting.ts'
+import type { Store } from './commit/store.ts'
+import { Layout } from './format/layout.ts'
+import type { QueueDefinition } from './queues/definition.ts'
+import type { TableDefinition } from './tables/definition.ts'
+
+/** Tables and queues by name. A name begins with a letter, and has letters, digits, `_` and `-`. */
+export type Definitions = Readonly<Record<string, TableDefinition | QueueDefinition>>
+
+export interface DatabaseOptions<Tables extends Definitions = Definitions> {
+  /** Precedes all keys, and ends with `/`. Nothing else may be stored under it, not even another database. */
+  readonly prefix: string
+  readonly tables: Tables
+  /** The time for all attempts of a transaction or read, in milliseconds, or Infinity. Default 30,000. */
+  readonly timeoutMs?: number
+  /** For how many seconds an idempotency key is remembered, at least. Default 86,400: a day. */
+  readonly idempotencyTtl?: number
+  /** The server's limits, if they are not etcd's defaults: 128 operations (at least 16) and 1.5 MiB. */
+  readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
+  /**
+   * Receives the failures that reject no call: a handler that threw, an index that cannot be filled.
+   * Must not throw. Default: `process.emitWarning`.
+   */
+  readonly onError?: (error: Error) => void
+}
+
+export interface ReadOptions {
+  /** Ends the wait, and rejects with its reason. A commit that was sent may still be applied. */
+  readonly signal?: AbortSignal | undefined
+  /** In milliseconds, or Infinity. Default: the database's. */
+  readonly timeoutMs?: number | undefined
+}
+
+export interface TransactionOptions extends ReadOptions {
+  /**
+   * If a transaction with this key has committed, in any process, its result is returned and the body
+   * does not run. The result must be JSON or undefined. A throw is not remembered.
+   */
+  readonly idempotencyKey?: string | undefined
+}
+
+export const DEFAULT_TIMEOUT_MS = 30_000
+/** The longest lease that etcd grants is 9,000,000,000 s. */
+const MAX_IDEMPOTENCY_TTL = 1_000_000_000
+
+/** Checks the options. Throws a TypeError or a RangeError that names a wrong one. */
+export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: AbortSignal): Store {
+  if (typeof etcd?.txn !== 'function')
+    throw new TypeError('etcd must be a client of @coracle/etcd-client')
+  checkOptions('options', options, [
+    'prefix',
+    'tables',
+    'timeoutMs',
+    'idempotencyTtl',
+    'limits',
+    'onError',
+  ])
+  const {
+    prefix,
+    tables,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    idempotencyTtl = 86_400,
+    limits = {},
+  } = options
+  const { onError = (error) => process.emitWarning(error) } = options
+  checkType('prefix', prefix, 'string')
+  if (!prefix.endsWith('/')) throw new RangeError(`prefix must end with "/", and is "${prefix}"`)
+  checkDefinitions(tables)
+  checkLimit('timeoutMs', timeoutMs, 1)
+  checkInteger('idempotencyTtl', idempotencyTtl, 1)
+  if (idempotencyTtl > MAX_IDEMPOTENCY_TTL)
+    throw new RangeError(
+      `idempotencyTtl must be at most ${MAX_IDEMPOTENCY_TTL} seconds, not ${idempotencyTtl}`,
+    )
+  checkOptions('limits', limits, ['maxTxnOps', 'maxRequestBytes'])
+  const { maxTxnOps = 128, maxRequestBytes = 1_572_864 } = limits
+  checkInteger('limits.maxTxnOps', maxTxnOps, 16)
+  checkInteger('limits.maxRequestBytes', maxRequestBytes, 4_096)
+  checkType('onError', onError, 'function')
+  return {
+    etcd,
+    layout: new Layout(prefix),
+    maxTxnOps,
+    maxRequestBytes,
+    idempotencyTtl,
+    closed,
+    tasks: new Tasks(),
+    // In a turn of its own, so that a listener which throws cannot leave work half done.
+    report: (consequence, cause) =>
+      queueMicrotask(() =>
+        onError(new Error(`${prefix}: ${consequence}: ${formatError(cause)}`, { cause })),
+      ),
+  }
+}
+
+function checkDefinitions(tables: Definitions): void {
+  checkOptions('tables', tables)
+  for (const [name, definition] of Object.entries(tables)) {
+    checkName('a table or queue', name)
+    if (definition?.kind !== 'table' && definition?.kind !== 'queue')
+      throw new TypeError(`tables.${name} must be made by table() or queue()`)
+  }
+}

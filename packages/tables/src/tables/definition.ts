@@ -1,0 +1,152 @@
+/** How a table is declared, and what a transaction can do with it. */
+import { checkName, checkOptions, checkType } from '../base/checks.ts'
+import type { Key, Scalar } from '../format/keys.ts'
+import { checkSchema, type Schema } from './schema.ts'
+
+/** The fields of a row that an index can be on. Any name, if the type of the row is not known. */
+export type IndexableField<Row> = unknown extends Row
+  ? string
+  : { [Field in keyof Row]-?: NonNullable<Row[Field]> extends Scalar ? Field : never }[keyof Row] &
+      string
+
+export interface IndexOptions<Row = unknown> {
+  /**
+   * The fields by which rows are found and sorted. A row is in the index if each of them is a string, a
+   * number or a boolean; one with a missing or null field is not.
+   */
+  readonly on: readonly IndexableField<Row>[]
+  /** Refuses a transaction that leaves two rows with the same values. Default false. */
+  readonly unique?: boolean
+}
+
+/** The types of a table, as {@link table} infers them. */
+export interface TableTypes {
+  readonly key: Key
+  readonly row: unknown
+  /** What `put` takes: the input of the schema. */
+  readonly input: unknown
+  readonly indexes: object
+}
+
+/** What {@link table} returns. */
+export interface TableDefinition<Types extends TableTypes = TableTypes> {
+  readonly kind: 'table'
+  readonly key: Schema<unknown, Types['key']> | undefined
+  readonly schema: Schema<Types['input'], Types['row']> | undefined
+  readonly indexes: Types['indexes']
+}
+
+/** A row with its key. */
+export interface Entry<Types extends TableTypes = TableTypes> {
+  readonly key: Types['key']
+  readonly value: Types['row']
+}
+
+export interface ListOptions<Bound, Cursor> {
+  /** The lower bound, inclusive. */
+  readonly from?: Bound | undefined
+  /** The upper bound, exclusive. */
+  readonly to?: Bound | undefined
+  /** Continues after the last result of an earlier list, in either direction. */
+  readonly after?: Cursor | undefined
+  /** The maximum number of rows. Default: all. */
+  readonly limit?: number | undefined
+  /** Lists in descending order. etcd reads the whole range for this, whatever the limit. */
+  readonly reverse?: boolean | undefined
+}
+
+export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<Key, RowKey> {
+  /** A string selects the keys that begin with it; an array, the tuples whose first parts equal it. */
+  readonly prefix?: string | readonly (string | number)[] | undefined
+}
+
+export interface TableReader<Types extends TableTypes = TableTypes> {
+  /** The row as it is stored, or undefined. Each call returns a copy of its own. */
+  get(key: Types['key']): Promise<Types['row'] | undefined>
+  /** Rows in the order of their keys. */
+  list(options?: TableListOptions<Types['key']>): Promise<Entry<Types>[]>
+}
+
+export interface TableWriter<Types extends TableTypes = TableTypes> {
+  /**
+   * Creates or replaces a row when the transaction commits. Throws a TypeError with the path of what
+   * fails the schema or cannot be kept in JSON, and `TOO_LARGE` for a row that no commit can hold.
+   */
+  put(key: Types['key'], row: Types['input']): void
+  /** Deletes the row, if there is one, when the transaction commits. */
+  delete(key: Types['key']): void
+}
+
+/** Queries reject with `INDEX_NOT_READY` until the index is filled. */
+export interface Index<Types extends TableTypes = TableTypes> {
+  /** The first row with these values in all fields of the index: for a unique index, the only one. */
+  get(values: Scalar | readonly Scalar[]): Promise<Entry<Types> | undefined>
+  /**
+   * The rows whose first fields equal the values, in the order of the index and then of their keys.
+   * `from` and `to` bound the next field.
+   */
+  list(
+    values?: Scalar | readonly Scalar[],
+    options?: ListOptions<Scalar, Entry<Types>>,
+  ): Promise<Entry<Types>[]>
+}
+
+/** A table in a query. Each index is a property. */
+export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<Types> & {
+  readonly [Name in keyof Types['indexes']]: Index<Types>
+}
+
+/** A table in a transaction. Its reads see the transaction's own writes. */
+export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
+
+const RESERVED = ['get', 'list', 'put', 'delete', 'then', 'constructor']
+
+/**
+ * Declares a table of JSON rows. `schema` checks each row that is put, and its output is stored; rows
+ * are not checked when they are read. `key` checks the keys that are put and must not change them; its
+ * default type is string. Both must validate synchronously.
+ *
+ * @example
+ * table({ schema: z.object({ buyer: z.string() }), indexes: { byBuyer: { on: ['buyer'] } } })
+ * table<{ count: number }, [string, number]>()
+ */
+export function table<
+  Row = unknown,
+  RowKey extends Key = string,
+  Input = Row,
+  Indexes extends Readonly<Record<string, IndexOptions<Row>>> = {},
+>(
+  options: {
+    readonly key?: Schema<unknown, RowKey>
+    readonly schema?: Schema<Input, Row>
+    readonly indexes?: Indexes
+  } = {},
+): TableDefinition<{
+  key: NoInfer<RowKey>
+  row: NoInfer<Row>
+  input: NoInfer<Input>
+  indexes: NoInfer<Indexes>
+}> {
+  checkOptions('the options of a table', options, ['key', 'schema', 'indexes'])
+  const { key, schema, indexes = {} as Indexes } = options
+  checkSchema('key', key)
+  checkSchema('schema', schema)
+  checkOptions('indexes', indexes)
+  for (const [name, index] of Object.entries(indexes)) checkIndex(name, index)
+  return { kind: 'table', key, schema, indexes: structuredClone(indexes) }
+}
+
+function checkIndex<Row>(name: string, index: IndexOptions<Row>): void {
+  checkName('an index', name)
+  if (RESERVED.includes(name)) throw new TypeError(`an index cannot have the name ${name}`)
+  checkOptions(`the index ${name}`, index, ['on', 'unique'])
+  const { on, unique = false } = index
+  checkType(`${name}.unique`, unique, 'boolean')
+  if (!Array.isArray(on) || on.length === 0 || on.some((field) => typeof field !== 'string'))
+    throw new TypeError(`${name}.on must be an array of one or more names of fields`)
+  const nested = (on as readonly string[]).find((field) => field.includes('.'))
+  if (nested !== undefined)
+    throw new TypeError(
+      `${name}.on has ${nested}, but an index can only be on fields of the row itself`,
+    )
+}

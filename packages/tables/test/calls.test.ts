@@ -1,0 +1,207 @@
+/** How calls share commits, wait, and end. */
+import { setImmediate } from 'node:timers/promises'
+import { ClientError, Code, type EtcdClient, type Txn } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-test-support'
+import { expect, test, vi } from 'vitest'
+import { deferred } from '../src/base/waiting.ts'
+import { type Database, queue, table } from '../src/index.ts'
+import { useServer } from './support.ts'
+
+const server = useServer()
+const TABLES = { counts: table<number>(), jobs: queue<string>() }
+type Db = Database<typeof TABLES>
+
+const LOST = new ClientError({ code: Code.UNAVAILABLE, message: 'lost' }, { outcome: 'unknown' })
+const isWrite = ({ success = [] }: Txn): boolean => success.some((each) => !('get' in each))
+
+function increment(db: Db, key: string, meanwhile?: () => Promise<unknown>): Promise<void> {
+  return db.transaction(async ({ counts }) => {
+    const count = (await counts.get(key)) ?? 0
+    await meanwhile?.()
+    counts.put(key, count + 1)
+  })
+}
+
+const read = (db: Db, key: string) => db.read(({ counts }) => counts.get(key))
+
+/** A database whose requests with writes go through `send`. */
+function openSending(send: EtcdClient['txn']): Db {
+  return server.open(TABLES, {
+    txn: (txn, options) => (isWrite(txn) ? send : server.etcd.txn)(txn, options),
+  })
+}
+
+test('transactions that arrive together share their requests', async () => {
+  const txn = vi.fn(server.etcd.txn)
+  const db = server.open(TABLES, { txn })
+  await Promise.all(Array.from({ length: 100 }, (_, at) => increment(db, `k${at}`)))
+  // Two, unless the machine is so busy that a round gives up waiting.
+  expect(txn.mock.calls.length).toBeLessThan(10)
+})
+
+test('a body that waits delays no neighbour, and does not run again unless its reads have changed', async () => {
+  const db = server.open(TABLES)
+  const gate = deferred()
+  const wait = vi.fn(() => gate.promise)
+  const slow = [increment(db, 'a', wait), increment(db, 'b', wait)]
+  await increment(db, 'b')
+  gate.resolve()
+  await Promise.all(slow)
+  expect([await read(db, 'a'), await read(db, 'b'), wait.mock.calls.length]).toEqual([1, 2, 3])
+})
+
+test.for(['its own', 'another'])(
+  'a slow body gets through the quick ones of %s process',
+  async (which) => {
+    const db = server.open(TABLES)
+    const rival = which === 'another' ? server.open(TABLES) : db
+    const stop = new AbortController()
+    let quick = 0
+    const load = async (): Promise<void> => {
+      for (; !stop.signal.aborted; quick++) await increment(rival, 'hot')
+    }
+    const slow = increment(db, 'hot', async () => {
+      for (let turns = 0; turns < 50; turns++) await setImmediate()
+    })
+    await Promise.all([load(), load(), slow.finally(() => stop.abort())])
+    expect(await read(db, 'hot')).toBe(quick + 1)
+  },
+)
+
+test('the place of a dead process in the queue holds a commit up only for a moment', async () => {
+  await server.etcd.put('db/.locks/turn/dead', '')
+  const db = server.open(TABLES)
+  await increment(db, 'a')
+  expect(await read(db, 'a')).toBe(1)
+})
+
+test('a compacted revision means another attempt, even if the body catches the error', async () => {
+  const db = server.open(TABLES)
+  let attempts = 0
+  const result = await db.transaction(async ({ counts }) => {
+    await counts.get('a')
+    if (attempts++ === 0)
+      await server.etcd.compact((await server.etcd.put('db/counts/b', '5')).revision)
+    return await counts.get('b').catch(() => 'caught')
+  })
+  expect([result, attempts]).toEqual([5, 2])
+})
+
+test('a call that has timed out or was aborted before its commit never writes', async () => {
+  const db = server.open(TABLES)
+  const gate = deferred()
+  const stop = new AbortController()
+  const write = (options: object) =>
+    db.transaction(({ counts }) => gate.promise.then(() => counts.put('a', 1)), options)
+  const aborted = write({ signal: stop.signal }).catch((error: unknown) => error)
+  await expect(write({ timeoutMs: 5 })).rejects.toMatchObject({ code: 'TIMEOUT' })
+  stop.abort('enough')
+  expect(await aborted).toBe('enough')
+  gate.resolve()
+  await increment(db, 'b')
+  await increment(db, 'b')
+  expect(await read(db, 'a')).toBeUndefined()
+})
+
+test('an outcome is unknown if its evidence is gone, and the next transaction works', async () => {
+  let isFirst = true
+  const db = openSending(async (txn) => {
+    const outcome = await server.etcd.txn(txn)
+    if (!isFirst) return outcome
+    isFirst = false
+    for (const lease of await server.etcd.leases.list()) await server.etcd.leases.revoke(lease)
+    throw LOST
+  })
+  await expect(increment(db, 'a')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+  await increment(db, 'a')
+  for (const lease of await server.etcd.leases.list()) await server.etcd.leases.revoke(lease)
+  await increment(db, 'a')
+  expect(await read(db, 'a')).toBe(3)
+})
+
+test('an outcome is unknown if the time runs out while the cluster cannot be asked', async () => {
+  const sent = deferred()
+  const db = openSending(() => (sent.resolve(), Promise.reject(LOST)))
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const call = increment(db, 'a')
+  await sent.promise
+  vi.advanceTimersByTime(30_000).useRealTimers()
+  await expect(call).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+})
+
+test.for([true, false])(
+  'a full database is asked whether it has applied the commit: %s',
+  async (isApplied) => {
+    const message = 'etcdserver: mvcc: database space exceeded'
+    const db = openSending(async (txn) => {
+      if (isApplied) await server.etcd.txn(txn)
+      throw new ClientError({ code: Code.RESOURCE_EXHAUSTED, message }, { outcome: 'unknown' })
+    })
+    if (isApplied) await increment(db, 'a')
+    else await expect(increment(db, 'a')).rejects.toMatchObject({ message, outcome: 'not-applied' })
+  },
+)
+
+test('a live query misses nothing while its consumer is busy, or when its history is compacted', async () => {
+  const db = server.open(TABLES)
+  const follow = (key: string) => db.watch(({ counts }) => counts.get(key))[Symbol.asyncIterator]()
+  const [a, b, c] = [follow('a'), follow('b'), follow('c')]
+  await Promise.all([a.next(), b.next(), c.next()])
+  await Promise.all(['a', 'b', 'c'].map((key) => increment(db, key)))
+  await server.etcd.compact((await server.etcd.put('other', '')).revision)
+  expect((await a.next()).value).toBe(1)
+  await Promise.all([a.next(), increment(db, 'a')])
+  // The shared watch has passed the change of b by now.
+  expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
+})
+
+test('close waits for calls and handlers, and gives an interrupted job back', async () => {
+  const db = server.open(TABLES)
+  await db.transaction(({ jobs }) => jobs.add('long'))
+  const started = deferred()
+  const working = db.work('jobs', async (_, { signal }) => {
+    started.resolve()
+    await until(() => signal.aborted)
+    await increment(db, 'cleaned')
+    signal.throwIfAborted()
+  })
+  await started.promise
+  await Promise.all([increment(db, 'a'), db.close(), working])
+  await expect(increment(db, 'a')).rejects.toMatchObject({ code: 'CLOSED' })
+  const left = await server
+    .open(TABLES)
+    .read(async ({ counts, jobs }) => [await counts.list(), await jobs.list()])
+  expect(left).toMatchObject([
+    [{ key: 'a' }, { key: 'cleaned' }],
+    [{ payload: 'long', attempts: 0 }],
+  ])
+  expect([await server.etcd.leases.list(), server.reported]).toEqual([[], []])
+})
+
+test('a worker runs a job whose claim was applied without an answer', async () => {
+  let isLost = true
+  const db = openSending(async (txn) => {
+    const outcome = await server.etcd.txn(txn)
+    if (!isLost || !txn.success?.some((each) => 'txn' in each)) return outcome
+    isLost = false
+    throw LOST
+  })
+  await db.transaction(({ jobs }) => jobs.add('hello'))
+  const handled = deferred<number>()
+  const working = db.work('jobs', (_, { attempt }) => handled.resolve(attempt))
+  expect(await handled.promise).toBe(1)
+  await Promise.all([db.close(), working])
+})
+
+test('a job that has killed all its workers is dead without another attempt', async () => {
+  await server.etcd.put('db/jobs/#a0 poison', '{"id":"poison","payload":"x","attempts":2}')
+  const db = server.open(TABLES)
+  const handler = vi.fn()
+  const working = db.work('jobs', handler, { maxAttempts: 2 })
+  await until(() => server.reported.length > 0)
+  expect(await db.read(({ jobs }) => jobs.listDead())).toMatchObject([
+    { id: 'poison', attempts: 2 },
+  ])
+  expect(handler).not.toHaveBeenCalled()
+  await Promise.all([db.close(), working])
+})

@@ -1,0 +1,36 @@
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { afterAll, beforeAll, beforeEach, onTestFinished } from 'vitest'
+import { type Database, database, type DatabaseOptions, type Definitions } from '../src/index.ts'
+
+export interface Fixture {
+  readonly etcd: EtcdClient
+  /** What `onError` has received in this test. */
+  readonly reported: Error[]
+  /** A database under `db/` that is closed with the test, over a client with some methods replaced. */
+  open<Tables extends Definitions>(tables: Tables, replaced?: Partial<EtcdClient>): Database<Tables>
+}
+
+/** One server for the tests of a file, which is empty before each. */
+export function useServer(options: Partial<DatabaseOptions> = {}): Fixture {
+  let server: EmbeddedServer
+  const reported: Error[] = []
+  beforeAll(async () => void (server = await startServer()))
+  beforeEach(() => ((reported.length = 0), server.reset()))
+  afterAll(() => server.close())
+  return {
+    get etcd() {
+      return server.client
+    },
+    reported,
+    open(tables, replaced) {
+      const onError = (error: Error): void => void reported.push(error)
+      const db = database(
+        { ...server.client, ...replaced },
+        { prefix: 'db/', onError, ...options, tables },
+      )
+      onTestFinished(db.close)
+      return db
+    },
+  }
+}
