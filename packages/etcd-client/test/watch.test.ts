@@ -76,12 +76,31 @@ test.each([
   ['throws in another cluster', created(50, 2), null, { code: Code.ABORTED }],
   ['throws after a restore', created(5), at(6), { code: Code.ABORTED }],
   ['goes on at a member that lags', created(5), at(10), undefined],
+  ['throws after a restore behind a proxy', created(11, 0), at(6), { code: Code.ABORTED }],
+  ['throws in another cluster behind a proxy', created(11, 0), at(50, 2), { code: Code.ABORTED }],
 ])('a resumed watch %s', async (_, creation, read, error) => {
   const { etcd, stream, reconnect, next, ended } = await watching()
   await (await reconnect(stream)).answer(creation)
   if (read !== null) await (await next()).answer(read)
   await etcd.close()
   expect([await ended]).toMatchObject([error])
+})
+
+test('the revision that a proxy makes up is not held against the cluster', async () => {
+  const { stream, reconnect, next, seen } = await watching()
+  const joined = await reconnect(stream)
+  await joined.answer(created(11, 0))
+  await (await next()).answer(at(10))
+  const resumed = await reconnect(joined)
+  for (const response of [created(10), events(11)]) await resumed.answer(response)
+  expect(seen).toEqual([11])
+})
+
+test('a watch is created again if a proxy could not reach a member for it', async () => {
+  const { stream, reconnect, next } = await watching()
+  const cancel_reason = 'rpc error: code = Unavailable desc = transport is closing'
+  await (await reconnect(stream)).answer({ created: true, canceled: true, cancel_reason })
+  expect(startOf(await next())).toBe(11)
 })
 
 test('the timeout applies to the creation of a watch, and not to its resumption', async () => {

@@ -5,7 +5,7 @@ import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { concurrently } from '../members.ts'
 import { startProxy } from './proxy.ts'
-import { type Cluster, type Target, TARGETS } from './targets.ts'
+import { type Cluster, GRPC_PROXY, type Target, TARGETS } from './targets.ts'
 
 const keysOf = (pairs: readonly Pair[]): string[] => pairs.map(({ keyText }) => keyText)
 
@@ -15,12 +15,13 @@ async function take<Item>(items: AsyncIterable<Item>, count = Infinity): Promise
   return taken
 }
 
-for (const target of TARGETS)
+for (const target of [...TARGETS, GRPC_PROXY])
   describe.runIf(target.canRun)(`on ${target.name}`, () => {
     callTests(target)
   })
 
 function callTests(target: Target): void {
+  const isGrpcProxy = target === GRPC_PROXY
   let cluster: Cluster
   let etcd: EtcdClient
   beforeAll(async () => {
@@ -164,10 +165,12 @@ function callTests(target: Target): void {
 
   test('reports the status, takes a snapshot and changes members', async () => {
     const { memberId, leader, clusterId } = await etcd.status()
-    expect(await etcd.members.list()).toMatchObject({
-      clusterId,
-      members: [{ id: leader, name: 'infra1' }],
-    })
+    // The gRPC proxy lists itself in place of the members, and does not promote.
+    expect(await etcd.members.list()).toMatchObject(
+      isGrpcProxy
+        ? { members: [{ id: 0n }] }
+        : { clusterId, members: [{ id: leader, name: 'infra1' }] },
+    )
     await etcd.put('backup', 'is in the snapshot')
     await etcd.defragment()
     expect(Buffer.concat(await take(etcd.snapshot())).includes('is in the snapshot')).toBe(true)
@@ -178,7 +181,7 @@ function callTests(target: Target): void {
       expect.objectContaining({ id: added.id, peerUrls: [second] }),
     )
     await expect(etcd.members.promote(added.id)).rejects.toMatchObject({
-      code: Code.FAILED_PRECONDITION,
+      code: isGrpcProxy ? Code.UNKNOWN : Code.FAILED_PRECONDITION,
     })
     expect((await etcd.members.remove(added.id)).members).toHaveLength(1)
   })
@@ -219,7 +222,8 @@ function callTests(target: Target): void {
     })
     expect(results[0]?.map(({ value }) => value.length)).toEqual([size, size, size, size])
     await expect(etcd.put('big', Buffer.alloc(1_600_000))).rejects.toMatchObject({
-      outcome: 'not-applied',
+      // The proxy's words for a request that is too long are also those for a response.
+      outcome: isGrpcProxy ? expect.any(String) : 'not-applied',
     })
   })
 

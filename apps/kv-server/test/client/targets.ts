@@ -1,4 +1,4 @@
-/** What the client is tested against: members in this process, Coracle, and etcd and nginx if installed. */
+/** What the client is tested against: members in this process, Coracle, and etcd and proxies if installed. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +9,7 @@ import { onTestFinished } from 'vitest'
 import { flagsOf, planCluster } from '../../src/processes/index.ts'
 import { type ClusterOptions, startCluster } from '../members.ts'
 import { spawnEtcd } from '../real-etcd.ts'
+import { startGrpcProxy } from './grpc-proxy.ts'
 import { startNginx } from './nginx.ts'
 import { type Proxy, startProxy } from './proxy.ts'
 
@@ -61,14 +62,37 @@ export const TARGETS: readonly Target[] = [
   ...PRODUCTS.map((product) => ({
     name: product.name,
     canRun: product.canRun,
-    start: (size = 3) => overNetwork(product, size, false),
+    start: (size = 3) => overNetwork(product, size),
   })),
   {
     name: 'nginx',
     canRun: isInstalled('nginx'),
-    start: (size = 3) => overNetwork(CORACLE, size, true),
+    start: (size = 3) => overNetwork(CORACLE, size, startNginx),
   },
 ]
+
+/** For the suite of all calls. It answers some of them itself. */
+export const GRPC_PROXY: Target = {
+  name: 'etcd grpc-proxy',
+  canRun: ETCD.canRun,
+  start: (size = 3) => overNetwork(CORACLE, size, startGrpcProxies),
+}
+
+/** Starts what stands between the clients and the members at these ports. */
+type Front = (
+  directory: string,
+  upstreams: readonly number[],
+) => Promise<AsyncDisposable & { readonly ports: readonly number[] }>
+
+async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): ReturnType<Front> {
+  const proxies = await Promise.all(upstreams.map((port) => startGrpcProxy(directory, port)))
+  return {
+    ports: proxies.map(({ port }) => port),
+    async [Symbol.asyncDispose]() {
+      for (const proxy of proxies) await proxy[Symbol.asyncDispose]()
+    },
+  }
+}
 
 /** Long enough for a machine under load. */
 const PATIENT = { timeoutMs: 30_000 }
@@ -104,11 +128,11 @@ const FLAGS = [
   '--auth-token-ttl=1',
 ]
 
-async function overNetwork(product: Product, size: number, hasNginx: boolean): Promise<Cluster> {
+async function overNetwork(product: Product, size: number, startFront?: Front): Promise<Cluster> {
   const processes = await product.start({ size, flags: FLAGS })
   const ports = processes.members.map(({ plan }) => plan.clientPort)
-  const nginx = hasNginx ? await startNginx(processes.directory, ports) : null
-  const proxies = await Promise.all((nginx?.ports ?? ports).map(startProxy))
+  const front = await startFront?.(processes.directory, ports)
+  const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
   // Among several members, a client that gives one up too soon only adds to the faults.
   const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
@@ -121,7 +145,7 @@ async function overNetwork(product: Product, size: number, hasNginx: boolean): P
       { name: 'the leader is killed', inject: () => killLeaderOf(processes) },
     ],
     async [Symbol.asyncDispose]() {
-      for (const part of [...proxies, nginx, processes]) await part?.[Symbol.asyncDispose]()
+      for (const part of [...proxies, front, processes]) await part?.[Symbol.asyncDispose]()
     },
   }
   try {

@@ -105,9 +105,14 @@ export abstract class Exchange {
   }
 }
 
+/**
+ * One request and one response. On a duplex method the request side stays open until the response has
+ * come: etcd's gRPC proxy takes its end for a cancellation, and ends the stream with an error.
+ */
 export class UnaryExchange extends Exchange implements PendingCall {
   readonly isEndless = false
   readonly response: Promise<object>
+  readonly #isDuplex: boolean
   #message: object | null = null
   #resolve!: (message: object) => void
   #reject!: (error: EtcdError) => void
@@ -123,15 +128,18 @@ export class UnaryExchange extends Exchange implements PendingCall {
       this.#resolve = resolve
       this.#reject = reject
     })
-    stream.end(framed(request))
+    this.#isDuplex = method.kind === 'duplex'
+    if (this.#isDuplex) stream.write(framed(request))
+    else stream.end(framed(request))
   }
 
   protected receive(message: object): void {
     this.#message = message
+    if (this.#isDuplex) this.stream.end()
   }
 
   protected settle(error: EtcdError | null): void {
-    if (error === null && this.#message !== null) this.#resolve(this.#message)
+    if (this.#message !== null && (error === null || this.#isDuplex)) this.#resolve(this.#message)
     else this.#reject(error ?? new EtcdError(Code.UNAVAILABLE, 'the response has no message'))
   }
 }

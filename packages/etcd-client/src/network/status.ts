@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders, IncomingHttpStatusHeader } from 'node:http2'
 import { unescape } from 'node:querystring'
 import { Code } from '@coracle/etcd-protocol'
+import * as errors from '@coracle/etcd-protocol/errors'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /** An error, null for success, or undefined if there is none yet. */
@@ -11,10 +12,16 @@ export function statusOfTrailers(trailers: IncomingHttpHeaders): Status {
   const { 'grpc-status': code, 'grpc-message': message } = trailers
   if (code === undefined) return undefined
   if (code === '0') return null
-  return new EtcdError(
-    Number(code) || Code.UNKNOWN,
-    unescape(String(message ?? `gRPC status ${String(code)}`)),
-  )
+  const text = unescape(String(message ?? `gRPC status ${String(code)}`))
+  const stated = Number(code) || Code.UNKNOWN
+  return new EtcdError(stated === Code.UNKNOWN ? lookUpCode(text) : stated, text)
+}
+
+/** etcd's gRPC proxy passes the errors of members on with their texts, but without their codes. */
+function lookUpCode(text: string): number {
+  for (const known of Object.values(errors))
+    if (known instanceof EtcdError && known.message === text) return known.code
+  return Code.UNKNOWN
 }
 
 /** For the answers of proxies. */

@@ -11,7 +11,12 @@ const KNOWN = [
   errors.userEmpty,
   errors.noLeader,
   errors.compacted,
+  errors.stopped,
+  errors.canceled,
 ]
+
+/** How etcd's gRPC proxy says that it could not ask a member for the watch's permission. */
+const UNREACHABLE = /^rpc error: code = (?:Unavailable|Canceled) /
 
 export function cancellationOf(response: WatchResponse, endpoint: string): ClientError {
   const compactRevision = toSafeInteger(response.compact_revision)
@@ -19,5 +24,6 @@ export function cancellationOf(response: WatchResponse, endpoint: string): Clien
   const message = response.cancel_reason || 'etcdserver: watch canceled'
   const known = KNOWN.find((error) => message.endsWith(error.message))
   const cause = new errors.EtcdError(Code.CANCELLED, message)
-  return new ClientError(known ?? { code: Code.INVALID_ARGUMENT, message }, { endpoint, cause })
+  const code = UNREACHABLE.test(message) ? Code.UNAVAILABLE : Code.INVALID_ARGUMENT
+  return new ClientError(known ?? { code, message }, { endpoint, cause })
 }

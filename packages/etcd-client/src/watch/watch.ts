@@ -82,6 +82,8 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
   }
 }
 
+type Headed = Pick<WatchResponse, 'header'>
+
 class Watch {
   readonly #caller: Caller
   readonly #plan: Plan
@@ -129,8 +131,7 @@ class Watch {
         if (response.created) {
           await this.#checkHistory(response, attempts)
           attempts.established()
-        }
-        this.#seen = Math.max(this.#seen, revisionOf(response))
+        } else this.#seen = Math.max(this.#seen, revisionOf(response))
         const batch = this.#cursor.advance(response)
         if (batch !== null) return batch
       } catch (error) {
@@ -164,24 +165,35 @@ class Watch {
 
   /** In another history, the cursor's revision means something else, and the watch would skip events. */
   async #checkHistory(created: WatchResponse, attempts: Attempts): Promise<void> {
-    const clusterId = toUnsigned(created.header?.cluster_id)
-    // etcd's gRPC proxy leaves the id out.
-    if (clusterId !== 0n && clusterId !== (this.#clusterId ??= clusterId))
+    // When etcd's gRPC proxy joins a watch to another, it makes up a header: no id, and the revision
+    // that was asked for.
+    const isMadeUp = toUnsigned(created.header?.cluster_id) === 0n
+    if (!isMadeUp) this.#checkCluster(created)
+    // A member that is behind may only lag. A linearizable read tells.
+    const needsRead = isMadeUp || revisionOf(created) < this.#seen
+    const latest = needsRead ? await this.#read(attempts) : created
+    if (isMadeUp) this.#checkCluster(latest)
+    const revision = revisionOf(latest)
+    if (revision < this.#seen)
+      throw historyChanged(`the cluster went back from revision ${this.#seen} to ${revision}`)
+    this.#seen = revision
+  }
+
+  #checkCluster({ header }: Headed): void {
+    const clusterId = toUnsigned(header?.cluster_id)
+    if (clusterId !== (this.#clusterId ??= clusterId))
       throw historyChanged(
         `the cluster is now ${clusterId.toString(16)}, not ${this.#clusterId.toString(16)}`,
       )
-    if (revisionOf(created) >= this.#seen) return
-    // The member may only lag. A linearizable read tells.
+  }
+
+  async #read(attempts: Attempts): Promise<Headed> {
     const { request, options } = this.#plan
     using read = this.#caller.begin(options)
     read.endWith(this.#left)
-    const revision = revisionOf(
-      await attempts.wait(
-        read.call('etcdserverpb.KV/Range', { key: request.key, count_only: true }),
-      ),
+    return await attempts.wait(
+      read.call('etcdserverpb.KV/Range', { key: request.key, count_only: true }),
     )
-    if (revision < this.#seen)
-      throw historyChanged(`the cluster went back from revision ${this.#seen} to ${revision}`)
   }
 }
 

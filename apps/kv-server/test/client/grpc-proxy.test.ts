@@ -1,0 +1,56 @@
+/** What is particular to `etcd grpc-proxy`. The suite of all calls runs through it too. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { coordination } from '@coracle/coordination'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { type GrpcProxy, startGrpcProxy } from './grpc-proxy.ts'
+
+describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
+  let directory: string
+  let server: EmbeddedServer
+  let proxy: GrpcProxy
+  let etcd: EtcdClient
+  beforeAll(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+    server = await startServer({ listen: ['127.0.0.1:0'] })
+    proxy = await startGrpcProxy(directory, Number(server.addresses[0]!.split(':').at(-1)))
+    etcd = etcdClient({ endpoints: `127.0.0.1:${proxy.port}`, timeoutMs: 30_000 })
+  })
+  afterAll(async () => {
+    for (const part of [etcd, proxy, server]) await part[Symbol.asyncDispose]()
+    await rm(directory, { recursive: true, force: true })
+  })
+
+  test("the lease of a lock is renewed, and a member's refusal keeps its code", async () => {
+    const lease = await coordination(etcd, { ttl: 600 }).lock('a', async ({ key }) => {
+      const { lease } = (await etcd.get(key))!
+      expect(await etcd.leases.renew(lease, { retry: false })).toBe(600)
+      return lease
+    })
+    await expect(etcd.put('k', '', { lease })).rejects.toMatchObject({
+      code: Code.NOT_FOUND,
+      outcome: 'not-applied',
+    })
+  })
+
+  test('watches that the proxy has joined outlive its restart', async () => {
+    const startRevision = (await etcd.put('other', '')).revision + 1
+    const watches = [1, 2, 3].map(() =>
+      etcd.watchBatches('k', { startRevision })[Symbol.asyncIterator](),
+    )
+    for (const watch of watches) await watch.next()
+    await proxy.restart()
+    const batches = watches.map((watch) => watch.next())
+    // Only once the watches have resumed may the revision move on: that would hide the fault.
+    await etcd.get('k')
+    for await (const _ of etcd.watchBatches('k', { startRevision })) break
+    await etcd.get('k')
+    await server.client.put('k', 'new')
+    for (const batch of batches)
+      expect((await batch).value).toMatchObject({ events: [{ pair: { text: 'new' } }] })
+  })
+})
