@@ -1,6 +1,6 @@
 /** Opens an HTTP/2 session. */
 import { type ClientHttp2Session, connect } from 'node:http2'
-import { connect as connectTcp, isIP, type Socket } from 'node:net'
+import { connect as connectTcp, isIP, type LookupFunction, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { onAbort } from '../call/abort.ts'
 import { after, systemEnvironment } from '../call/environment.ts'
@@ -10,6 +10,13 @@ import type { NetworkSettings } from './options.ts'
 export interface Dialed {
   readonly session: ClientHttp2Session
   readonly socket: Socket
+}
+
+/** How the caller takes part in the choice of an address. */
+export interface Route {
+  readonly lookup: LookupFunction
+  /** An address has accepted the connection. The handshakes are still to come. */
+  reached(address: string | undefined): void
 }
 
 /** What a member may send on a stream that nobody reads. */
@@ -26,10 +33,12 @@ const TCP_KEEPALIVE_MS = 30_000
  */
 export async function dial(
   endpoint: Endpoint,
+  route: Route,
   settings: NetworkSettings,
   signal: AbortSignal,
 ): Promise<Dialed> {
-  const socket = openSocket(endpoint, settings)
+  const socket = openSocket(endpoint, route, settings)
+  socket.once('connect', () => route.reached(socket.remoteAddress))
   const session = connect(`${endpoint.isSecure ? 'https' : 'http'}://localhost`, {
     createConnection: () => socket,
     settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
@@ -62,10 +71,14 @@ export async function dial(
   }
 }
 
-function openSocket({ address, isSecure }: Endpoint, { tls }: NetworkSettings): Socket {
-  if (!isSecure) return connectTcp(address)
+function openSocket(
+  { address, isSecure }: Endpoint,
+  { lookup }: Route,
+  { tls }: NetworkSettings,
+): Socket {
+  if (!isSecure) return connectTcp({ ...address, lookup })
   const name = 'host' in address && isIP(address.host) === 0 ? { servername: address.host } : {}
-  return connectTls({ ...name, ...tls(), ...address, ALPNProtocols: ['h2'] })
+  return connectTls({ ...name, ...tls(), ...address, lookup, ALPNProtocols: ['h2'] })
 }
 
 /** One line on an error of a socket. A name with several addresses fails with a code and no message. */

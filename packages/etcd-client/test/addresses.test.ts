@@ -1,0 +1,90 @@
+/** A name with several addresses: a mocked lookup, and members at one port of several loopback addresses. */
+import dns from 'node:dns'
+import { once } from 'node:events'
+import { createServer as createHttp2Server } from 'node:http2'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { etcdClient, type EtcdClientOptions } from '../src/index.ts'
+import { framed } from '../src/network/framing.ts'
+
+type Kind = 'serves' | 'hangs' | 'has no leader' | 'is down' | 'hangs up'
+
+const GRPC = { ':status': 200, 'content-type': 'application/grpc' }
+const NO_LEADER = { ...GRPC, 'grpc-status': '14', 'grpc-message': 'etcdserver: no leader' }
+
+/** Member `i` is at 127.0.1.`i + 1`, and behaves as `kinds[i]` says at that moment. */
+async function startMembers(kinds: Kind[], options: EtcdClientOptions = {}) {
+  const addresses = kinds.map((_, i) => ({ address: `127.0.1.${i + 1}`, family: 4 }))
+  const asked: number[] = []
+  const sockets: Socket[] = []
+  let port = 0
+  for (const [i, { address }] of addresses.entries()) {
+    if (kinds[i] === 'is down') continue
+    const member = createHttp2Server().on('stream', (stream) => {
+      asked.push(i)
+      stream.on('error', () => {}).resume()
+      if (kinds[i] === 'has no leader') return stream.respond(NO_LEADER, { endStream: true })
+      stream.respond(GRPC, { waitForTrailers: true })
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
+      stream.end(framed(new Uint8Array()))
+    })
+    const server = createServer((socket) => {
+      sockets.push(socket.on('error', () => {}))
+      if (kinds[i] === 'hangs up') socket.end()
+      else if (kinds[i] !== 'hangs') member.emit('connection', socket)
+    })
+    await once(server.listen(port, address), 'listening')
+    port = (server.address() as AddressInfo).port
+    onTestFinished(() => void server.close())
+  }
+  const lookup = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation(((
+      _host: string,
+      _options: object,
+      respond: (error: null, found: object) => void,
+    ) => queueMicrotask(() => respond(null, [...addresses]))) as never)
+  const etcd = etcdClient({ endpoints: `members.test:${port}`, connectTimeoutMs: 200, ...options })
+  onTestFinished(async () => {
+    await etcd.close()
+    lookup.mockRestore()
+    for (const socket of sockets) socket.destroy()
+  })
+  return { etcd, addresses, asked }
+}
+
+test.each<Kind>(['hangs', 'has no leader', 'is down'])(
+  'a write reaches the third address of a name if each of the others %s',
+  async (kind) => {
+    const { etcd, asked } = await startMembers([kind, kind, 'serves'])
+    await etcd.put('k', '')
+    expect(asked.at(-1)).toBe(2)
+  },
+)
+
+test('an address that has failed comes again only after the others, in whatever order they are found', async () => {
+  const kinds: Kind[] = ['has no leader', 'serves', 'has no leader']
+  const trace = (): void => void addresses.reverse()
+  const { etcd, addresses, asked } = await startMembers(kinds, { trace, connectTimeoutMs: 30_000 })
+  await etcd.put('k', '')
+  kinds.splice(0, 2, 'serves', 'has no leader')
+  await etcd.put('k', '')
+  expect(asked).toEqual([0, 2, 1, 1, 2, 0])
+})
+
+test('a call that does not wait tries every address, also those that failed earlier', async () => {
+  const kinds: Kind[] = ['has no leader', 'is down']
+  const trace = (): void => void (kinds[0] = 'serves')
+  const options = { trace, waitForReady: false, connectTimeoutMs: 30_000 }
+  const { etcd, asked } = await startMembers(kinds, options)
+  await etcd.put('k', '')
+  expect(asked).toEqual([0, 0])
+})
+
+test('a failure to connect names each address', async () => {
+  const { etcd } = await startMembers(['hangs up', 'hangs up'], {
+    waitForReady: false,
+    connectTimeoutMs: 30_000,
+  })
+  await expect(etcd.put('k', '')).rejects.toThrow(/at 127.0.1.1 \(.* at 127.0.1.2 \(/)
+})
