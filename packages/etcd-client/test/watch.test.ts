@@ -72,6 +72,23 @@ test.each([
   expect(stream.requests).toHaveLength(asks ? 4 : 1)
 })
 
+test('many idle watches take turns to ask for progress, unless they have an interval of their own', async () => {
+  const { etcd, next, stream: first } = await watching()
+  await (await next()).answer({ version: '3.6.0' })
+  await first.answer(errors.permissionDenied)
+  const ends: Promise<unknown>[] = []
+  const streams: SeenCall[] = []
+  for (const options of [{ progressIntervalMs: 1_000 }, ...Array<object>(200).fill({})]) {
+    ends.push(etcd.watch('k', options)[Symbol.asyncIterator]().next())
+    streams.push(await next())
+    await streams.at(-1)!.answer(created(10))
+  }
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect(streams.map(({ requests }) => requests.length - 1)).toEqual([20, ...Array(200).fill(1)])
+  await etcd.close()
+  await Promise.all(ends)
+})
+
 test.each([
   ['throws in another cluster', created(50, 2), null, { code: Code.ABORTED }],
   ['throws after a restore', created(5), at(6), { code: Code.ABORTED }],

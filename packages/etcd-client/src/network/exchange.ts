@@ -10,14 +10,12 @@ import { type Status, statusOfHeaders, statusOfTrailers } from './status.ts'
 
 export interface ExchangeOwner {
   readonly endpoint: string
-  responded(): void
+  responded(exchange: Exchange): void
   finished(exchange: Exchange): void
 }
 
 export abstract class Exchange {
   readonly id: number
-  /** Whether the member has begun its response. */
-  isAnswered = false
   /** Whether it lasts until the client ends it. */
   abstract readonly isEndless: boolean
   protected readonly stream: ClientHttp2Stream
@@ -25,6 +23,8 @@ export abstract class Exchange {
   readonly #owner: ExchangeOwner
   readonly #deframer: Deframer
   #status: Status
+  /** Whether the member has begun its response. */
+  #isAnswered = false
   #isFinished = false
 
   constructor(
@@ -40,8 +40,8 @@ export abstract class Exchange {
     this.#owner = owner
     const end = (error?: Error): void => this.#end(error)
     stream.on('response', (headers) => {
-      this.isAnswered = true
-      owner.responded()
+      this.#isAnswered = true
+      owner.responded(this)
       this.#status = statusOfHeaders(headers, owner.endpoint)
       if (this.#status !== undefined) this.finish(this.#status)
     })
@@ -98,7 +98,7 @@ export abstract class Exchange {
       return this.finish(null)
     // Streams inherit the code of a GOAWAY, and then it says nothing about them.
     const isOfSession = session?.destroyed === true || error?.code === 'ERR_HTTP2_SESSION_ERROR'
-    if (rstCode === constants.NGHTTP2_REFUSED_STREAM && !this.isAnswered && !isOfSession)
+    if (rstCode === constants.NGHTTP2_REFUSED_STREAM && !this.#isAnswered && !isOfSession)
       return this.finish(new NotSentError(`${endpoint} refused the stream`))
     const reason = error === undefined ? 'the response is incomplete' : reasonOf(error)
     this.finish(new EtcdError(Code.UNAVAILABLE, `lost the connection to ${endpoint}: ${reason}`))

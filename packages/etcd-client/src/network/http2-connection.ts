@@ -38,6 +38,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
   readonly #liveness: Liveness
   readonly #ticks: NodeJS.Timeout
   readonly #exchanges = new Set<Exchange>()
+  readonly #unanswered = new Set<Exchange>()
   #requests = 0
 
   constructor(
@@ -89,12 +90,14 @@ export class Http2Connection implements Connection, ExchangeOwner {
     this.#lose('the client is closed')
   }
 
-  responded(): void {
+  responded(exchange: Exchange): void {
+    this.#unanswered.delete(exchange)
     this.#liveness.responded()
   }
 
   finished(exchange: Exchange): void {
     this.#exchanges.delete(exchange)
+    this.#unanswered.delete(exchange)
     if (this.#exchanges.size > 0) return
     this.#socket.unref()
     if (this.isRetired) this.retire()
@@ -116,6 +119,7 @@ export class Http2Connection implements Connection, ExchangeOwner {
   #track<Tracked extends Exchange>(exchange: Tracked): Tracked {
     if (this.#exchanges.size === 0) this.#socket.ref()
     this.#exchanges.add(exchange)
+    this.#unanswered.add(exchange)
     this.#requests += 1
     if (this.#requests >= MAX_REQUESTS) this.retire()
     return exchange
@@ -131,13 +135,11 @@ export class Http2Connection implements Connection, ExchangeOwner {
 
   #tick(): void {
     if (this.#exchanges.size === 0 || this.#session.destroyed) return
-    const exchanges = [...this.#exchanges]
-    const isCallWaiting = exchanges.some(({ isAnswered }) => !isAnswered)
-    const step = this.#liveness.tick(this.#socket.bytesRead, isCallWaiting)
+    const step = this.#liveness.tick(this.#socket.bytesRead, this.#unanswered.size > 0)
     if (step === 'wait') return
     if (this.#session.closed) {
       // After GOAWAY, Node sends no PING. Streams without an end move to where they can have one.
-      for (const exchange of exchanges)
+      for (const exchange of this.#exchanges)
         if (exchange.isEndless) exchange.finish(this.#lost('silent after its GOAWAY'))
     } else if (step === 'dead') this.#lose('no answer to a PING')
     // Any byte counts as the answer.

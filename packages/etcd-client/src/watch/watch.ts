@@ -11,13 +11,12 @@ import { interruptible } from '../call/abort.ts'
 import type { Attempts } from '../call/attempts.ts'
 import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
-import { after } from '../call/environment.ts'
 import { type CallOptions, checkCallOptions } from '../call/options.ts'
 import { revisionOf } from '../kv/answers.ts'
 import { intervalOf, type Keys } from '../kv/keys.ts'
 import { cancellationOf } from './cancellation.ts'
 import { Cursor, type WatchBatch, type WatchedEvent } from './cursor.ts'
-import { requestProgress, type WatchStream } from './progress.ts'
+import { IdleWatches, type WatchStream } from './progress.ts'
 
 /** The timeout applies until the watch exists. From then on it reconnects for as long as it takes. */
 export interface WatchOptions extends CallOptions {
@@ -32,7 +31,10 @@ export interface WatchOptions extends CallOptions {
    * small events, this costs etcd much CPU. Default: false.
    */
   readonly fragment?: boolean | undefined
-  /** An idle watch asks for the member's revision this often, in milliseconds. Default 5,000. */
+  /**
+   * An idle watch asks for the member's revision this often, in milliseconds. Default: 5,000, but where
+   * a client has more than 50 such watches, they take turns at ten requests a second.
+   */
   readonly progressIntervalMs?: number | undefined
 }
 
@@ -57,7 +59,7 @@ export function watchEvents(
 interface Plan {
   readonly request: Init<WatchCreateRequest>
   readonly startRevision: number
-  readonly progressIntervalMs: number
+  readonly progressIntervalMs: number | undefined
   readonly options: CallOptions
 }
 
@@ -67,7 +69,7 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
   checkCallOptions(options)
   if ('revision' in options && !('startRevision' in options))
     throw new TypeError('unknown option revision: use startRevision')
-  const { startRevision = 0, previous, only, progressIntervalMs = 5_000 } = options
+  const { startRevision = 0, previous, only, progressIntervalMs } = options
   return {
     request: {
       ...intervalOf(keys),
@@ -77,10 +79,16 @@ function planOf(keys: Keys, options: WatchOptions): Plan {
       progress_notify: true,
     },
     startRevision: integer('startRevision', startRevision),
-    progressIntervalMs: positive('progressIntervalMs', progressIntervalMs),
+    progressIntervalMs:
+      progressIntervalMs === undefined
+        ? undefined
+        : positive('progressIntervalMs', progressIntervalMs),
     options: { ...options },
   }
 }
+
+/** Shared by the watches of a client. */
+const idleWatches = new WeakMap<Caller, IdleWatches>()
 
 type Headed = Pick<WatchResponse, 'header'>
 
@@ -89,6 +97,7 @@ class Watch {
   readonly #plan: Plan
   readonly #left: AbortSignal
   readonly #cursor: Cursor
+  readonly #idle: IdleWatches
   #stream: WatchStream | null = null
   #clusterId: bigint | null = null
   /** The highest revision that any member has reported. */
@@ -101,6 +110,8 @@ class Watch {
     this.#plan = plan
     this.#left = left
     this.#cursor = new Cursor(plan.startRevision)
+    this.#idle = idleWatches.get(caller) ?? new IdleWatches(caller.environment)
+    idleWatches.set(caller, this.#idle)
   }
 
   async *deliver<Item>(
@@ -147,13 +158,8 @@ class Watch {
   }
 
   async #receive(stream: WatchStream): Promise<WatchResponse> {
-    const askLater = (): (() => void) =>
-      after(this.#caller.environment, this.#plan.progressIntervalMs, () => {
-        stopAsking = askLater()
-        requestProgress(stream)
-      })
-    let stopAsking = askLater()
-    const response = await stream.next().finally(() => stopAsking())
+    const stopAsking = this.#idle.add(stream, this.#plan.progressIntervalMs)
+    const response = await stream.next().finally(stopAsking)
     if (response === null) throw new EtcdError(Code.UNAVAILABLE, 'the member ended the watch')
     const error = response.canceled ? cancellationOf(response, stream.connection.endpoint) : null
     const wasDenied = this.#wasDenied
