@@ -17,6 +17,7 @@ import { type Run, schedule, type ScheduleOptions } from './schedule.ts'
 export interface Coordination {
   /**
    * Waits for the lock, in order of arrival, and holds it until the callback settles. Not reentrant.
+   * The calls of one client wait in its process, and join the cluster's queue one at a time.
    * Settles as the callback does, but rejects with a {@link LockLostError} if the lock was lost
    * meanwhile. If the cluster is unreachable or refuses, it rejects with the client's error, and the
    * callback has not run.

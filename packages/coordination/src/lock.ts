@@ -1,6 +1,7 @@
 /** Acquires a lock, and holds it while a callback runs. */
 import { Code } from '@coracle/etcd-client'
 import { type Holder, LockLostError } from './grant.ts'
+import { inTurn, isRequested } from './local-queue.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import { deletion, Ticket } from './ticket.ts'
 import { anyOf, hasCode, isAbortOf } from './waiting.ts'
@@ -20,9 +21,11 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
   })
 }
 
-/** Resolves with null if another ticket is first. */
-export function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
-  return enqueue(lock, options, async (ticket, signal) => {
+/** Resolves with null if another request is first. */
+export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
+  options.signal?.throwIfAborted()
+  if (isRequested(lock)) return null
+  return await enqueue(lock, options, async (ticket, signal) => {
     if ((await ticket.predecessor(signal)) === null) return ticket
     await ticket.release(options.signal)
     return null
@@ -67,21 +70,23 @@ async function runConfirmed<Result>(
 }
 
 /** A ticket that is lost before `advance` resolves has protected nothing yet, and is replaced. */
-async function enqueue<Result>(
+function enqueue<Result>(
   lock: Lock,
   { signal, value = '' }: LeadOptions,
   advance: (ticket: Ticket, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  for (;;) {
-    signal?.throwIfAborted()
-    const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))
-    using waiting = anyOf(signal, ticket.ended)
-    try {
-      await ticket.join(value, waiting.signal)
-      return await advance(ticket, waiting.signal)
-    } catch (error) {
-      await ticket.release(signal)
-      if (!ticket.isLost) throw error
+  return inTurn(lock, signal, async () => {
+    for (;;) {
+      signal?.throwIfAborted()
+      const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))
+      using waiting = anyOf(signal, ticket.ended)
+      try {
+        await ticket.join(value, waiting.signal)
+        return await advance(ticket, waiting.signal)
+      } catch (error) {
+        await ticket.release(signal)
+        if (!ticket.isLost) throw error
+      }
     }
-  }
+  })
 }

@@ -4,6 +4,7 @@
  * @internal
  * @packageDocumentation
  */
+export { onAbort } from './call/abort.ts'
 export {
   type Carrier,
   type Connection,

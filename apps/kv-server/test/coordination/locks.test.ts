@@ -103,6 +103,47 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
+  test('calls that wait in one client cost the cluster one place, and keep their order', async () => {
+    const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
+    const client = { ...etcd, lease }
+    const release = await take()
+    const giveUp = new AbortController()
+    const order: number[] = []
+    const calls = Array.from({ length: 1_000 }, (_, i) =>
+      coordination(client, { ttl: 600 })
+        .lock('a', i % 250 === 1 ? {} : { signal: giveUp.signal }, () => order.push(i))
+        .catch((error: unknown) => error === giveUp.signal.reason || Promise.reject(error)),
+    )
+    await queued(2)
+    expect(await coordination(client).tryLock('a', () => {})).toEqual({ acquired: false })
+    expect(lease).toHaveBeenCalledTimes(1)
+    giveUp.abort()
+    await release()
+    await Promise.all(calls)
+    expect(order).toEqual([1, 251, 501, 751])
+    expect(lease).toHaveBeenCalledTimes(5)
+  })
+
+  test('calls that wait in one client learn of an outage together', async () => {
+    const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_ANSWER)
+    const { lock } = over({ lease })
+    const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_ANSWER]))
+    expect(lease).toHaveBeenCalledTimes(2)
+    lease.mockImplementation(etcd.lease)
+    expect(await lock('a', () => 'held')).toBe('held')
+  })
+
+  test('a holder that has lost the lock and works on does not hold up its own client', async () => {
+    const outer = locks.lock('a', async (grant) => {
+      const inner = locks.lock('a', () => etcd.put('inner', ''))
+      await lose(grant)
+      await inner
+    })
+    await expect(outer).rejects.toMatchObject({ code: 'LOCK_LOST' })
+    expect(await etcd.get('inner')).not.toBeNull()
+  })
+
   test('settles as its callback does; tryLock does not wait', async () => {
     await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
     expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
