@@ -11,7 +11,8 @@ import {
   type LockOptions,
   locksOf,
 } from './options.ts'
-import { type Run, schedule, type ScheduleOptions } from './schedule.ts'
+import type { ScheduledRun } from './run.ts'
+import { schedule, type ScheduleOptions } from './schedule.ts'
 
 /** Names are not empty and contain no `/`. Misuse rejects with a TypeError or RangeError. */
 export interface Coordination {
@@ -32,10 +33,10 @@ export interface Coordination {
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>
   }
   /**
-   * Runs the callback whenever this process becomes the leader, through outages of any length. After
-   * a loss it campaigns again, once the callback has settled. Resolves when the signal has aborted or
-   * the callback returns while it leads. Rejects if the callback throws while it leads, or the cluster
-   * refuses.
+   * Runs the callback whenever this process becomes the leader, through outages of any length and
+   * while the database is full. After a loss it campaigns again, once the callback has settled. Resolves
+   * when the signal has aborted or the callback returns while it leads. Rejects if the callback throws
+   * while it leads, or the cluster refuses.
    */
   readonly lead: {
     (name: string, callback: Holder<unknown>): Promise<void>
@@ -50,7 +51,7 @@ export interface Coordination {
   readonly schedule: (
     name: string,
     options: ScheduleOptions,
-    job: (run: Run) => unknown,
+    job: (run: ScheduledRun) => unknown,
   ) => Promise<void>
 }
 

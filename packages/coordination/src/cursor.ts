@@ -1,62 +1,91 @@
-/** How far a schedule has come: a key that only its leader writes. */
-import type { EtcdClient } from '@coracle/etcd-client'
+/** The key that holds the position of a schedule. */
+import type { Condition, Pair } from '@coracle/etcd-client'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
-import { pause, retry, RETRY_MS } from './waiting.ts'
+import { formatPosition, parsePosition, type Position } from './position.ts'
+import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
-export interface Position {
-  /** The last tick that was begun; at first, when the schedule was created. */
-  readonly tick: number
-  /** Whether a successor must run that tick again. */
-  readonly pending: boolean
-}
+/** How long the record of a finished run may hold up a process that has stopped leading. */
+const RECORD_GRACE_MS = 3_000
 
 export class Cursor {
-  readonly #etcd: EtcdClient
+  readonly #lock: Lock
   readonly #key: string
   readonly #grant: Grant
   /** Of the last read or move. It keeps a delayed move from undoing a later one. */
   #modRevision = 0
 
-  constructor({ etcd, name }: Lock, grant: Grant) {
-    this.#etcd = etcd
+  constructor(lock: Lock, grant: Grant) {
+    this.#lock = lock
     // Under `name/`, it would count as a candidate.
-    this.#key = `${name}.cursor`
+    this.#key = `${lock.name}.cursor`
     this.#grant = grant
   }
 
   /** Null if the schedule is new. */
   async read(): Promise<Position | null> {
     const { signal } = this.#grant
-    const pair = await retry(() => this.#etcd.get(this.#key, { signal }), signal)
+    const pair = await retry(() => this.#lock.etcd.get(this.#key, { signal }), signal)
     this.#modRevision = pair?.modRevision ?? 0
     if (pair === null) return null
-    const [, time = '', state] = /^(\S+) (pending|passed) \d+$/.exec(pair.text) ?? []
-    const tick = Date.parse(time)
-    if (Number.isNaN(tick))
+    const position = parsePosition(pair.text)
+    if (position === null)
       throw new Error(`${this.#key} is no cursor of a schedule: delete it, or choose another name`)
-    return { tick, pending: state === 'pending' }
+    return position
   }
 
   /** False if leadership is lost, or the key was changed since it was read. */
-  async move({ tick, pending }: Position): Promise<boolean> {
-    const { held, token, signal } = this.#grant
-    const key = this.#key
-    // By the token, a repeated request tells its own first attempt from the move of a successor.
-    const value = `${new Date(tick).toISOString()} ${pending ? 'pending' : 'passed'} ${token}`
-    const txn = {
-      compare: [held, { key, modRevision: this.#modRevision }],
-      success: [{ put: key, value }, { get: key }],
-      failure: [{ get: key }],
-    }
-    const { results } = await retry(() => this.#etcd.txn(txn, { signal }), signal)
-    const stored = results.at(-1)?.[0]
-    if (stored?.text === value) {
-      this.#modRevision = stored.modRevision
-      return true
-    }
+  async move(position: Position): Promise<boolean> {
+    const { held, signal } = this.#grant
+    const { isWritten } = await this.#write(position, [held], signal)
+    if (isWritten) return true
     // If leadership is lost, the signal is about to abort.
     await pause(RETRY_MS, signal)
     return false
+  }
+
+  /**
+   * Records the end of a run, also if this process is stopping or no longer leads. A successor may
+   * be repeating the tick by now. The record then still counts, or two processes whose runs outlast
+   * their leases would take the tick from each other until it is given up.
+   */
+  async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
+    using grace = afterGrace(this.#grant.signal, RECORD_GRACE_MS)
+    try {
+      for (;;) {
+        const { isWritten, stored } = await this.#write(position, conditions, grace.signal)
+        if (isWritten || stored === undefined || stored.modRevision === this.#modRevision) return
+        const current = parsePosition(stored.text)
+        if (current?.tick !== position.tick || current.attempts === 0) return
+        this.#modRevision = stored.modRevision
+      }
+    } catch (error) {
+      if (!grace.signal.aborted) throw error
+      this.#lock.report(
+        `the run of ${new Date(position.tick).toISOString()} has finished, but may be repeated`,
+        `its end could not be recorded within ${RECORD_GRACE_MS} ms`,
+      )
+    }
+  }
+
+  async #write(
+    position: Position,
+    conditions: readonly Condition[],
+    signal: AbortSignal,
+  ): Promise<{ readonly isWritten: boolean; readonly stored: Pair | undefined }> {
+    const { etcd, report } = this.#lock
+    const key = this.#key
+    // By the token, a repeated request tells its own first attempt from the move of a successor.
+    const value = formatPosition(position, this.#grant.token)
+    const txn = {
+      compare: [...conditions, { key, modRevision: this.#modRevision }],
+      success: [{ put: key, value }, { get: key }],
+      failure: [{ get: key }],
+    }
+    const { results } = await retryWhileFull(() => etcd.txn(txn, { signal }), signal, report)
+    const stored = results.at(-1)?.[0]
+    const isWritten = stored?.text === value
+    if (isWritten) this.#modRevision = stored.modRevision
+    return { isWritten, stored }
   }
 }

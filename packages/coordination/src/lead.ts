@@ -3,7 +3,7 @@ import type { Holder } from './grant.ts'
 import { acquire, hold } from './lock.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import type { Ticket } from './ticket.ts'
-import { anyOf, isAbortOf, isTransient, retry } from './waiting.ts'
+import { anyOf, isAbortOf, isTransient, retryWhileFull } from './waiting.ts'
 
 export async function lead(
   lock: Lock,
@@ -18,7 +18,7 @@ export async function lead(
   while (!signal.aborted) {
     let ticket: Ticket | undefined
     try {
-      ticket = await retry(() => campaign(lock, options), signal)
+      ticket = await retryWhileFull(() => campaign(lock, options), signal, lock.report)
       return await hold(ticket, untilStopped, signal)
     } catch (error) {
       if (ticket?.isLost) lock.report('this process no longer leads', error)

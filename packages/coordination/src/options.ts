@@ -11,7 +11,8 @@ export interface CoordinationOptions {
   readonly prefix?: string
   /**
    * Receives the failures that reject no call: a campaign that is repeated, lost leadership, a scheduled
-   * job that threw, a release that is left to the TTL. Default: `process.emitWarning`.
+   * job that threw, a tick that is given up, a cursor in the future, a full database, a release that is
+   * left to the TTL. Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }

@@ -1,26 +1,30 @@
 /** A job that the leader runs at each tick. */
 import { Cursor } from './cursor.ts'
-import type { Grant } from './grant.ts'
 import { lead } from './lead.ts'
 import { checkChoice, checkOptions, checkType, type LeadOptions, type Lock } from './options.ts'
-import { dueTick, type Missed, ticksOf, type Timetable } from './ticks.ts'
-import { isAbortOf, pause } from './waiting.ts'
+import { runJob, type ScheduledRun } from './run.ts'
+import { MAX_SKEW_MS, nextStep, type Rules } from './step.ts'
+import { fingerprint, type Missed, ticksOf, type Timetable } from './ticks.ts'
+import { pause } from './waiting.ts'
 
 export type ScheduleOptions = Timetable &
   LeadOptions & {
     /**
      * What becomes of a run that is interrupted by a crash, lost leadership or the signal: with
      * `at-least-once` the next leader repeats it, with `at-most-once` nobody does.
+     *
+     * A job that returns has finished, even after a loss or the signal, unless it may have been cut
+     * short: it has read `signal` and that has aborted, or has read `held` and that no longer holds.
      */
     readonly runs: 'at-most-once' | 'at-least-once'
     /** Default `latest`. */
     readonly missed?: Missed
+    /**
+     * After this many interrupted runs of one tick, the tick is given up and `onError` is told. A whole
+     * number from 1, or Infinity. Default 5.
+     */
+    readonly maxAttempts?: number
   }
-
-export interface Run extends Grant {
-  /** When the run was due. A repeated run has the same tick, so it serves as an idempotency key. */
-  readonly tick: Date
-}
 
 /** Timers do not follow a wall clock that is set, and overflow after 24 days. */
 const MAX_PAUSE_MS = 10_000
@@ -28,46 +32,64 @@ const MAX_PAUSE_MS = 10_000
 export function schedule(
   lock: Lock,
   options: ScheduleOptions,
-  job: (run: Run) => unknown,
+  job: (run: ScheduledRun) => unknown,
 ): Promise<void> {
-  checkOptions(options, ['cron', 'timeZone', 'next', 'runs', 'missed', 'signal', 'value'])
-  const { runs, missed = 'latest' } = options
-  checkChoice('runs', runs, ['at-most-once', 'at-least-once'])
-  checkChoice('missed', missed, ['skip', 'latest', 'all'])
+  const rules = parseRules(options)
   checkType('job', job, 'function')
-  const ticks = ticksOf(options)
-  const pending = runs === 'at-least-once'
-
-  const run = async (grant: Grant, tick: Date): Promise<void> => {
-    try {
-      await job({ ...grant, tick })
-    } catch (error) {
-      if (!isAbortOf(grant.signal, error))
-        lock.report(`the run of ${tick.toISOString()} failed`, error)
-    }
-    grant.signal.throwIfAborted()
-  }
+  const isRepeatable = options.runs === 'at-least-once'
 
   return lead(lock, options, async (grant) => {
     const cursor = new Cursor(lock, grant)
     for (;;) {
-      const last = await cursor.read()
-      const now = Date.now()
-      if (last === null) {
-        await cursor.move({ tick: now, pending: false })
+      grant.signal.throwIfAborted()
+      const step = nextStep(await cursor.read(), Date.now(), rules)
+      if (step.type === 'end') return
+      if (step.type === 'move') {
+        if (step.trouble) lock.report(step.trouble.consequence, step.trouble.reason)
+        await cursor.move(step.to)
         continue
       }
-      const tick = last.pending ? last.tick : dueTick(ticks, { last: last.tick, now, missed })
-      if (tick === Infinity) return
-      await pauseUntil(tick, grant.signal)
-      if (!(await cursor.move({ tick, pending }))) continue
-      await run(grant, new Date(tick))
-      if (pending) await cursor.move({ tick, pending: false })
+      const { tick, attempt, timetable } = step
+      if (!(await pauseUntil(tick, grant.signal))) continue
+      if (!(await cursor.move({ tick, timetable, attempts: isRepeatable ? attempt : 0 }))) continue
+      const ending = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
+      if (isRepeatable && ending !== 'interrupted')
+        await cursor.finish(
+          { tick, timetable, attempts: 0 },
+          ending === 'finished' ? [] : [grant.held],
+        )
     }
   })
 }
 
-async function pauseUntil(time: number, signal: AbortSignal): Promise<void> {
-  for (let leftMs = time - Date.now(); leftMs > 0; leftMs = time - Date.now())
-    await pause(Math.min(leftMs, MAX_PAUSE_MS), signal)
+function parseRules(options: ScheduleOptions): Rules {
+  checkOptions(options, [
+    'cron',
+    'timeZone',
+    'next',
+    'runs',
+    'missed',
+    'maxAttempts',
+    'signal',
+    'value',
+  ])
+  const { runs, missed = 'latest', maxAttempts = 5 } = options
+  checkChoice('runs', runs, ['at-most-once', 'at-least-once'])
+  checkChoice('missed', missed, ['skip', 'latest', 'all'])
+  checkType('maxAttempts', maxAttempts, 'number')
+  if (maxAttempts < 1 || Math.floor(maxAttempts) !== maxAttempts)
+    throw new RangeError(
+      `maxAttempts must be a whole number from 1, or Infinity, not ${maxAttempts}`,
+    )
+  return { ticks: ticksOf(options), timetable: fingerprint(options), missed, maxAttempts }
+}
+
+/** False if the clock was set back meanwhile, so that an earlier tick may be the next. */
+async function pauseUntil(time: number, signal: AbortSignal): Promise<boolean> {
+  const began = Date.now()
+  for (let now = began; now < time; now = Date.now()) {
+    if (now < began - MAX_SKEW_MS) return false
+    await pause(Math.min(time - now, MAX_PAUSE_MS), signal)
+  }
+  return true
 }

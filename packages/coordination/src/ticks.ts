@@ -1,4 +1,5 @@
 /** Which tick of a schedule is next. Times are milliseconds since the epoch. */
+import { crc32 } from 'node:zlib'
 import { Cron } from 'croner'
 import { checkType } from './options.ts'
 
@@ -38,6 +39,11 @@ export function ticksOf({ cron, timeZone, next }: Timetable): Ticks {
   }
 }
 
+/** 32 bits that change with the expression or its zone. Functions cannot be told apart. */
+export function fingerprint({ cron = '', timeZone = 'UTC' }: Timetable): number {
+  return crc32([...cron.trim().split(/\s+/), timeZone].join(' ').toLowerCase())
+}
+
 /** The tick to run after `last`. */
 export function dueTick(
   ticks: Ticks,
@@ -62,7 +68,8 @@ function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date 
   // Throws a RangeError for an unknown zone, which croner would notice only at the first tick.
   const timezone = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   try {
-    const cron = new Cron(expression, { timezone })
+    // By default, `30 2,14 * * *` would run twice or not at all at 2:30 when the clocks change.
+    const cron = new Cron(expression, { timezone, fixedTimeRule: 'no-wildcard' })
     if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it')
     return (after) => cron.nextRun(after)
   } catch (cause) {

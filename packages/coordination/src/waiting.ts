@@ -2,9 +2,13 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
+import { onAbort } from '@coracle/etcd-client/carrier'
 
 /** The client has backed off already; this keeps an immediate failure from spinning. */
 export const RETRY_MS = 250
+
+/** A full database takes an operator, or a compaction. */
+const FULL_RETRY_MS = 1_000
 
 /** Whether the cluster may answer the same request later. */
 export function isTransient(error: unknown): boolean {
@@ -34,6 +38,24 @@ export async function retry<Result>(
   }
 }
 
+/** Like `retry`, but also waits until a full database has room, and reports that once. */
+export async function retryWhileFull<Result>(
+  request: () => Promise<Result>,
+  signal: AbortSignal,
+  report: (consequence: string, cause: unknown) => void,
+): Promise<Result> {
+  for (let isReported = false; ; isReported = true) {
+    try {
+      return await retry(request, signal)
+    } catch (error) {
+      if (!(error instanceof ClientError && error.message.endsWith('database space exceeded')))
+        throw error
+      if (!isReported) report('waiting until the database has room', error)
+    }
+    await pause(FULL_RETRY_MS, signal)
+  }
+}
+
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
 }
@@ -42,6 +64,25 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
 export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
   if (!signal.aborted) return false
   return error === signal.reason || (error instanceof Error && error.cause === signal.reason)
+}
+
+/** A signal that aborts some time after its source. */
+export function afterGrace(
+  source: AbortSignal,
+  graceMs: number,
+): Disposable & { readonly signal: AbortSignal } {
+  const controller = new AbortController()
+  let timer: NodeJS.Timeout | undefined
+  const stopListening = onAbort(source, () => {
+    timer = globalThis.setTimeout(() => controller.abort(source.reason), graceMs)
+  })
+  return {
+    signal: controller.signal,
+    [Symbol.dispose]() {
+      stopListening()
+      clearTimeout(timer)
+    },
+  }
 }
 
 /** Like `AbortSignal.any`, which on Node 20 leaks memory for as long as one of the signals lives. */

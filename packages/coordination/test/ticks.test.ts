@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { dueTick, type Missed, ticksOf, type Timetable } from '../src/ticks.ts'
+import { dueTick, fingerprint, type Missed, ticksOf, type Timetable } from '../src/ticks.ts'
 
 function following(timetable: Timetable, start: string, count: number): readonly string[] {
   const ticks = ticksOf(timetable)
@@ -20,6 +20,22 @@ test('a daily job runs once on the days on which its hour is skipped or repeated
   const days = (start: string) => following(daily, start, 3).map((tick) => tick.slice(3, 5))
   expect(days('2025-03-29')).toEqual(['29', '30', '31'])
   expect(days('2025-10-25')).toEqual(['25', '26', '27'])
+})
+
+test.each([
+  ['2025-03-29T20:00Z', ['03-30T01:00', '03-30T12:30', '03-31T00:30']],
+  ['2025-10-25T20:00Z', ['10-26T00:30', '10-26T13:30', '10-27T01:30']],
+  ['2025-10-26T01:10Z', ['10-26T13:30']],
+])('so does each of several fixed times, after %s', (start, expected) => {
+  const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
+  expect(following(twice, start, expected.length)).toEqual(expected)
+})
+
+test('the fingerprint follows the expression and its zone, but not their spacing', () => {
+  const daily = fingerprint({ cron: '0 9 * * *' })
+  expect(fingerprint({ cron: ' 0  9 * * *', timeZone: 'UTC' })).toBe(daily)
+  expect(fingerprint({ cron: '0 8 * * *' })).not.toBe(daily)
+  expect(fingerprint({ cron: '0 9 * * *', timeZone: 'Asia/Tokyo' })).not.toBe(daily)
 })
 
 test.each([

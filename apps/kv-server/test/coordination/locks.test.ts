@@ -5,6 +5,7 @@ import {
   type Coordination,
   coordination,
   type Grant,
+  type ScheduledRun,
   type ScheduleOptions,
 } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
@@ -268,6 +269,9 @@ describe('lock', () => {
     await expect(locks.schedule('a', { cron: '@daily' } as never, () => {})).rejects.toThrow(
       'runs must be',
     )
+    await expect(
+      locks.schedule('a', { cron: '@daily', runs: 'at-least-once', maxAttempts: 0 }, () => {}),
+    ).rejects.toThrow('maxAttempts must be')
     expect(() => coordination(etcd, { ttl: 0.5 })).toThrow(RangeError)
   })
 })
@@ -329,6 +333,142 @@ describe('schedule', () => {
       locks.schedule('a', options, (run) => ticks.push(+run.tick) === 2 && lose(run))
     await Promise.all([start(), start(), start()])
     expect(ticks).toEqual(expected)
+  })
+
+  const revoke = async (key: string) => etcd.leases.revoke((await etcd.get(key))!.lease)
+
+  test.each<[string, string, (run: ScheduledRun, stop: () => void) => unknown]>([
+    ['returns after the signal', 'counts', (_, stop) => stop()],
+    ['returns after a loss', 'counts', ({ key }) => revoke(key)],
+    [
+      'writes under held after the signal',
+      'counts',
+      ({ held }, stop) => (stop(), etcd.txn({ compare: [held] })),
+    ],
+    [
+      'writes under held after a loss',
+      'is repeated',
+      ({ key, held }) => revoke(key).then(() => etcd.txn({ compare: [held] })),
+    ],
+    [
+      'returns because of its signal',
+      'is repeated',
+      ({ signal }, stop) => (stop(), signal.aborted),
+    ],
+    [
+      'throws after the signal',
+      'is repeated',
+      (_, stop) => (stop(), Promise.reject(new Error('own'))),
+    ],
+  ])('a run that %s %s', async (_, verdict, first) => {
+    const options = await overdue('at-least-once')
+    const stop = new AbortController()
+    const runs: string[] = []
+    const job = (run: ScheduledRun) =>
+      runs.push(`${+run.tick}.${run.attempt}`) === 1 && first(run, () => stop.abort())
+    await locks.schedule('a', { ...options, signal: stop.signal }, job)
+    await locks.schedule('a', options, job)
+    expect(runs).toEqual(['1.1', ...(verdict === 'counts' ? [] : ['1.2']), '2.1', '3.1'])
+  })
+
+  test('the late end of a run does not undo what a successor has done', async () => {
+    const options = await overdue('at-least-once')
+    const runs: string[] = []
+    const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
+    await locks.schedule('a', options, async (run) => {
+      note(run)
+      await revoke(run.key)
+      await locks.schedule('a', options, note)
+    })
+    expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
+  })
+
+  test('the late end of a run counts while a successor repeats it', async () => {
+    const options = await overdue('at-least-once')
+    const runs: string[] = []
+    let successor: Promise<void> | undefined
+    const stop = new AbortController()
+    const first = locks.schedule('a', { ...options, signal: stop.signal }, async ({ key }) => {
+      await revoke(key)
+      successor = locks.schedule('a', options, async (run) => {
+        if (runs.push(`${+run.tick}.${run.attempt}`) === 1) await first.then(() => lose(run))
+      })
+      await until('the successor runs', async () => runs[0] ?? null)
+      stop.abort()
+    })
+    await first
+    await successor
+    expect(runs).toEqual(['1.2', '2.1', '3.1'])
+  })
+
+  test('a tick that is interrupted each time is given up, with a report', async () => {
+    const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
+    const runs: string[] = []
+    await locks.schedule('a', options, (run) => {
+      runs.push(`${+run.tick}.${run.attempt}`)
+      return +run.tick === 2 && lose(run)
+    })
+    expect(runs).toEqual(['1.1', '2.1', '2.2', '2.3', '3.1'])
+    expect(reported.at(-1)).toBe(
+      `a: the run of ${new Date(2).toISOString()} is given up: it was interrupted at attempt 3, and maxAttempts is 3`,
+    )
+  })
+
+  /** Runs the schedule until its first run, and returns that run's tick. */
+  async function firstTick(cron: string): Promise<number> {
+    const stop = new AbortController()
+    const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
+    let first = NaN
+    await locks.schedule('a', options, ({ tick }) => ((first = +tick), stop.abort()))
+    return first
+  }
+
+  test('a changed expression runs no tick of the past', async () => {
+    await overdue('at-least-once')
+    expect(await firstTick('@daily')).toBe(86_400_000)
+    expect(await firstTick('@daily')).toBe(2 * 86_400_000)
+    const changedAt = Date.now()
+    expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
+  })
+
+  test('a cursor in the future is reported, and the schedule goes on', async () => {
+    const future = new Date(Date.now() + 86_400_000).toISOString()
+    await etcd.put('a.cursor', `${future} passed 1`)
+    expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
+    expect(reported).toEqual([expect.stringContaining(`its cursor is in the future, at ${future}`)])
+  })
+
+  test('a leader whose clock is set back does not wait for the time that it had', async () => {
+    const stop = new AbortController()
+    const { now } = Date
+    using clock = vi.spyOn(Date, 'now').mockReturnValue(now() + 86_400_000)
+    const next = (after: Date): Date => {
+      queueMicrotask(() => clock.mockImplementation(now))
+      return new Date(+after + 100)
+    }
+    const options = { next, runs: 'at-most-once', missed: 'all', signal: stop.signal } as const
+    await locks.schedule('a', options, () => stop.abort())
+    expect(reported).toEqual([expect.stringContaining('its cursor is in the future')])
+  })
+
+  test('a full database is waited out, by the leader and by a candidate', async () => {
+    const options = await overdue('at-least-once')
+    const ticks: number[] = []
+    let candidate: Promise<void> | undefined
+    const leader = locks.schedule('a', options, async ({ tick }) => {
+      if (ticks.push(+tick) > 1) return
+      await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 7, alarm: 1 })
+      candidate = locks.schedule('a', options, (run) => ticks.push(+run.tick))
+    })
+    await Promise.race([leader, until('both wait', async () => reported[1] ?? null)])
+    await etcd.alarms.disarm({ memberId: 7n, type: 'NOSPACE' })
+    await Promise.all([leader, candidate])
+    expect(ticks).toEqual([1, 2, 3])
+    expect(reported).toEqual(
+      Array(2).fill(
+        'a: waiting until the database has room: etcdserver: mvcc: database space exceeded',
+      ),
+    )
   })
 
   test('neither lost answers nor a job that throws drop or repeat a tick', async () => {

@@ -1,0 +1,61 @@
+/** What the leader of a schedule does next. Times are milliseconds since the epoch. */
+import type { Position } from './position.ts'
+import { dueTick, type Missed, type Ticks } from './ticks.ts'
+
+export interface Rules {
+  readonly ticks: Ticks
+  /** The fingerprint of `ticks`. */
+  readonly timetable: number
+  readonly missed: Missed
+  readonly maxAttempts: number
+}
+
+export type Step =
+  /** Moves the cursor without a run. */
+  | { readonly type: 'move'; readonly to: Position; readonly trouble?: Trouble }
+  /** `timetable` is the one that the tick came from. */
+  | {
+      readonly type: 'run'
+      readonly tick: number
+      readonly attempt: number
+      readonly timetable: number
+    }
+  | { readonly type: 'end' }
+
+interface Trouble {
+  readonly consequence: string
+  readonly reason: string
+}
+
+/** Clocks that differ by less are waited for, so that no tick runs twice. */
+export const MAX_SKEW_MS = 60_000
+
+export function nextStep(last: Position | null, now: number, rules: Rules): Step {
+  const { ticks, timetable, missed, maxAttempts } = rules
+  const countFrom = (tick: number): Position => ({ tick, attempts: 0, timetable })
+  if (last === null) return { type: 'move', to: countFrom(now) }
+  const time = new Date(last.tick).toISOString()
+  if (last.tick > now + MAX_SKEW_MS) {
+    const consequence = `the schedule goes on from ${new Date(now).toISOString()}`
+    const reason = `its cursor is in the future, at ${time}; check the clocks of its machines`
+    return { type: 'move', to: countFrom(now), trouble: { consequence, reason } }
+  }
+  if (last.attempts >= maxAttempts) {
+    const consequence = `the run of ${time} is given up`
+    const reason = `it was interrupted at attempt ${last.attempts}, and maxAttempts is ${maxAttempts}`
+    return { type: 'move', to: { ...last, attempts: 0 }, trouble: { consequence, reason } }
+  }
+  // An interrupted run is owed under any timetable. A change is noticed after it.
+  if (last.attempts > 0)
+    return {
+      type: 'run',
+      tick: last.tick,
+      attempt: last.attempts + 1,
+      timetable: last.timetable ?? timetable,
+    }
+  if (last.timetable === null) return { type: 'move', to: countFrom(last.tick) }
+  // The past ticks of a new timetable were never due.
+  if (last.timetable !== timetable) return { type: 'move', to: countFrom(Math.max(last.tick, now)) }
+  const tick = dueTick(ticks, { last: last.tick, now, missed })
+  return tick === Infinity ? { type: 'end' } : { type: 'run', tick, attempt: 1, timetable }
+}

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { formatPosition, parsePosition, type Position } from '../src/position.ts'
+
+/** How version 0.2.0 reads a cursor. Its processes stop at anything else. */
+const RELEASED = /^(\S+) (pending|passed) \d+$/
+
+test.each<[Position, string]>([
+  [{ tick: 5, attempts: 0, timetable: 0 }, 'passed'],
+  [{ tick: 5, attempts: 12, timetable: 2 ** 32 - 1 }, 'pending'],
+  [{ tick: 5, attempts: 0, timetable: null }, 'passed'],
+])('%j is read back, and version 0.2.0 reads it as %s', (position, state) => {
+  const text = formatPosition(position, 17)
+  expect(parsePosition(text)).toEqual(position)
+  expect(RELEASED.exec(text)?.slice(1)).toEqual(['1970-01-01T00:00:00.005Z', state])
+})
+
+test('a run that version 0.2.0 has begun is the first attempt, whatever its token', () => {
+  expect(parsePosition(`1970-01-01T00:00:00.005Z pending ${Number.MAX_SAFE_INTEGER}`)).toEqual({
+    tick: 5,
+    attempts: 1,
+    timetable: null,
+  })
+})
