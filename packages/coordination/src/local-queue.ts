@@ -33,7 +33,7 @@ export async function inTurn<Result>(
   signal?.throwIfAborted()
   const byName = queues.get(etcd) ?? new Map<string, LocalQueue>()
   const existing = byName.get(name)
-  const queue = existing ?? new LocalQueue()
+  const queue = existing ?? new LocalQueue(MAX_WAITERS)
   queues.set(etcd, byName.set(name, queue))
   if (existing) await queue.wait(name, signal)
   const { arrivals } = queue
@@ -48,13 +48,18 @@ export async function inTurn<Result>(
   }
 }
 
-class LocalQueue {
+export class LocalQueue {
   arrivals = 0
   readonly #waiters = new Set<Waiter>()
+  readonly #limit: number
+
+  constructor(limit: number) {
+    this.#limit = limit
+  }
 
   async wait(name: string, signal: AbortSignal | undefined): Promise<void> {
-    if (this.#waiters.size === MAX_WAITERS) {
-      const message = `${MAX_WAITERS} calls of this client wait for the lock ${name} already`
+    if (this.#waiters.size === this.#limit) {
+      const message = `${this.#limit} calls of this client wait for the lock ${name} already`
       throw new ClientError({ code: Code.RESOURCE_EXHAUSTED, message })
     }
     let stopListening = (): void => {}

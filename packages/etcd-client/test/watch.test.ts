@@ -78,7 +78,8 @@ test('many idle watches take turns to ask for progress, unless they have an inte
   await first.answer(errors.permissionDenied)
   const ends: Promise<unknown>[] = []
   const streams: SeenCall[] = []
-  for (const options of [{ progressIntervalMs: 1_000 }, ...Array<object>(200).fill({})]) {
+  for (let i = 0; i <= 200; i++) {
+    const options = i === 0 ? { progressIntervalMs: 1_000 } : {}
     ends.push(etcd.watch('k', options)[Symbol.asyncIterator]().next())
     streams.push(await next())
     await streams.at(-1)!.answer(created(10))

@@ -401,6 +401,17 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.2', '2.1', '3.1'])
   })
 
+  test('a silent cluster does not hold up a shutdown for the record of a run', async () => {
+    const stop = new AbortController()
+    const { schedule } = over({
+      txn: (txn, options) =>
+        stop.signal.aborted ? setTimeout(1e9, null as never, options) : etcd.txn(txn, options),
+    })
+    const options = { ...(await overdue('at-least-once')), signal: stop.signal }
+    await schedule('a', options, () => stop.abort())
+    expect(reported).toEqual([expect.stringContaining('has finished, but may be repeated')])
+  })
+
   test('a tick that is interrupted each time is given up, with a report', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []

@@ -8,7 +8,7 @@ import type { LookupFunction } from 'node:net'
  */
 export class Addresses {
   readonly #failed = new Set<string>()
-  /** What the latest lookup found, without those that have failed since or before. */
+  /** What the latest lookup found, without those that have failed. */
   #remaining: readonly string[] = []
   /** What the latest socket was given to try. */
   #offered: readonly string[] = []
@@ -35,7 +35,8 @@ export class Addresses {
   /** Gives up an address, or without one all that the latest socket has tried. False if none is left. */
   leave(address: string | undefined): boolean {
     const before = this.#remaining.length
-    for (const each of address === undefined ? this.#offered : [address]) this.#failed.add(each)
+    const failed = address === undefined ? this.#offered : [address]
+    for (const each of failed) this.#failed.add(each)
     this.#remaining = this.#remaining.filter((each) => !this.#failed.has(each))
     return this.#remaining.length > 0 && this.#remaining.length < before
   }
