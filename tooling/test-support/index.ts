@@ -1,4 +1,5 @@
 /** What the tests, benchmarks and demos of several packages need. */
+export { COSTLY_JSON, measureCpuMs } from './costly-input.ts'
 export { collectGarbage } from './garbage.ts'
 export { freeAddresses, freePorts } from './ports.ts'
 export { hasTerminals, isInstalled } from './programs.ts'

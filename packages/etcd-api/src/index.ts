@@ -61,4 +61,5 @@ export {
 } from './backend/read-database.ts'
 export { ETCD_STORAGE_VERSION, ETCD_VERSION } from './protocol/version.ts'
 export { describeMigration } from './call/following.ts'
+export { checkJsonLimits, type JsonLimits } from './gateway/json-splitter.ts'
 export * from './deprecated.ts'

@@ -23,7 +23,7 @@ import type { AccessOptions } from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
 import { type EtcdServicesOptions, resolveOptions } from './options.ts'
 import { stopped as serverStopped, timeout } from './protocol/errors.ts'
-import { type EtcdServices, memberServices } from './services.ts'
+import { type EtcdServices, type MemberServices, memberServices } from './services.ts'
 
 export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   /**
@@ -236,10 +236,14 @@ function handlersOf(
   return Object.fromEntries([...rpcs].map(([path, rpc]) => [path, handlerOf(rpc, options)]))
 }
 
-function gatewayOf({ rpcs, traffic }: EtcdServices, options: EtcdServerOptions): Gateway {
+function gatewayOf(
+  { rpcs, traffic, checkCaller }: MemberServices,
+  options: EtcdServerOptions,
+): Gateway {
   const { limits, environment } = resolveOptions(options)
   const maxMessageBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES
-  return jsonGateway({ rpcs, traffic, maxMessageBytes, environment })
+  const { maxTxnOps } = limits
+  return jsonGateway({ rpcs, traffic, maxMessageBytes, maxTxnOps, checkCaller, environment })
 }
 
 function grpcLimits(options: EtcdServerOptions): Partial<GrpcLimits> {

@@ -2,6 +2,7 @@
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
 import type { Closable, NodeId } from '@coracle/raft-core'
+import type { Authorizer } from './auth/authorization.ts'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './call/context.ts'
 import type { ForwardedAnswer } from './call/forwarding.ts'
@@ -66,10 +67,13 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
   return memberServices(options)
 }
 
-/** The same, with what only a server of this package needs. */
-export function memberServices(
-  options: EtcdServicesOptions,
-): EtcdServices & Closable & { endInitialSync(): void } {
+/** What only a server of this package needs of the services. */
+export interface MemberServices extends EtcdServices, Closable {
+  readonly checkCaller: Authorizer['checkCaller']
+  endInitialSync(): void
+}
+
+export function memberServices(options: EtcdServicesOptions): MemberServices {
   const resolved = resolveOptions(options)
   const { registry } = options.metrics ?? etcdMetrics(options)
   const counted = rpcMetrics(registry)
@@ -141,6 +145,7 @@ export function memberServices(
     answerForwarded: (path, request) => calls.answer(path, request),
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),
     endStreams: () => context.streams.endAll(),
+    checkCaller: (call) => context.authorizer.checkCaller(call),
     endInitialSync: () => context.initialSync.end(),
     close,
     [Symbol.asyncDispose]: close,

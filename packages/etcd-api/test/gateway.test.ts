@@ -333,7 +333,9 @@ test('backpressure on a stream stops reading its body', () => {
   const response = new EventEmitter()
   const exchange = { request, response } as unknown as Exchange
   const codec: JsonCodec = {
+    limits: { maxDepth: 10, maxValues: 10 },
     maxTextBytes: 100,
+    admit: () => null,
     tooLarge: (bytes) => messageTooLarge(bytes, 100),
     decode: (text) => ({ text }),
     async *encodeLong() {},

@@ -61,9 +61,14 @@ export interface HttpStream extends Disposable {
 }
 
 /** A request whose response is read line by line. The body stays open until it is ended. */
-export function stream(address: string, path: string, body: string): Promise<HttpStream> {
+export function stream(
+  address: string,
+  path: string,
+  body: string,
+  headers: Record<string, string> = {},
+): Promise<HttpStream> {
   return new Promise((resolve, reject) => {
-    const asking = request(`http://${address}${path}`, { method: 'POST', agent: false })
+    const asking = request(`http://${address}${path}`, { method: 'POST', headers, agent: false })
     asking.once('error', reject)
     asking.once('response', (answer) => {
       const lines = linesOf(answer)
@@ -94,6 +99,7 @@ export async function* linesOf(
       text = text.slice(end + 1)
     }
   }
+  if (text !== '') yield text
   return undefined
 }
 

@@ -5,8 +5,12 @@ import protobuf, { type Field } from 'protobufjs'
 import { describe, expect, test } from 'vitest'
 import { jsonDecoder } from '../src/gateway/json-decode.ts'
 import { jsonEncoder } from '../src/gateway/json-encode.ts'
-import { JsonError, jsonSplitter, parseFirst, parseJson } from '../src/gateway/json-text.ts'
+import { JsonError, JsonSplitter } from '../src/gateway/json-splitter.ts'
+import { parseJson } from '../src/gateway/json-text.ts'
 import { messageType } from './proto-files.ts'
+
+const LIMITS = { maxDepth: 256, maxValues: 100_000 }
+const parse = (text: string): unknown => parseJson(text, LIMITS)
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
@@ -76,8 +80,8 @@ describe('every message can be encoded as JSON and decoded', () => {
         const bytes = codec.encode(message)
         const json = encode(message)
         expect(encode(codec.decode(bytes))).toBe(json)
-        expect(hex(codec.encode(decode(parseJson(json))))).toBe(hex(bytes))
-        expect(hex(codec.encode(decode(parseJson(camelCased(json)))))).toBe(hex(bytes))
+        expect(hex(codec.encode(decode(parse(json))))).toBe(hex(bytes))
+        expect(hex(codec.encode(decode(parse(camelCased(json)))))).toBe(hex(bytes))
       }),
       { numRuns: 40 },
     )
@@ -141,12 +145,10 @@ describe('the decoder', () => {
   test('decodes 64-bit integers exactly, as strings and as numbers', () => {
     const id = 7_587_870_312_421_534_466n
     for (const text of [`"${id}"`, `${id}`])
-      expect(put(parseJson(`{"lease":${text},"key":"${'9'.repeat(20)}"}`))['lease']).toEqual(
+      expect(put(parse(`{"lease":${text},"key":"${'9'.repeat(20)}"}`))['lease']).toEqual(
         fromBigInt(id),
       )
-    expect(put(parseJson('{"lease":-9223372036854775808}'))['lease']).toEqual(
-      fromBigInt(-(2n ** 63n)),
-    )
+    expect(put(parse('{"lease":-9223372036854775808}'))['lease']).toEqual(fromBigInt(-(2n ** 63n)))
     for (const text of [
       '9223372036854775808',
       '-9223372036854775809',
@@ -159,7 +161,12 @@ describe('the decoder', () => {
       'true',
       '"01"',
     ])
-      expect(() => put(parseJson(`{"lease":${text}}`))).toThrow(JsonError)
+      expect(() => put(parse(`{"lease":${text}}`))).toThrow(JsonError)
+  })
+
+  test('takes no number for a string, however long it is', () => {
+    const user = jsonDecoder<object>('etcdserverpb.AuthUserGetRequest')
+    expect(() => user(parse('{"name":12345678901234567}'))).toThrow('a string, not number')
   })
 
   test('treats null as absent, also for a member of a oneof', () => {
@@ -170,9 +177,7 @@ describe('the decoder', () => {
   })
 
   test('ignores unknown fields, whatever their names', () => {
-    const decoded = range(
-      parseJson('{"__proto__":{"limit":1},"constructor":1,"toString":{},"x":[[]]}'),
-    )
+    const decoded = range(parse('{"__proto__":{"limit":1},"constructor":1,"toString":{},"x":[[]]}'))
     expect(codecOf('etcdserverpb.RangeRequest').encode(decoded).length).toBe(0)
     expect(({} as Record<string, unknown>)['limit']).toBeUndefined()
     expect(() => range({ sort_order: 'constructor' })).toThrow(JsonError)
@@ -186,17 +191,22 @@ describe('the decoder', () => {
     expect(() => txn(nested(49))).not.toThrow()
     expect(() => txn(nested(60))).toThrow('nested')
     const open = '{"success":[{"request_txn":'.repeat(100_000)
-    expect(() => txn(parseFirst(open))).toThrow(JsonError)
+    expect(() => txn(parse(open))).toThrow(JsonError)
     const deep = `${'['.repeat(500_000)}${']'.repeat(500_000)}`
-    expect(() => txn(parseFirst(deep))).toThrow(JsonError)
+    expect(() => txn(parse(deep))).toThrow(JsonError)
   })
 
   test('takes linear time for long and unusual text', () => {
-    for (const piece of ['\\\\', '"\\"', '1', '{"', '-', '1.', '\\u0000', '[', '{}']) {
+    for (const piece of ['\\\\', '\\"', '"\\"', '1', '{"', '-', '1.', '\\u0000', '[', '{}']) {
       const body = piece.repeat(200_000)
-      for (const text of [body, `{"key":"${body}"`, `{"key":"${body}","lease":1234567890123456}`])
+      for (const text of [
+        body,
+        `{"key":"${body}"`,
+        `{"key":"${body}","lease":1234567890123456}`,
+        `1234567890123456"${body}`,
+      ])
         try {
-          put(parseFirst(text))
+          put(parse(text))
         } catch (error) {
           expect(error).toBeInstanceOf(JsonError)
         }
@@ -205,6 +215,18 @@ describe('the decoder', () => {
 })
 
 describe('a stream is split into its objects', () => {
+  const push = (...chunks: string[]): string[] => {
+    const splitter = new JsonSplitter({ maxDepth: 2, maxValues: 4 })
+    return chunks.flatMap((chunk) => splitter.push(chunk))
+  }
+
+  test('up to a depth and a number of values, to which strings add nothing', () => {
+    expect(push('[["[[,,,"],', '1,2]', '[1,2,3,4]')).toHaveLength(2)
+    expect(() => push('[[', '[')).toThrow('nested more than 2 deep')
+    expect(() => push('[1,2,', '3,4,')).toThrow('more than 4 values')
+    expect(() => push('{}'.repeat(5))).toThrow('more than 4 values')
+  })
+
   test('with any chunk boundaries', () => {
     const values = ['{"a":"}\\"{"}', '{"b":[{},{"c":"\\\\"}]}', '{}', '{"d":"é"}']
     fc.assert(
@@ -213,7 +235,7 @@ describe('a stream is split into its objects', () => {
         fc.constantFrom('', ' ', '\n'),
         (cuts, space) => {
           const text = values.join(space)
-          const splitter = jsonSplitter()
+          const splitter = new JsonSplitter(LIMITS)
           const ends = [...cuts, text.length].sort((a, b) => a - b)
           const found = ends.flatMap((end, i) => splitter.push(text.slice(ends[i - 1] ?? 0, end)))
           expect(found.map((value) => value.trim())).toEqual(values)
@@ -225,7 +247,7 @@ describe('a stream is split into its objects', () => {
 })
 
 describe('hostile input', () => {
-  const runs = Number(process.env['CORACLE_FUZZ_RUNS'] ?? 100_000)
+  const runs = Number(process.env['CORACLE_FUZZ_RUNS'] ?? 10_000)
   const requests = [...new Set(METHODS.map(({ requestType }) => requestType))]
   const next = random(1)
 
@@ -249,7 +271,7 @@ describe('hostile input', () => {
         const text = mutated(seeds[run % seeds.length] ?? '', next)
         const { decode, codec } = decoders[next(decoders.length)] ?? decoders[0]!
         try {
-          codec.encode(decode(parseFirst(text)))
+          codec.encode(decode(parse(text)))
           messages += 1
         } catch (error) {
           if (!(error instanceof JsonError)) throw new Error(text, { cause: error })

@@ -35,6 +35,8 @@ export interface Authorizer {
   ): Answer | Promise<Answer>
   /** The authorization for the requests of a stream. */
   permitOf(rule: Rule, call: Call): Permit<never>
+  /** Null if authentication is disabled. Otherwise it rejects with an EtcdError unless the caller is a user. */
+  checkCaller(call: Call): Promise<void> | null
   /** The authenticated identity; null if authentication is disabled or the client sent no credentials. */
   identityOf(call: Cancellable): Identity | null
   /** The same with the credential's password hash, for streams, whose permission is checked again later. */
@@ -95,6 +97,11 @@ class CallAuthorizer implements Authorizer {
       case 'never':
         return execute()
       case 'applied':
+        return after(this.#authenticateIfEnabled(call), () =>
+          this.isDisabled || this.identityOf(call) !== null
+            ? execute()
+            : this.#authorize(rule.check, request, call).then(execute),
+        )
       case 'delegated':
         return after(this.#authenticateIfEnabled(call), execute)
       case 'before':
@@ -115,6 +122,15 @@ class CallAuthorizer implements Authorizer {
         throw errors.retryable(error)
       })
     }
+  }
+
+  checkCaller(call: Call): Promise<void> | null {
+    return this.isDisabled ? null : this.#checkUser(call)
+  }
+
+  async #checkUser(call: Call): Promise<void> {
+    const refusal = await this.#confirmedRefusalOf((access) => access.user(), {}, call)
+    if (refusal !== null) throw refusal
   }
 
   async #confirmedRefusalOf(check: Check, request: object, call: Call): Promise<EtcdError | null> {

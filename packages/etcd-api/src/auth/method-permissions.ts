@@ -7,7 +7,7 @@ import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'
 import type { EtcdLimits } from '../call/settings.ts'
-import { isReadOnly, txnRequest } from '../kv/kv-requests.ts'
+import { deleteRangeRequest, isReadOnly, putRequest, txnRequest } from '../kv/kv-requests.ts'
 
 /** What a check may read besides the request. */
 interface CheckContext {
@@ -22,8 +22,11 @@ export type Check = (access: Access, request: never, context: CheckContext) => A
 export type Rule =
   /** No authentication required. */
   | { readonly when: 'never' }
-  /** The command is replicated with the caller's identity and checked when it is applied. */
-  | { readonly when: 'applied' }
+  /**
+   * The command is replicated with the caller's identity and checked when it is applied. A caller without
+   * an identity is checked before, so that its request reaches neither the log nor the quota.
+   */
+  | { readonly when: 'applied'; readonly check: Check }
   /** The method calls other methods on behalf of the same call, and each of those is authorized. */
   | { readonly when: 'delegated' }
   /** Checked before the method runs. */
@@ -41,7 +44,6 @@ export type Rule =
   | { readonly when: 'each-message'; readonly check: Check }
 
 const unauthenticated: Rule = { when: 'never' }
-const applied: Rule = { when: 'applied' }
 const delegated: Rule = { when: 'delegated' }
 const user = before((access) => access.user())
 const root = before((access) => access.root())
@@ -58,15 +60,15 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
   'etcdserverpb.KV': {
     Range: readRange,
     RangeStream: readRange,
-    Put: applied,
-    DeleteRange: applied,
+    Put: applied(putRequest),
+    DeleteRange: applied(deleteRangeRequest),
     Txn: { when: 'reading', check: readTxn, writes: txnWrites },
-    Compact: applied,
+    Compact: applied(),
   },
   'etcdserverpb.Watch': { Watch: eachMessage(watch) },
   'etcdserverpb.Lease': {
-    LeaseGrant: applied,
-    LeaseRevoke: applied,
+    LeaseGrant: applied(),
+    LeaseRevoke: applied(),
     LeaseKeepAlive: eachMessage((access, { ID }: wire.LeaseKeepAliveRequest) =>
       access.keysOfLease(toBigInt(ID), 'write'),
     ),
@@ -150,14 +152,14 @@ export function ruleOf({ service, method }: MethodSchema): Rule {
   return rule
 }
 
-/** A transaction that writes is checked when it is applied. */
+/** A transaction that writes is checked when it is applied, and before only if it has no caller. */
 function readTxn(
   access: Access,
   request: wire.TxnRequest,
   { limits }: CheckContext,
 ): AuthErrorCode | null {
   const asked = txnRequest(request, limits.maxTxnOps)
-  return isReadOnly(asked) ? access.txn(asked) : null
+  return isReadOnly(asked) || access.user() === 'USER_EMPTY' ? access.txn(asked) : null
 }
 
 function txnWrites(request: wire.TxnRequest, { limits }: CheckContext): boolean {
@@ -193,6 +195,15 @@ type CheckOf<Request> = (
   request: Request,
   context: CheckContext,
 ) => AuthErrorCode | null
+
+/** `validate` throws for an invalid request: etcd reports that first. */
+function applied(validate?: (request: never) => unknown): Rule {
+  const check: Check = (access, request) => {
+    validate?.(request)
+    return access.user()
+  }
+  return { when: 'applied', check }
+}
 
 function before<Request>(check: CheckOf<Request>): Rule {
   return { when: 'before', check }

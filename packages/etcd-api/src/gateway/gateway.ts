@@ -5,7 +5,6 @@
 import type { Environment } from '@coracle/raft-core'
 import type { Rpc } from '../call/method.ts'
 import { yieldToEventLoop } from '../call/sleep.ts'
-import type { Traffic } from '../metrics/rpc-metrics.ts'
 import { timeout, unexpected } from '../protocol/errors.ts'
 import { LongResponse } from '../protocol/long-response.ts'
 import {
@@ -17,16 +16,12 @@ import {
   sendMessage,
 } from './http-call.ts'
 import { invalidTimeout, malformedJson, notFound, notPost } from './http-errors.ts'
-import { type JsonCodec, textBytesFor } from './json-codec.ts'
+import { type JsonCodec, type JsonCodecOptions, textBytesFor } from './json-codec.ts'
 import { gatewayRoutes, isGatewayPath, type Route } from './routes.ts'
 import { type WebSockets, webSockets } from './web-sockets.ts'
 
-export interface GatewayOptions {
+export interface GatewayOptions extends JsonCodecOptions {
   readonly rpcs: ReadonlyMap<string, Rpc>
-  /** Counts the bytes of requests and responses. */
-  readonly traffic: Traffic
-  /** The largest request as protobuf, in bytes. */
-  readonly maxMessageBytes: number
   readonly environment: Environment
 }
 
@@ -65,7 +60,9 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
   let stopDeadline = (): void => {}
   const respond = async (): Promise<void> => {
     stopDeadline = startDeadline(call, options.environment)
-    const request = codec.decode(await readBody(exchange, codec))
+    const body = await readBody(exchange, codec)
+    await codec.admit(body.length, call)
+    const request = codec.decode(body.toString())
     if (rpc.kind === 'unary') {
       const response = await rpc.call(request, call)
       if (exchange.response.headersSent) return
@@ -121,7 +118,7 @@ function drained({ exchange: { response } }: HttpCall): Promise<void> {
 }
 
 /** Stops reading when the body exceeds the limit. */
-function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<string> {
+function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Uint8Array[] = []
     let bytes = 0
@@ -136,7 +133,7 @@ function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<st
       request.pause()
       reject(codec.tooLarge(bytes))
     })
-    request.once('end', () => resolve(Buffer.concat(chunks).toString('utf8')))
+    request.once('end', () => resolve(Buffer.concat(chunks)))
     request.once('error', reject)
   })
 }

@@ -2,11 +2,11 @@
 import type { Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
-import type { Call, DuplexCall, Receiver } from '../call/call.ts'
-import { type EtcdError, unexpected } from '../protocol/errors.ts'
-import { errorBody, errorLine, httpStatusOf, malformedJson } from './http-errors.ts'
+import type { Call, Receiver } from '../call/call.ts'
+import type { EtcdError } from '../protocol/errors.ts'
+import { errorBody, errorLine, httpStatusOf } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
-import { jsonRequests } from './json-requests.ts'
+import { JsonRequests, type TextCall } from './json-requests.ts'
 
 /** An HTTP request with its response. */
 export interface Exchange {
@@ -114,7 +114,7 @@ export class HttpCall implements Call {
  * The request body is a sequence of JSON objects, the response one JSON object per line. The end of
  * the body half-closes the stream.
  */
-export class HttpDuplexCall extends HttpCall implements DuplexCall<object, object> {
+export class HttpDuplexCall extends HttpCall implements TextCall {
   readonly #codec: JsonCodec
   #hasEnded = false
 
@@ -123,35 +123,18 @@ export class HttpDuplexCall extends HttpCall implements DuplexCall<object, objec
     this.#codec = codec
   }
 
+  get hasEnded(): boolean {
+    return this.#hasEnded || this.cancelled
+  }
+
   receive(receiver: Receiver<object>): void {
     const { request } = this.exchange
     const text = new StringDecoder('utf8')
-    const requests = jsonRequests(this.#codec)
-    request.on('data', (chunk: Uint8Array) =>
-      this.#unlessMalformed(() => {
-        for (const message of requests.push(text.write(Buffer.from(chunk)))) {
-          receiver.message(message)
-          if (this.#hasEnded) return
-        }
-      }),
-    )
-    request.once('end', () =>
-      this.#unlessMalformed(() => {
-        requests.finish()
-        receiver.end()
-      }),
-    )
+    const requests = new JsonRequests(this, this.#codec, receiver)
+    request.on('data', (chunk: Uint8Array) => requests.push(text.write(Buffer.from(chunk))))
+    request.once('end', () => requests.finish())
     // If the body is cut off, the connection closes, which ends the call.
     request.on('error', () => {})
-  }
-
-  #unlessMalformed(run: () => void): void {
-    if (this.#hasEnded) return
-    try {
-      run()
-    } catch (error) {
-      this.end(unexpected(malformedJson(error)))
-    }
   }
 
   pause(): void {
@@ -163,7 +146,7 @@ export class HttpDuplexCall extends HttpCall implements DuplexCall<object, objec
   }
 
   write(message: object, taken?: () => void): boolean {
-    if (this.#hasEnded || this.cancelled) return true
+    if (this.hasEnded) return true
     return sendLine(this.exchange, this.#codec.encode(message), taken)
   }
 

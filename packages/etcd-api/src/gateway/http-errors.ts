@@ -2,7 +2,7 @@
 import { STATUS_CODES } from 'node:http'
 import { Code } from '@coracle/grpc-server'
 import { EtcdError } from '../protocol/errors.ts'
-import { JsonError } from './json-text.ts'
+import { JsonError } from './json-splitter.ts'
 
 /** grpc-gateway's HTTP status for each gRPC status code, in the order of the codes. */
 const HTTP_STATUS: readonly number[] = [

@@ -14,7 +14,8 @@ import {
   fromBigInt,
   type Int64,
 } from '@coracle/etcd-protocol'
-import { digitsOf, JsonError } from './json-text.ts'
+import { JsonError } from './json-splitter.ts'
+import { digitsOf, isString } from './json-text.ts'
 
 /** Throws a {@link JsonError} for JSON that does not match the schema. */
 export type JsonDecoder<Message> = (json: unknown) => Message
@@ -131,7 +132,7 @@ function decodeBool(json: unknown): boolean {
 
 /** A lone surrogate cannot be encoded as UTF-8, so it is replaced. */
 function decodeString(json: unknown): string {
-  if (typeof json !== 'string') throw new JsonError(`must be a string, not ${describe(json)}`)
+  if (!isString(json)) throw new JsonError(`must be a string, not ${describe(json)}`)
   return /\p{Surrogate}/u.test(json) ? Buffer.from(json).toString() : json
 }
 
@@ -153,7 +154,7 @@ const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/
 
 /** Line breaks are accepted, as in Go; the `base64` tool prints them. */
 function decodeBytes(json: unknown): Uint8Array {
-  if (typeof json !== 'string') throw new JsonError(`must be base64, not ${describe(json)}`)
+  if (!isString(json)) throw new JsonError(`must be base64, not ${describe(json)}`)
   const text = /[\r\n]/.test(json) ? json.replaceAll(/[\r\n]/g, '') : json
   const isPadded = text.endsWith('=')
   if (!BASE64.test(text) || text.length % 4 === 1 || (isPadded && text.length % 4 !== 0))
@@ -174,5 +175,6 @@ function enumDecoder(name: string, values: EnumSchema): DecodeValue {
 
 function describe(json: unknown): string {
   if (json === null) return 'null'
+  if (typeof json === 'string' && !isString(json)) return 'number'
   return Array.isArray(json) ? 'an array' : typeof json
 }

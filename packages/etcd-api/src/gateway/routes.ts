@@ -1,7 +1,6 @@
 /** Finds the method of a gateway path. */
 import type { Rpc } from '../call/method.ts'
-import type { Traffic } from '../metrics/rpc-metrics.ts'
-import { type JsonCodec, jsonCodec } from './json-codec.ts'
+import { type JsonCodec, jsonCodec, type JsonCodecOptions } from './json-codec.ts'
 import { gatewayPaths, withoutBeta } from './paths.ts'
 
 export interface Route {
@@ -12,14 +11,11 @@ export interface Route {
 /** Null if the path has no method. */
 export type RouteOf = (path: string) => Route | null
 
-export function gatewayRoutes(
-  rpcs: ReadonlyMap<string, Rpc>,
-  limits: { readonly traffic: Traffic; readonly maxMessageBytes: number },
-): RouteOf {
+export function gatewayRoutes(rpcs: ReadonlyMap<string, Rpc>, options: JsonCodecOptions): RouteOf {
   const routes = new Map<string, Route>()
   for (const [path, name] of gatewayPaths()) {
     const rpc = rpcs.get(name)
-    if (rpc !== undefined) routes.set(path, { rpc, codec: jsonCodec(rpc.schema, limits) })
+    if (rpc !== undefined) routes.set(path, { rpc, codec: jsonCodec(rpc.schema, options) })
   }
   return (path) => routes.get(withoutBeta(path)) ?? null
 }

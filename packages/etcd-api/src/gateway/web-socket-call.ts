@@ -2,13 +2,13 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
-import type { DuplexCall, Receiver } from '../call/call.ts'
-import { type EtcdError, unexpected } from '../protocol/errors.ts'
+import type { Receiver } from '../call/call.ts'
+import type { EtcdError } from '../protocol/errors.ts'
 import type { LongResponse } from '../protocol/long-response.ts'
 import { metadataOf, peerOf } from './http-call.ts'
-import { errorBody, errorLine, malformedJson } from './http-errors.ts'
+import { errorBody, errorLine } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
-import { jsonRequests } from './json-requests.ts'
+import { JsonRequests, type TextCall } from './json-requests.ts'
 
 /** An open WebSocket with its upgrade request. */
 export interface OpenWebSocket {
@@ -27,7 +27,7 @@ const GOING_AWAY = 1_001
  * messages, and a message may contain several requests. There is no half-close: the client closes the
  * WebSocket, which ends the call.
  */
-export class WebSocketCall implements DuplexCall<object, object> {
+export class WebSocketCall implements TextCall {
   readonly commonName = undefined
   readonly #open: OpenWebSocket
   readonly #codec: JsonCodec
@@ -51,6 +51,10 @@ export class WebSocketCall implements DuplexCall<object, object> {
     return this.#isOver
   }
 
+  get hasEnded(): boolean {
+    return this.#isOver
+  }
+
   /** Browsers cannot set headers, so the token may follow `Bearer` in the list of subprotocols. */
   metadata(name: string): string | undefined {
     const { request } = this.#open
@@ -66,18 +70,8 @@ export class WebSocketCall implements DuplexCall<object, object> {
   }
 
   receive(receiver: Receiver<object>): void {
-    const requests = jsonRequests(this.#codec)
-    this.#open.webSocket.on('message', (data: Buffer) => {
-      if (this.#isOver) return
-      try {
-        for (const request of requests.push(`${data.toString()}\n`)) {
-          receiver.message(request)
-          if (this.#isOver) return
-        }
-      } catch (error) {
-        this.end(unexpected(malformedJson(error)))
-      }
-    })
+    const requests = new JsonRequests(this, this.#codec, receiver)
+    this.#open.webSocket.on('message', (data: Buffer) => requests.push(`${data.toString()}\n`))
   }
 
   pause(): void {

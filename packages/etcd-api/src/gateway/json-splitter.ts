@@ -1,0 +1,115 @@
+/**
+ * Splits text into JSON values, and refuses those that would be costly to parse. It looks at each
+ * character once, however the text is cut into chunks.
+ */
+
+/** For malformed JSON, or JSON that does not match the schema. The message is sent to the client. */
+export class JsonError extends Error {
+  override readonly name = 'JsonError'
+}
+
+/**
+ * Parsing costs by the value, not by the byte: a megabyte of `{},` takes far longer than one of base64.
+ *
+ * @internal
+ */
+export interface JsonLimits {
+  /** Of objects and arrays within each other. */
+  readonly maxDepth: number
+  /** In one value, and in one chunk: objects, arrays, and further members of either. */
+  readonly maxValues: number
+}
+
+const code = (character: string): number => character.charCodeAt(0)
+const SPACE = code(' ')
+const QUOTE = code('"')
+const BACKSLASH = code('\\')
+const COMMA = code(',')
+const OPEN_OBJECT = code('{')
+const CLOSE_OBJECT = code('}')
+const OPEN_ARRAY = code('[')
+const CLOSE_ARRAY = code(']')
+
+/**
+ * Throws an error that names the limit if the text exceeds one. Whether it is JSON is left to the parser.
+ *
+ * @internal
+ */
+export function checkJsonLimits(text: string, limits: JsonLimits): void {
+  new JsonSplitter(limits).push(text)
+}
+
+/**
+ * Splits a stream of JSON objects, with or without white space between them. Text outside of objects
+ * is included up to the next brace, so that the parser rejects it.
+ */
+export class JsonSplitter {
+  /** The incomplete rest. */
+  rest = ''
+  /** The rest has text outside of any object or array. */
+  hasStrayText = false
+  readonly #limits: JsonLimits
+  #depth = 0
+  #values = 0
+  #isInString = false
+  #isEscaped = false
+
+  constructor(limits: JsonLimits) {
+    this.#limits = limits
+  }
+
+  /** The rest is the beginning of an object or array. */
+  get isCutOff(): boolean {
+    return this.#depth > 0 && !this.hasStrayText
+  }
+
+  /** Adds text and returns the values that are complete. Throws a {@link JsonError} beyond a limit. */
+  push(text: string): readonly string[] {
+    const complete: string[] = []
+    let from = 0
+    let valuesOfComplete = -this.#values
+    for (let at = 0; at < text.length; at++) {
+      if (!this.#take(text.charCodeAt(at))) continue
+      complete.push(this.rest + text.slice(from, at + 1))
+      from = at + 1
+      valuesOfComplete += Math.max(this.#values, 1)
+      this.#checkValues(valuesOfComplete)
+      this.#reset()
+    }
+    this.rest += text.slice(from)
+    return complete
+  }
+
+  /** Returns whether the character ends a value. */
+  #take(character: number): boolean {
+    if (this.#isInString) {
+      this.#isInString = this.#isEscaped || character !== QUOTE
+      this.#isEscaped = !this.#isEscaped && character === BACKSLASH
+    } else if (character === OPEN_OBJECT || character === OPEN_ARRAY) this.#open()
+    else if (character === CLOSE_OBJECT || character === CLOSE_ARRAY) return --this.#depth <= 0
+    else {
+      if (character === COMMA) this.#checkValues(++this.#values)
+      this.#isInString = character === QUOTE
+      this.hasStrayText ||= this.#depth === 0 && character > SPACE
+    }
+    return false
+  }
+
+  #open(): void {
+    const { maxDepth } = this.#limits
+    if (++this.#depth > maxDepth) throw new JsonError(`JSON is nested more than ${maxDepth} deep`)
+    this.#checkValues(++this.#values)
+  }
+
+  #checkValues(count: number): void {
+    const { maxValues } = this.#limits
+    if (count > maxValues) throw new JsonError(`JSON has more than ${maxValues} values`)
+  }
+
+  #reset(): void {
+    this.rest = ''
+    this.hasStrayText = false
+    this.#depth = 0
+    this.#values = 0
+  }
+}

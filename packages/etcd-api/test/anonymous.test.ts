@@ -1,0 +1,63 @@
+/** With users enabled, a caller without a token causes little work. */
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { type Guarded, outcomeOf, startGuarded } from './guarded.ts'
+import { text } from './harness.ts'
+import { base64, post, stream } from './http-client.ts'
+import { webSocket } from './web-socket-client.ts'
+
+const NO_USER = 'etcdserver: user name is empty'
+const PADDING = ' '.repeat(200_000)
+
+let server: Guarded
+beforeAll(async () => {
+  server = await startGuarded({ limits: { quotaBackendBytes: 100_000 } })
+})
+afterAll(() => server[Symbol.asyncDispose]())
+
+const tooMuch = { key: text('k'), value: new Uint8Array(200_000) }
+
+test.each([
+  ['KV/Put', tooMuch],
+  ['KV/Txn', { success: [{ request_put: tooMuch }] }],
+  ['KV/DeleteRange', { key: text('k') }],
+  ['KV/Compact', { revision: 1 }],
+  ['Lease/LeaseGrant', { TTL: 5 }],
+  ['Lease/LeaseRevoke', { ID: 5 }],
+])('%s reaches neither the log nor the quota', async (method, request) => {
+  using propose = vi.spyOn(server.node, 'propose')
+  expect(await outcomeOf(server.client.call(method, request))).toMatchObject({ details: NO_USER })
+  expect(propose).not.toHaveBeenCalled()
+})
+
+test('a short request that is invalid gets the error for that, as in etcd', async () => {
+  const { json } = await post(server.address, '/v3/kv/put', {})
+  expect(json['message']).toBe('etcdserver: key is not provided')
+})
+
+describe('a long text at the gateway is decoded only for a user', () => {
+  const CARRIERS: Record<string, (body: string, token?: string) => Promise<unknown>> = {
+    async 'as a request'(body, token) {
+      const headers = token === undefined ? {} : { authorization: token }
+      return (await post(server.address, '/v3/kv/range', body, headers)).json
+    },
+    async 'in a stream'(body, token) {
+      const headers = token === undefined ? {} : { authorization: token }
+      using responses = await stream(server.address, '/v3/watch', body, headers)
+      return await responses.next()
+    },
+    async 'on a WebSocket'(body, token) {
+      const protocols = token === undefined ? [] : ['Bearer', token]
+      using socket = await webSocket(server.address, '/v3/watch', { protocols })
+      socket.send(body)
+      return await socket.next()
+    },
+  }
+  const key = base64('k')
+
+  test.for(Object.entries(CARRIERS))('%s', async ([, ask]) => {
+    const malformed = `{${PADDING}"key":1,"create_request":1}`
+    const valid = `{${PADDING}${JSON.stringify({ key, create_request: { key } }).slice(1)}`
+    expect(await ask(malformed)).toMatchObject({ message: NO_USER })
+    expect(JSON.stringify(await ask(valid, server.tokens.ann))).toContain('"revision"')
+  })
+})

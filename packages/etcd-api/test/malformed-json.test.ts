@@ -1,0 +1,91 @@
+/** Every path of the gateway refuses malformed bodies, for little work. */
+import { enumOf, type FieldSchema, fieldsOf, METHODS } from '@coracle/etcd-protocol'
+import { COSTLY_JSON, measureCpuMs } from '@coracle/tooling-test-support'
+import * as fc from 'fast-check'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { gatewayPaths } from '../src/gateway/paths.ts'
+import { type Guarded, startGuarded } from './guarded.ts'
+import { base64, post } from './http-client.ts'
+import { webSocket } from './web-socket-client.ts'
+
+const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
+const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 3)
+const LENGTH = 1_500_000
+/** How many times the work for a valid put of that length a malformed request may cause. */
+const MAX_WORK = 5
+const INVALID_ARGUMENT = 3
+
+const COSTLY = new Map(Object.entries(COSTLY_JSON).map(([what, make]) => [what, make(LENGTH)]))
+
+let server: Guarded
+let maxMs: number
+beforeAll(async () => {
+  server = await startGuarded()
+  const put = JSON.stringify({ key: base64('k'), value: 'AAAA'.repeat(LENGTH / 4) })
+  const headers = { authorization: server.tokens.root }
+  maxMs = MAX_WORK * (await measureCpuMs(() => post(server.address, '/v3/kv/put', put, headers)))
+})
+afterAll(() => server[Symbol.asyncDispose]())
+
+function kindOf({ type, repeated }: FieldSchema): string {
+  if (repeated) return 'array'
+  if (type === 'bool') return 'boolean'
+  return type.includes('.') && enumOf(type) === null ? 'object' : 'scalar'
+}
+
+/** Whether a value is of the right kind, so that it might be valid. */
+function isOfKind(kind: string, value: unknown): boolean {
+  if (value === null) return true
+  if (Array.isArray(value)) return kind === 'array'
+  return kind === (['string', 'number'].includes(typeof value) ? 'scalar' : typeof value)
+}
+
+/** A field, or the whole request, with the wrong kind of value or a costly one, which is given by its name. */
+function malformed(requestType: string) {
+  const places = [
+    { name: null, kind: 'object' },
+    ...fieldsOf(requestType).map((field) => ({ name: field.name, kind: kindOf(field) })),
+  ]
+  return fc.constantFrom(...places).chain(({ name, kind }) => {
+    const wrong = fc.jsonValue({ maxDepth: 2 }).filter((value) => !isOfKind(kind, value))
+    const costly = [...COSTLY.keys()].filter((what) => kind !== 'object' || !/length/.test(what))
+    const value = fc.oneof(
+      wrong.map((each) => JSON.stringify(each)),
+      fc.constantFrom(...costly),
+    )
+    return fc.record({ name: fc.constant(name), value, isSignedIn: fc.boolean() })
+  })
+}
+
+async function expectRefusal(ask: () => Promise<Record<string, unknown>>): Promise<void> {
+  const refused = async () => expect(await ask()).toMatchObject({ code: INVALID_ARGUMENT })
+  expect(await measureCpuMs(refused, maxMs)).toBeLessThanOrEqual(maxMs)
+}
+
+test.each([...gatewayPaths()].map(([path, rpc], at) => ({ path, rpc, seed: SEED + at })))(
+  '$path',
+  async ({ path, rpc, seed }) => {
+    const { requestType } = METHODS.find(({ service, method }) => rpc === `/${service}/${method}`)!
+    const isRefused = fc.asyncProperty(malformed(requestType), ({ name, value, isSignedIn }) => {
+      const text = COSTLY.get(value) ?? value
+      const body = name === null ? text : `{"${name}":${text}}`
+      const headers = isSignedIn ? { authorization: server.tokens.root } : {}
+      return expectRefusal(async () => (await post(server.address, path, body, headers)).json)
+    })
+    await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
+  },
+)
+
+test.each([...COSTLY.keys()])('%s in a transaction of root', (what) => {
+  const body = `{"success":${COSTLY.get(what)}}`
+  const headers = { authorization: server.tokens.root }
+  return expectRefusal(async () => (await post(server.address, '/v3/kv/txn', body, headers)).json)
+})
+
+test('a message of a WebSocket with too many requests', () =>
+  expectRefusal(async () => {
+    const protocols = ['Bearer', server.tokens.root]
+    using socket = await webSocket(server.address, '/v3/lease/keepalive', { protocols })
+    socket.send('{}'.repeat(LENGTH / 2))
+    return await socket.next()
+  }))
