@@ -1,26 +1,49 @@
-/** Timeouts for incomplete requests on the peer port. */
+/** What bounds the requests on the peer port. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
-import { peerServer } from '../src/peers/peer-server.ts'
+import { type PeerServer, peerServer } from '../src/peers/peer-server.ts'
+import { CLUSTER_HEADER } from '../src/peers/protocol.ts'
+import type { PeerAnswers } from '../src/peers/routes.ts'
 
-test.each([
-  ['header', 'POST /forward/x HTTP/1.1\r\nContent-Le'],
-  ['body', 'POST /hash HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n1'],
-])('an incomplete %s times out', async (_half, request) => {
-  const limits = { headersTimeout: 50, requestTimeout: 60, connectionsCheckingInterval: 10 }
-  const peers = peerServer({ maxRequestBytes: 1_000, ...limits })
+async function listen(peers: PeerServer): Promise<number> {
   const server = createServer((socket) => peers.accept(socket)).listen(0, '127.0.0.1')
   onTestFinished(() => {
     peers[Symbol.dispose]()
     server.close()
   })
   await once(server, 'listening')
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  return (server.address() as AddressInfo).port
+}
+
+test.each([
+  ['header', 'POST /forward/x HTTP/1.1\r\nContent-Le'],
+  ['body', 'POST /hash HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n1'],
+])('an incomplete %s times out', async (_half, request) => {
+  const limits = { headersTimeout: 50, requestTimeout: 60, connectionsCheckingInterval: 10 }
+  const socket = connect(await listen(peerServer(limits)), '127.0.0.1')
   socket.on('error', () => {})
   socket.write(request)
   let answer = ''
   socket.on('data', (bytes: Buffer) => (answer += bytes.toString()))
   await once(socket, 'close')
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
+})
+
+test('few hashes are computed at a time, and none for a member that has gone', async () => {
+  const running: { readonly cancelled: boolean }[] = []
+  const hashKv = (_revision: number, call: { readonly cancelled: boolean }) =>
+    new Promise(() => running.push(call))
+  const stateMachine = { cooperative: () => ({ hashKv }) }
+  const peers = peerServer()
+  peers.serve({ clusterId: 'c', stateMachine } as unknown as PeerAnswers)
+  const url = `http://127.0.0.1:${await listen(peers)}/hashkv`
+  const gone = new AbortController()
+  const options = { method: 'POST', headers: { [CLUSTER_HEADER]: 'c' }, body: '1' }
+  const asked = Array.from({ length: 9 }, () => fetch(url, { ...options, signal: gone.signal }))
+  expect((await Promise.race(asked)).status).toBe(429)
+  expect(running.map(({ cancelled }) => cancelled)).toEqual(Array(8).fill(false))
+  gone.abort()
+  await until(() => running.every(({ cancelled }) => cancelled))
 })

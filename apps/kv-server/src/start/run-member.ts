@@ -111,7 +111,7 @@ async function runUntil(
       : { config: withIdentity(flags, claimed), identity: claimed }
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
-  using peers = peerServer({ maxRequestBytes: config.maxRequestBytes })
+  using peers = peerServer()
   const limits = connectionLimits(config)
   const space = diskSpace(config.dataDir, log, stop)
   const state = stateOf(config, { waitForSpace: space, onFault })

@@ -1,0 +1,184 @@
+/** The HTTP routes of the peer port. Each checks its caller before it reads a body. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import {
+  describeMembers,
+  ETCD_STORAGE_VERSION,
+  ETCD_VERSION,
+  type ForwardedAnswer,
+} from '@coracle/etcd-api'
+import { requestTooLarge } from '@coracle/etcd-protocol/errors'
+import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
+import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
+import { stateGuard } from './access.ts'
+import { urlsOfAddress } from './addresses.ts'
+import {
+  CLUSTER_HEADER,
+  type ClusterView,
+  FORWARD_PATH,
+  HASH_PATH,
+  MEMBERS_PATH,
+  readBody,
+  type RemoteHash,
+  STATE_PATH,
+  VERSION_PATH,
+} from './protocol.ts'
+import { sendState } from './state-transfer.ts'
+
+/** The parts of a running member that answer requests. */
+export interface PeerAnswers {
+  /** In hexadecimal. */
+  readonly clusterId: string
+  readonly origin?: string | undefined
+  readonly node: Pick<RaftNode, 'status' | 'snapshot'>
+  readonly stateMachine: KvStateMachine
+  /** The same state machine, if it is on disk. */
+  readonly durable?: KvOnDisk | undefined
+  readonly answerForwarded: (path: string, request: Uint8Array) => Promise<ForwardedAnswer>
+}
+
+/** Resolves when the response has ended. Failures become responses. */
+export type PeerRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void>
+
+/** The largest request is a change of members with its URLs. */
+const MAX_BODY_BYTES = 64 * 1024
+
+/** Each reads the whole store. There is room for all members that compare theirs at a common start. */
+const MAX_HASHES = 8
+
+const REFUSALS = {
+  denied: {
+    status: 401,
+    text: 'authentication is enabled: the state needs the right password of root, as in --user root:PASSWORD',
+  },
+  busy: { status: 429, text: 'another password is being checked: try again' },
+}
+
+export function peerRoutes(answers: PeerAnswers): PeerRoutes {
+  const guard = stateGuard()
+  let hashes = 0
+
+  const serveHash: PeerRoutes = async (request, response) => {
+    const body = await readBody(request, MAX_BODY_BYTES)
+    if (body === null) return refuse(response, 413, 'the request is too large')
+    if (hashes >= MAX_HASHES) return refuse(response, 429, 'other hashes are under way: try again')
+    hashes += 1
+    try {
+      sendJson(response, await computeHash(answers.stateMachine, body, response))
+    } finally {
+      hashes -= 1
+    }
+  }
+
+  const serveState: PeerRoutes = async (request, response) => {
+    const verdict = await guard(request, answers.stateMachine.auth)
+    if (verdict !== 'allowed')
+      return refuse(response, REFUSALS[verdict].status, REFUSALS[verdict].text)
+    const base = await readBody(request, MAX_BODY_BYTES)
+    if (base === null) return refuse(response, 413, 'the request is too large')
+    await answerState(answers, base, response)
+  }
+
+  const serveForwarded: PeerRoutes = async (request, response) => {
+    const { url = '' } = request
+    const body = await readBody(request, MAX_BODY_BYTES)
+    if (body === null) response.setHeader('connection', 'close')
+    // As a refusal, so that the client learns that nothing has happened.
+    const outcome =
+      body === null
+        ? { code: requestTooLarge.code, message: requestTooLarge.message }
+        : await answers.answerForwarded(url.slice(FORWARD_PATH.length), body)
+    if ('code' in outcome) return sendJson(response, outcome, 422)
+    response.setHeader('content-type', 'application/x-protobuf')
+    response.end(outcome.response)
+  }
+
+  const serve: PeerRoutes = async (request, response) => {
+    response.setHeader(CLUSTER_HEADER, answers.clusterId)
+    const { method, url = '' } = request
+    if (method === 'GET' && url === MEMBERS_PATH) return sendJson(response, viewOf(answers))
+    if (method === 'GET' && url === VERSION_PATH)
+      return sendJson(response, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION })
+    if (method !== 'POST') return refuse(response, 404, 'not found')
+    if (request.headers[CLUSTER_HEADER] !== answers.clusterId)
+      return refuse(response, 412, 'cluster ID mismatch')
+    if (url === HASH_PATH) return serveHash(request, response)
+    if (url === STATE_PATH) return serveState(request, response)
+    if (url.startsWith(`${FORWARD_PATH}/`)) return serveForwarded(request, response)
+    refuse(response, 404, 'not found')
+  }
+
+  return (request, response) =>
+    serve(request, response).catch((error: unknown) =>
+      refuse(response, 500, error instanceof Error ? error.message : 'unknown error'),
+    )
+}
+
+/** The snapshot is a new one: it has to reach the start of the other member's log. */
+async function answerState(
+  { node, durable }: PeerAnswers,
+  base: Uint8Array,
+  response: ServerResponse,
+): Promise<void> {
+  await node.snapshot()
+  const snapshot = (await durable?.readSnapshot(base)) ?? null
+  if (snapshot === null) refuse(response, 404, 'not found')
+  else await sendState(response, snapshot)
+}
+
+function viewOf({ clusterId, origin, node, stateMachine }: PeerAnswers): ClusterView {
+  const { membership } = node.status()
+  const urls = ({ address }: { readonly address: string }): readonly string[] =>
+    urlsOfAddress(address)
+  return {
+    format: 1,
+    clusterId,
+    origin,
+    members: describeMembers(membership, stateMachine.members(), urls).map(
+      ({ nodeId, name, peerUrls, clientUrls, isLearner }) => ({
+        id: nodeId,
+        name,
+        peerUrls,
+        clientUrls,
+        isLearner,
+      }),
+    ),
+    removed: membership.removed.map(({ id }) => id),
+  }
+}
+
+/** Gives up when the member that asked has gone. */
+async function computeHash(
+  stateMachine: KvStateMachine,
+  body: Uint8Array,
+  response: ServerResponse,
+): Promise<RemoteHash> {
+  const text = new TextDecoder().decode(body)
+  if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(Number(text)))
+    return { refused: 'the revision is not a number' }
+  const result = await stateMachine.cooperative(systemEnvironment()).hashKv(Number(text), {
+    get cancelled() {
+      return response.destroyed
+    },
+  })
+  if (result.type === 'failure') return { refused: result.code }
+  const { hash, compactRevision } = result
+  return { hash, compactRevision, revision: result.hashRevision }
+}
+
+function sendJson(response: ServerResponse, value: object, status = 200): void {
+  response.statusCode = status
+  response.setHeader('content-type', 'application/json')
+  response.end(`${JSON.stringify(value)}\n`)
+}
+
+/** Closes the connection, since the rest of the request may be unread. */
+export function refuse(response: ServerResponse, status: number, text: string): void {
+  if (response.headersSent) {
+    response.destroy()
+    return
+  }
+  response.statusCode = status
+  response.setHeader('content-type', 'text/plain')
+  response.setHeader('connection', 'close')
+  response.end(`${text}\n`)
+}
