@@ -216,6 +216,9 @@ importers:
       yauzl:
         specifier: ^3.2.0
         version: 3.4.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
     optionalDependencies:
       koffi:
         specifier: ^3.3.4
@@ -299,6 +302,9 @@ importers:
       uplot:
         specifier: 'catalog:'
         version: 1.6.32
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   apps/demo-booking:
     dependencies:

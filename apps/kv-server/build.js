@@ -27,7 +27,10 @@ const { metafile } = await build({
   format: 'esm',
   platform: 'node',
   target: 'node20',
-  alias: sourcesOfWorkspace(),
+  alias: {
+    ...sourcesOfWorkspace(),
+    '@coracle/console/requests': join(here, '../console/src/requests.ts'),
+  },
   external: Object.keys({ ...dependencies, ...optionalDependencies }),
   plugins: [httpByRequire()],
   // Bundled CommonJS calls it.

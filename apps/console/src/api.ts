@@ -2,6 +2,9 @@
  * What the page asks of the server that serves it: `POST api/NAME`, with JSON both ways. Both come from one
  * build, so this is no public interface.
  */
+import type { RequestName, RequestOf } from './requests.ts'
+
+export type { RequestName, RequestOf }
 
 /** A key as text, without loss: `\xNN` for bytes that are not printable UTF-8, and `\\` for a backslash. */
 export type Key = string
@@ -9,58 +12,48 @@ export type Base64 = string
 /** In hexadecimal. */
 export type Id = string
 
-export interface Operations {
-  signIn(request: { user: string; password: string }): { token: string }
-  /** What a user may read; by default the one that the server connects as. */
-  grants(request: { user: string | null }): readonly Grant[]
+/** The response to each request of `requests.ts`, except for the stream `changes`. */
+interface Responses {
+  signIn: { token: string }
+  grants: readonly Grant[]
 
-  cluster(request: object): Cluster
-  moveLeader(request: { id: Id }): null
-  disarm(request: Alarm): null
-  /** Starts a backup. The relative URL serves it once, and expires in seconds. */
-  backup(request: object): { url: string }
+  cluster: Cluster
+  moveLeader: null
+  disarm: null
+  backup: { url: string }
 
-  children(request: { prefix: Key; from: Key; range?: KeyRange }): Children
-  /** `revision` is 0 for the current one. */
-  get(request: { key: Key; revision: number }): Pair | null
-  /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
-  put(request: { key: Key; value: Base64; modRevision: number }): null
-  delete(request: { key: Key; modRevision: number }): null
-  previewDelete(request: { prefix: Key }): Preview & { revision: number }
-  /** Fails with `conflict` if a key below the prefix was written after `revision`. */
-  deletePrefix(request: { prefix: Key; revision: number }): null
+  children: Children
+  get: Pair | null
+  put: null
+  delete: null
+  previewDelete: Preview & { revision: number }
+  deletePrefix: null
 
-  /** The versions up to `revision`, which is 0 for the current one. */
-  history(request: { key: Key; revision: number }): History
-  deletions(request: { prefix: Key }): readonly Deletion[]
-  previewRestore(request: { prefix: Key; revision: number }): Preview
-  /** Puts back the keys of `revision` that do not exist now. */
-  restore(request: { prefix: Key; revision: number }): null
+  history: History
+  deletions: readonly Deletion[]
+  previewRestore: Preview
+  restore: null
 
-  leases(request: { offset: number }): {
-    total: number
-    leases: readonly Lease[]
-    next: number | null
-  }
-  lease(request: { id: Id }): Lease | null
-  locks(request: object): { locks: readonly Lock[]; isComplete: boolean }
+  leases: { total: number; leases: readonly Lease[]; next: number | null }
+  lease: Lease | null
+  locks: { locks: readonly Lock[]; isComplete: boolean }
 
-  /** etcd has no sizes: it is `unsupported` unless all values may be read. */
-  usage(request: { prefix: Key; mayReadValues: boolean }): Usage
-  activity(request: object): Activity
-  /** What is written below each child of a prefix, as far as the statistics tell prefixes apart. */
-  writers(request: { prefix: Key }): readonly Load[]
+  usage: Usage
+  activity: Activity
+  writers: readonly Load[]
 }
 
-export type Operation = keyof Operations
-export type RequestOf<Name extends Operation> = Parameters<Operations[Name]>[0]
-export type ResponseOf<Name extends Operation> = ReturnType<Operations[Name]>
+export type Operation = Exclude<RequestName, 'changes'>
+export type ResponseOf<Name extends Operation> = Responses[Name]
 
 /** The body of every response with an error status. */
 export interface Failure {
   readonly reason:
     | 'unauthenticated'
+    /** The user's roles do not allow it. */
     | 'denied'
+    /** It did not get as far as the cluster, whoever the user is. */
+    | 'refused'
     | 'conflict'
     | 'unsupported'
     | 'unavailable'
@@ -85,17 +78,7 @@ export interface Change {
 export type Grant = { readonly key: Key } | { readonly prefix: Key } | KeyRange
 
 /** Includes `from` and excludes `to`. A missing bound is open. */
-export interface KeyRange {
-  readonly from?: Key | undefined
-  readonly to?: Key | undefined
-}
-
-export interface ChangesRequest {
-  readonly prefix: Key
-  readonly range?: KeyRange
-  /** The prefix whose changes the page lists. Busier ones beside it do not crowd them out. */
-  readonly listed: Key
-}
+export type KeyRange = NonNullable<RequestOf<'children'>['range']>
 
 export interface Cluster {
   readonly id: Id

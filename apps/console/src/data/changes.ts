@@ -1,7 +1,7 @@
 /** Follows the changes below a prefix. The server sends a few batches a second, however many there are. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { Change, ChangeBatch, ChangesRequest } from '../api.ts'
+import type { Change, ChangeBatch, RequestOf } from '../api.ts'
 import { reportChanges } from './keep-current.ts'
 import { RequestError } from './request-error.ts'
 import { post } from './request.ts'
@@ -19,7 +19,7 @@ export const isPaused = signal(false)
 const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => (isHidden.value = document.hidden))
 
-export function useChanges(request: ChangesRequest): void {
+export function useChanges(request: RequestOf<'changes'>): void {
   const id = JSON.stringify(request)
   const isWanted = !isPaused.value && !isHidden.value
   useEffect(() => () => (recentChanges.value = []), [id, login.value])
@@ -39,7 +39,7 @@ export function useChanges(request: ChangesRequest): void {
   }, [id, isWanted, login.value])
 }
 
-async function follow(request: ChangesRequest, abort: AbortSignal): Promise<never> {
+async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promise<never> {
   const { body } = await post('changes', request, abort)
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   isLive.value = true

@@ -1,5 +1,7 @@
 import type { Failure } from '../api.ts'
 
+const MAX_CAUSE_LENGTH = 200
+
 export class RequestError extends Error {
   readonly reason: Failure['reason'] | 'disconnected'
 
@@ -15,8 +17,38 @@ export class RequestError extends Error {
       : new RequestError('disconnected', 'The server does not answer.')
   }
 
+  /** A response that is no `Failure` comes from a proxy, or from a guard in front of the console. */
+  static async read(response: Response): Promise<RequestError> {
+    const { status, headers } = response
+    const text = await response.text()
+    const type = headers.get('content-type') ?? ''
+    const { reason, message = '' } = type.startsWith('application/json') ? parseFailure(text) : {}
+    if (reason) return new RequestError(reason, message)
+    const said = type.startsWith('text/html') ? /<title>([^<]*)/i.exec(text)?.[1] : text
+    const cause = said
+      ?.replace(/^\d{3} /, '')
+      .trim()
+      .slice(0, MAX_CAUSE_LENGTH)
+    const answer = `HTTP ${status}${cause ? `: ${cause}` : ''}`
+    return status >= 500
+      ? new RequestError('disconnected', `The server does not answer (${answer}).`)
+      : new RequestError(
+          'refused',
+          `A proxy or the server refused the request before it reached the cluster (${answer}).`,
+        )
+  }
+
   /** Asking again may help; a write may have been applied. */
   get isTemporary(): boolean {
     return this.reason === 'disconnected' || this.reason === 'unavailable'
+  }
+}
+
+/** Empty for anything else that calls itself JSON. */
+function parseFailure(text: string): Partial<Failure> {
+  try {
+    return (JSON.parse(text) as Partial<Failure> | null) ?? {}
+  } catch {
+    return {}
   }
 }

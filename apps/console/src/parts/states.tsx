@@ -4,6 +4,7 @@ import type { Grant, Key } from '../api.ts'
 import { keyRange } from '../data/format.ts'
 import type { Query } from '../data/keep-current.ts'
 import { useQuery } from '../data/query.ts'
+import type { RequestError } from '../data/request-error.ts'
 import { hrefOf } from '../data/route.ts'
 import { login } from '../data/session.ts'
 import { Icon, type IconName } from './icon.tsx'
@@ -59,13 +60,15 @@ export function Loaded<Data>({
     )
   if (error.reason === 'unsupported' && unsupported) return <>{unsupported}</>
   return (
-    <Empty
-      icon="warning"
-      title={error.isTemporary ? 'No answer, trying again' : 'The request failed'}
-    >
+    <Empty icon="warning" title={formatTitle(error)}>
       {error.message}
     </Empty>
   )
+}
+
+function formatTitle({ isTemporary, reason }: RequestError): string {
+  if (isTemporary) return 'No answer, trying again'
+  return reason === 'refused' ? 'The request was refused' : 'The request failed'
 }
 
 /** Links to what the user may read. */

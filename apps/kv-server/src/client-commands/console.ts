@@ -8,7 +8,7 @@ import { stopSignal } from '../command-line/stop-signal.ts'
 import { UsageError } from '../command-line/usage.ts'
 import { failureOf } from '../console/failure.ts'
 import { refuse } from '../console/http.ts'
-import { consoleRoutes, type Routes } from '../console/routes.ts'
+import type { Routes } from '../console/routes.ts'
 import { ClusterClients } from '../health/survey.ts'
 import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
@@ -29,6 +29,8 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     await etcd.status().catch((error: unknown) => {
       if (!['unauthenticated', 'denied'].includes(failureOf(error).reason)) throw error
     })
+    // Not with the other commands, which have no use for its schemas.
+    const { consoleRoutes } = await import('../console/routes.ts')
     const routes = consoleRoutes({
       etcd,
       clients,

@@ -4,21 +4,31 @@
  */
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
+import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
+import { toSafeInteger } from '@coracle/etcd-protocol'
 import { ConsoleError } from './failure.ts'
 import { refuse, type Response } from './http.ts'
 import type { Caller } from './operations/operation.ts'
 
+const SNAPSHOT = 'etcdserverpb.Maintenance/Snapshot'
 const LINK_MS = 15_000
 const MAX_LINKS = 4
 
+interface Backup {
+  readonly bytes: number
+  sendTo(response: Response): Promise<void>
+}
+
 export class Backups {
-  readonly #links = new Map<string, (response: Response) => Promise<void>>()
+  readonly #links = new Map<string, Backup>()
 
   /** Reads the first bytes, so that a refusal reaches the page. */
   async start({ etcd, options }: Caller): Promise<{ url: string }> {
     const stop = new AbortController()
-    const chunks = etcd.snapshot({ ...options, signal: stop.signal })[Symbol.asyncIterator]()
-    const first = await chunks.next()
+    const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
+    const pieces = snapshot[Symbol.asyncIterator]()
+    const first = await pieces.next()
+    if (first.done) throw new ConsoleError('unavailable', 'The member has sent no snapshot.')
     const url = `backup/${randomUUID()}`
     if (this.#links.size >= MAX_LINKS) {
       stop.abort()
@@ -32,22 +42,30 @@ export class Backups {
     }, LINK_MS)
     expiry.unref()
     async function* all(): AsyncIterable<Uint8Array> {
-      for (let next = first; !next.done; next = await chunks.next()) yield next.value
+      for (let next = first; !next.done; next = await pieces.next()) yield next.value.blob
     }
-    this.#links.set(url, (response) => pipeline(all(), response).finally(() => stop.abort()))
+    const { blob, remaining_bytes } = first.value
+    this.#links.set(url, {
+      bytes: blob.length + toSafeInteger(remaining_bytes) + SNAPSHOT_DIGEST_BYTES,
+      sendTo: (response) => pipeline(all(), response).finally(() => stop.abort()),
+    })
     return { url }
   }
 
-  /** If the backup fails, the response is cut off, and the browser keeps no file. */
+  /**
+   * If the backup fails, the response is cut off, and the browser keeps no file. It can tell only by the
+   * length if a proxy asks in HTTP/1.0, as nginx does by default: there, every response ends that way.
+   */
   async download(url: string, response: Response): Promise<void> {
-    const sendTo = this.#links.get(url)
-    if (sendTo === undefined) return refuse(response, 404, 'this link was used, or has expired')
+    const backup = this.#links.get(url)
+    if (backup === undefined) return refuse(response, 404, 'this link was used, or has expired')
     this.#links.delete(url)
     const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
     response.writeHead(200, {
       'Content-Type': 'application/octet-stream',
+      'Content-Length': backup.bytes,
       'Content-Disposition': `attachment; filename="snapshot-${time}.db"`,
     })
-    await sendTo(response)
+    await backup.sendTo(response)
   }
 }

@@ -1,5 +1,5 @@
 /** Streams the changes below a prefix to the page, in a few small batches a second however many there are. */
-import type { Change, ChangeBatch, ChangesRequest, Key } from '@coracle/console/api'
+import type { Change, ChangeBatch, Key, RequestOf } from '@coracle/console/api'
 import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
@@ -11,10 +11,12 @@ import type { Caller } from './operations/operation.ts'
 
 const BATCH_MS = 300
 const BATCH_CHANGES = 50
+/** Proxies end a response that is silent for long: nginx after a minute, others after half of one. */
+const MAX_SILENCE_MS = 15_000
 
 /** Ends with the watch. It is not resumed, so that a member that shuts down need not wait for it. */
 export async function streamChanges(
-  { prefix, range, listed }: ChangesRequest,
+  { prefix, range, listed }: RequestOf<'changes'>,
   { etcd, options }: Caller,
   response: Response,
 ): Promise<void> {
@@ -26,13 +28,17 @@ export async function streamChanges(
   if (created?.canceled)
     throw new ClientError({ code: Code.UNKNOWN, message: created.cancel_reason })
   const batches = new Batches(keyOfText(listed))
+  let silentMs = 0
   const flush = (): void => {
+    silentMs = 0
     response.write(`${JSON.stringify(batches.take())}\n`)
   }
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson', 'X-Accel-Buffering': 'no' })
   flush()
   const timer = setInterval(() => {
-    if (!batches.isEmpty && !response.writableNeedDrain) flush()
+    silentMs += BATCH_MS
+    const isDue = !batches.isEmpty || silentMs >= MAX_SILENCE_MS
+    if (isDue && !response.writableNeedDrain) flush()
   }, BATCH_MS)
   try {
     for (let next = await watch.next(); next !== null && !next.canceled; next = await watch.next())

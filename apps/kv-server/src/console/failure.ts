@@ -17,6 +17,7 @@ export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
   // Not 401, upon which browsers forget their credentials for a proxy in front.
   unauthenticated: 403,
   denied: 403,
+  refused: 403,
   conflict: 409,
   unsupported: 501,
   unavailable: 503,

@@ -5,6 +5,8 @@ export type OnHttp = NonNullable<EtcdServerOptions['onHttp']>
 export type Request = Parameters<OnHttp>[0]
 export type Response = Parameters<OnHttp>[1]
 
+export const JSON_TYPE = 'application/json'
+
 export function send(
   response: Response,
   { status = 200, type, body }: { status?: number; type: string; body: string | Uint8Array },

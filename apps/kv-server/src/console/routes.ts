@@ -1,14 +1,13 @@
 /** Serves the page and its operations, in a member or in `coracle console`. */
 import { setMaxListeners } from 'node:events'
-import type { ChangesRequest, Operation } from '@coracle/console/api'
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { ClusterClients } from '../health/survey.ts'
-import { readBody } from '../peers/protocol.ts'
+import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts'
 import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'
-import { ConsoleError, failureOf, HTTP_STATUS } from './failure.ts'
+import { failureOf, HTTP_STATUS } from './failure.ts'
 import { sendFile } from './files.ts'
-import { refuse, type Request, type Response, send } from './http.ts'
+import { JSON_TYPE, refuse, type Request, type Response, send } from './http.ts'
 import { activity, writers } from './operations/activity.ts'
 import { clusterOperations } from './operations/cluster.ts'
 import { HISTORY_OPERATIONS } from './operations/history.ts'
@@ -30,9 +29,6 @@ interface Target {
 
 /** `path` is relative to the page. Failures become responses. */
 export type Routes = (path: string, request: Request, response: Response) => void
-
-const JSON_TYPE = 'application/json'
-const ENVELOPE_BYTES = 64 * 1024
 
 const HEADERS = {
   'Content-Security-Policy': [
@@ -67,14 +63,14 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   }
 
   async function operate(name: string, request: Request, response: Response): Promise<void> {
-    if (!isOfThePage(request))
-      throw new ConsoleError('denied', 'only the page of the console may ask')
     const caller = { etcd, options: optionsOf(request, response) }
-    const body = await readJson(request, 2 * maxRequestBytes + ENVELOPE_BYTES)
-    if (name === 'changes') return streamChanges(body as ChangesRequest, caller, response)
-    if (!Object.hasOwn(handlers, name))
-      throw new ConsoleError('invalid', 'unknown operation: reload the page')
-    const result = await handlers[name as Operation](body as never, caller)
+    checkOrigin(request)
+    checkName(name)
+    await checkCaller(name, caller)
+    if (name === 'changes')
+      return streamChanges(await readRequest(name, request, maxRequestBytes), caller, response)
+    const body = await readRequest(name, request, maxRequestBytes)
+    const result = await handlers[name](body as never, caller)
     send(response, { type: JSON_TYPE, body: JSON.stringify(result) })
   }
 
@@ -101,14 +97,6 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   }
 }
 
-/** Another origin cannot post JSON without a preflight, which fails. Behind a proxy, `Host` may differ. */
-function isOfThePage({ method, headers }: Request): boolean {
-  const { origin, host, 'sec-fetch-site': site, 'content-type': type } = headers
-  if (method !== 'POST' || type !== JSON_TYPE) return false
-  if (site !== undefined) return site === 'same-origin'
-  return origin === undefined || origin.replace(/^https?:\/\//, '') === host
-}
-
 function optionsOf({ headers }: Request, response: Response): Caller['options'] {
   const token = headers['x-etcd-token']
   const gone = new AbortController()
@@ -121,12 +109,4 @@ function optionsOf({ headers }: Request, response: Response): Caller['options'] 
     metadata: typeof token === 'string' ? { token } : {},
     waitForReady: false,
   }
-}
-
-async function readJson(request: Request, maxBytes: number): Promise<unknown> {
-  const body =
-    Number(request.headers['content-length']) > maxBytes ? null : await readBody(request, maxBytes)
-  if (body === null)
-    throw new ConsoleError('invalid', 'The request is too large. Nothing was written.')
-  return JSON.parse(new TextDecoder().decode(body))
 }

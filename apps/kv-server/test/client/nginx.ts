@@ -1,4 +1,4 @@
-/** nginx with `grpc_pass` in front of members. */
+/** nginx in front of members. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -6,23 +6,29 @@ import { join } from 'node:path'
 import { freePorts } from '@coracle/tooling-test-support'
 
 /** It keeps its limit of 128 streams, and sends GOAWAY after 200 requests rather than 1,000. */
+function grpcProxy(listen: string, upstream: string): string {
+  return `listen ${listen} http2; client_max_body_size 0; keepalive_requests 200;
+    location / { grpc_pass ${upstream}; }`
+}
+
+/** `directives` are those of the server block for one upstream. */
 export async function startNginx(
   directory: string,
   upstreams: readonly number[],
+  directives: (listen: string, upstream: string) => string = grpcProxy,
 ): Promise<AsyncDisposable & { readonly ports: readonly number[] }> {
   const ports = await freePorts(upstreams.length)
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (each) => `${each}_temp_path ${each};`,
   )
   const servers = upstreams.map(
-    (upstream, i) =>
-      `server { listen 127.0.0.1:${ports[i]} http2; location / { grpc_pass 127.0.0.1:${upstream}; } }`,
+    (upstream, i) => `server { ${directives(`127.0.0.1:${ports[i]}`, `127.0.0.1:${upstream}`)} }`,
   )
   const config = `
     daemon off; master_process off; pid nginx.pid; error_log stderr emerg;
     events { worker_connections 1000; }
     http {
-      access_log off; client_max_body_size 0; keepalive_requests 200;
+      access_log off;
       ${[...temporary, ...servers].join('\n')}
     }`
   await writeFile(join(directory, 'nginx.conf'), config)

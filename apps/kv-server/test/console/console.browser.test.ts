@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { freePorts, isInstalled } from '@coracle/tooling-test-support'
+import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test as anyTest } from 'vitest'
+import { startNginx } from '../client/nginx.ts'
 import { startCluster, type TestCluster } from '../members.ts'
 import { startEtcd } from '../real-etcd.ts'
 import { hasChromium, launchChromium } from '@coracle/tooling-browser'
@@ -338,6 +340,57 @@ test.each([
     await check()
   },
 )
+
+describe.runIf(isInstalled('nginx'))('behind nginx, under a name and below a path', () => {
+  const LOCATIONS = {
+    plain: '',
+    named: 'proxy_set_header Host $host:1;',
+    small: 'client_max_body_size 200;',
+    filtering: 'proxy_set_header X-Coracle-Console "";',
+  }
+  let proxy: { server: string }
+  /** Browsers name no site to a host that is neither secure nor local. nginx needs no DNS as their proxy. */
+  const openKeys = (location: keyof typeof LOCATIONS, query = '') =>
+    open(`http://console.test/${location}/console/#/keys${query}`, { proxy })
+
+  beforeAll(async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+    const upstreams = [Number(new URL(consoleOf()).port)]
+    const nginx = await startNginx(directory, upstreams, (listen, upstream) =>
+      Object.entries(LOCATIONS).reduce(
+        (all, [name, more]) =>
+          `${all} location /${name}/ { proxy_pass http://${upstream}/; ${more} }`,
+        `listen ${listen};`,
+      ),
+    )
+    proxy = { server: `http://127.0.0.1:${nginx.ports[0]}` }
+    await until(() =>
+      fetch(`${proxy.server}/plain/version`).then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    )
+    return async () => {
+      await nginx[Symbol.asyncDispose]()
+      await rm(directory, { recursive: true })
+    }
+  })
+
+  test.each(['plain', 'named'] as const)('the page follows a key: %s', async (location) => {
+    await using etcd = connect()
+    await etcd.put('proxied', 'before')
+    const page = await openKeys(location, '?key=proxied')
+    await sees(page, 'before')
+    await etcd.put('proxied', 'afterwards')
+    await sees(page, 'afterwards')
+  })
+
+  test('a refusal shows its cause', async () => {
+    await sees(await openKeys('filtering'), 'a proxy removes that header')
+    const page = await openKeys('small', `?key=${'k'.repeat(200)}`)
+    await sees(page, 'HTTP 413: Request Entity Too Large')
+  })
+})
 
 test('when the leader is killed, its page says so, another page says what it means, and both recover', async () => {
   const leader = await cluster.leader()

@@ -91,6 +91,7 @@ test('the page is served with a strict policy, unless it or the gateway is turne
 test.each([
   { origin: 'http://other.example' },
   { 'sec-fetch-site': 'same-site' },
+  { 'sec-fetch-site': 'cross-site', 'x-coracle-console': '1' },
   { 'content-type': 'text/plain' },
 ])('a request with %j writes nothing', async (headers) => {
   const response = await post(
@@ -99,6 +100,21 @@ test.each([
     headers,
   )
   expect([response.status, await etcd.get('foreign')]).toEqual([403, null])
+  expect(await response.json()).toMatchObject({ reason: 'refused' })
+})
+
+test('the page may ask through a proxy that replaces the host, and no other origin may do as it does', async () => {
+  const origin = 'http://console.example'
+  const url = `${urlOf(0)}api/cluster`
+  expect((await post(url, {}, { origin, 'x-coracle-console': '1' })).status).toBe(200)
+  const preflight = await fetch(url, {
+    method: 'OPTIONS',
+    headers: { origin, 'access-control-request-headers': 'content-type, x-coracle-console' },
+  })
+  expect([preflight.status, preflight.headers.get('access-control-allow-origin')]).toEqual([
+    403,
+    null,
+  ])
 })
 
 test('the pages of a prefix have every child once, with its count', async () => {
@@ -231,9 +247,12 @@ test('a lease is listed with its first keys, and locks are found among many leas
   expect((await ask('locks', {})).locks).toHaveLength(40)
 })
 
-test('the link of a backup works once', async () => {
+test('the link of a backup works once, and tells its length', async () => {
   const link = urlOf(0) + (await ask('backup', {})).url
-  expect((await (await fetch(link)).arrayBuffer()).byteLength % 512).toBe(32)
+  const response = await fetch(link)
+  const { byteLength } = await response.arrayBuffer()
+  expect(byteLength % 512).toBe(32)
+  expect(response.headers.get('content-length')).toBe(String(byteLength))
   expect((await fetch(link)).status).toBe(404)
 })
 

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest'
+import { RequestError } from '../src/data/request-error.ts'
+
+test.each([
+  [403, 'application/json; charset=utf-8', '{"reason":"denied","message":"no"}', 'denied', 'no'],
+  [413, 'text/html', '<title>413 Request Too Large</title>', 'refused', '413: Request Too Large)'],
+  [421, 'text/plain', 'not in --host-whitelist\n', 'refused', '421: not in --host-whitelist)'],
+  [401, 'application/json', 'Unauthorized', 'refused', '(HTTP 401: Unauthorized)'],
+  [502, 'text/html', '<h1>Oops</h1>', 'disconnected', '(HTTP 502)'],
+])('status %i of %s shows its cause', async (status, type, body, reason, message) => {
+  const response = new Response(body, { status, headers: { 'content-type': type } })
+  expect(await RequestError.read(response)).toMatchObject({
+    reason,
+    message: expect.stringContaining(message),
+  })
+})

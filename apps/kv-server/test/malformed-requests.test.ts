@@ -1,0 +1,265 @@
+/** The routes of the console and of the peer port refuse malformed bodies, for little work. */
+import { request } from 'node:http'
+import { Writable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import type { RequestName, RequestOf } from '@coracle/console/api'
+import { etcdClient } from '@coracle/etcd-client'
+import { memoryStorage } from '@coracle/storage-memory'
+import { COSTLY_JSON, freePorts, measureCpuMs } from '@coracle/tooling-test-support'
+import { tcpTransport } from '@coracle/transport-tcp'
+import * as fc from 'fast-check'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { resolveConfig } from '../src/config/config.ts'
+import { parseCommandLine } from '../src/flags/parse.ts'
+import { createLog } from '../src/log/log.ts'
+import { peerServer } from '../src/peers/peer-server.ts'
+import { CLUSTER_HEADER } from '../src/peers/protocol.ts'
+import { startServer } from '../src/start/server.ts'
+
+const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
+const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
+const LENGTH = 900_000
+/** How many times the work for a valid put of that length a malformed request may cause. */
+const MAX_WORK = 5
+
+const COSTLY = new Map([
+  ...Object.entries(COSTLY_JSON).map(([what, make]) => [what, make(LENGTH)] as const),
+  ['a key of backslashes', JSON.stringify('\\'.repeat(LENGTH / 2))],
+  ['a long id', JSON.stringify('f'.repeat(LENGTH + 1) + '!')],
+])
+
+let ports: { readonly clients: number; readonly peers: number }
+let clusterId: string
+let token: string
+let maxMs: number
+
+/** The member runs in this process, whose CPU time is measured. */
+beforeAll(async () => {
+  const [clients = 0, peers = 0] = await freePorts(2)
+  ports = { clients, peers }
+  const line = parseCommandLine(
+    [
+      '--bcrypt-cost=4',
+      '--heartbeat-interval=20',
+      '--election-timeout=200',
+      `--listen-client-urls=http://127.0.0.1:${clients}`,
+      `--listen-peer-urls=http://127.0.0.1:${peers}`,
+    ],
+    {},
+  )
+  if (line.type !== 'run') throw new Error(line.type)
+  const config = resolveConfig(line.settings)
+  clusterId = config.clusterId.toString(16)
+  const http = peerServer()
+  const storage = memoryStorage()
+  const transport = tcpTransport({
+    id: config.member.nodeId,
+    cluster: clusterId,
+    listen: config.listenPeers,
+    onHttp: (socket) => http.accept(socket),
+  })
+  const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
+  const member = await startServer(config, { storage, transport, log, peers: http })
+  await member.ready
+  await using etcd = etcdClient({ endpoints: `127.0.0.1:${clients}`, timeoutMs: 30_000 })
+  await etcd.users.add({ name: 'root', password: 'root' })
+  await etcd.users.grantRole({ user: 'root', role: 'root' })
+  await etcd.auth.enable()
+  const signedIn = await askConsole('signIn', '{"user":"root","password":"root"}', '')
+  token = (JSON.parse(signedIn.body) as { token: string }).token
+  let puts = 0
+  const put = async () => {
+    const body = { key: `k${puts++}`, value: 'AAAA'.repeat(LENGTH / 4), modRevision: 0 }
+    expect(await askConsole('put', JSON.stringify(body), token)).toMatchObject({ status: 200 })
+  }
+  maxMs = MAX_WORK * (await measureCpuMs(put))
+  return async () => {
+    await member[Symbol.asyncDispose]()
+    http[Symbol.dispose]()
+    for (const part of [transport, storage]) await part[Symbol.asyncDispose]()
+  }
+})
+
+interface Answer {
+  readonly status: number | undefined
+  readonly body: string
+}
+
+/** Without a `body`, the request announces one and never sends it. */
+function post(
+  port: number,
+  path: string,
+  { headers, body }: { headers: Record<string, string>; body?: string | Uint8Array | undefined },
+): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const options = { host: '127.0.0.1', port, path, method: 'POST', agent: false }
+    const asked = request({ ...options, headers: { ...headers, connection: 'keep-alive' } })
+    asked.on('error', reject).on('response', (response) => {
+      text(response)
+        .then((all) => resolve({ status: response.statusCode, body: all }), reject)
+        .finally(() => asked.destroy())
+        .catch(reject)
+    })
+    if (body === undefined) asked.flushHeaders()
+    else asked.end(body)
+  })
+}
+
+function askConsole(name: string, body: string | undefined, as: string): Promise<Answer> {
+  const headers = { 'content-type': 'application/json', ...(as && { 'x-etcd-token': as }) }
+  return post(ports.clients, `/console/api/${name}`, { headers, body })
+}
+
+async function expectCheap(run: () => Promise<void>): Promise<void> {
+  expect(await measureCpuMs(run, maxMs)).toBeLessThanOrEqual(maxMs)
+}
+
+describe('the console', () => {
+  const [key, prefix, revision, id] = ['k', 'k', 1, 'a'] as const
+  const VALID: { readonly [Name in RequestName]: RequestOf<Name> } = {
+    signIn: { user: 'root', password: 'root' },
+    grants: { user: 'root' },
+    cluster: {},
+    moveLeader: { id },
+    disarm: { memberId: id, type: 'NOSPACE' },
+    backup: {},
+    children: { prefix, from: key, range: {} },
+    changes: { prefix, listed: prefix, range: {} },
+    get: { key, revision },
+    put: { key, value: '', modRevision: 0 },
+    delete: { key, modRevision: 0 },
+    previewDelete: { prefix },
+    deletePrefix: { prefix, revision },
+    history: { key, revision },
+    deletions: { prefix },
+    previewRestore: { prefix, revision },
+    restore: { prefix, revision },
+    leases: { offset: 0 },
+    lease: { id },
+    locks: {},
+    usage: { prefix, mayReadValues: true },
+    activity: {},
+    writers: { prefix },
+  }
+  const ROUTES = Object.entries(VALID).map(([name, valid], at) => ({
+    name,
+    valid,
+    seed: SEED + at,
+  }))
+  const kindOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
+
+  /** A field, or the whole request, with the wrong kind of value or a costly one, which is given by its name. */
+  function malformed(valid: object) {
+    const places: [string | null, unknown][] = [[null, valid], ...Object.entries(valid)]
+    return fc.constantFrom(...places).chain(([field, right]) => {
+      const wrong = fc
+        .jsonValue({ maxDepth: 2 })
+        .filter((value) => value !== null && kindOf(value) !== kindOf(right))
+      const costly = [...COSTLY.keys()].filter(
+        (what) => kindOf(right) !== 'object' || !/length/.test(what),
+      )
+      const value = fc.oneof(
+        wrong.map((each) => JSON.stringify(each)),
+        fc.constantFrom(...costly),
+      )
+      return fc.record({ field: fc.constant(field), value })
+    })
+  }
+
+  function expectInvalid(name: string, valid: object, field: string | null, value: string) {
+    const wrong = COSTLY.get(value) ?? value
+    const body =
+      field === null
+        ? wrong
+        : JSON.stringify({ ...valid, [field]: '?' }).replace('"?"', () => wrong)
+    return expectCheap(async () => {
+      const answer = await askConsole(name, body, token)
+      expect(answer.status).toBe(400)
+      expect(answer.body).toMatch(/"The request is (not valid: .{1,200}|too large)\. Nothing was/)
+    })
+  }
+
+  test.each(ROUTES)('$name refuses a malformed body', async ({ name, valid, seed }) => {
+    const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
+      expectInvalid(name, valid, field, value),
+    )
+    await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
+  })
+
+  test.each([...COSTLY.keys()])('put refuses %s as its value', (what) =>
+    expectInvalid('put', VALID.put, 'value', what),
+  )
+
+  test('a refusal names each field that is wrong', async () => {
+    const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
+    expect(body).toContain('from must be text; range.to must be text.')
+  })
+
+  test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(
+    '$name refuses a stranger without waiting for the body',
+    async ({ name }) => {
+      for (const as of ['', 'guessed.1'])
+        expect(await askConsole(name, undefined, as)).toEqual({
+          status: 403,
+          body: expect.stringContaining('"unauthenticated"'),
+        })
+    },
+  )
+})
+
+describe('the peer port', () => {
+  const FORWARDED = [
+    ...['Add', 'Remove', 'Update', 'Promote'].map((each) => `etcdserverpb.Cluster/Member${each}`),
+    ...['MoveLeader', 'Report', 'Activity', 'Unknown'].map((each) => `coracle.Inspection/${each}`),
+  ].map((method) => `/forward/${method}`)
+  const PATHS = ['/members', '/version', '/hashkv', '/state', '/unknown', ...FORWARDED]
+  const askPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
+    post(ports.peers, path, { headers: { [CLUSTER_HEADER]: cluster }, body })
+
+  /** The first byte starts a field of no wire type, or the bytes are many empty fields. */
+  const bodies = fc.oneof(
+    fc.uint8Array({ maxLength: 40 }).map((bytes) => Uint8Array.of(0x0f, ...bytes)),
+    fc.constantFrom(
+      '\n\0'.repeat(32_000) + '\x0f',
+      '['.repeat(64_000),
+      '9'.repeat(64_000) + '\x0f',
+    ),
+  )
+
+  test.each(PATHS.map((path, at) => ({ path, seed: SEED + at })))(
+    '$path refuses a malformed body',
+    async ({ path, seed }) => {
+      const isRefused = fc.asyncProperty(bodies, (body) =>
+        expectCheap(async () => {
+          const answer = await askPeer(path, body)
+          expect(answer.status === 200 ? answer.body : answer.status).toBeOneOf([
+            401,
+            404,
+            422,
+            '{"refused":"the revision is not a number"}\n',
+          ])
+        }),
+      )
+      await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
+    },
+  )
+
+  test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv takes %j for no revision', async (body) => {
+    expect((await askPeer('/hashkv', body)).body).toContain('not a number')
+  })
+
+  test('a long body is refused, and a forwarded one so that its client learns why', async () => {
+    const body = '1'.repeat(64 * 1024 + 1)
+    expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
+    expect(await askPeer(FORWARDED[0]!, body)).toEqual({
+      status: 422,
+      body: '{"code":3,"message":"etcdserver: request is too large"}\n',
+    })
+  })
+
+  test('a stranger is refused without waiting for the body', async () => {
+    for (const path of PATHS) expect((await askPeer(path, undefined, 'f')).status).toBe(412)
+    expect((await askPeer('/state')).status).toBe(401)
+    expect((await askPeer('/unknown')).status).toBe(404)
+  })
+})
