@@ -5,7 +5,7 @@ import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { concurrently } from '../members.ts'
 import { startProxy } from './proxy.ts'
-import { type Cluster, GRPC_PROXY, type Target, TARGETS } from './targets.ts'
+import { type Cluster, GRPC_PROXY, PRODUCTS, type Target, TARGETS } from './targets.ts'
 
 const keysOf = (pairs: readonly Pair[]): string[] => pairs.map(({ keyText }) => keyText)
 
@@ -199,8 +199,11 @@ function callTests(target: Target): void {
     expect(await next).toBeNull()
   })
 
-  test('delivers a backlog of 100 MB in values of 1.5 MB at the pace of its reader', async () => {
-    const [count, size] = [67, 1_500_000]
+  // What a server does with 100 MB is seen once for each. Elsewhere, twice the reader's bound is enough.
+  const megabytes = PRODUCTS.some(({ name }) => name === target.name) ? 100 : 24
+
+  test(`delivers a backlog of ${megabytes} MB in values of 1.5 MB at the pace of its reader`, async () => {
+    const [count, size] = [Math.ceil(megabytes / 1.5), 1_500_000]
     const startRevision = (await etcd.status()).revision + 1
     await concurrently(count, 8, (i) => etcd.put(`big/${i}`, Buffer.alloc(size, i)))
     const received = (): number => cluster.proxies[0]?.answeredBytes ?? 0
@@ -214,7 +217,7 @@ function callTests(target: Target): void {
         await concurrently(30, 1, () => etcd.status())
         expect(received() - before).toBeLessThan(8 * size)
       }
-      if (seen === 60) cluster.proxies[0]?.drop()
+      if (seen === Math.floor(count * 0.9)) cluster.proxies[0]?.drop()
       if (seen === count) break
     }
     const { results } = await etcd.txn({

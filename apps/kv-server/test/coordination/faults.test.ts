@@ -11,15 +11,18 @@ function tolerate(error: unknown): undefined {
   if (!(error instanceof ClientError || error instanceof LockLostError)) throw error
 }
 
-/** The watch shares the connection of a client that takes locks, and is not read. */
+/**
+ * The watch shares the connection of a client that takes locks, and is not read. Its backlog is more than
+ * the connection's window of 16 MiB.
+ */
 function backlog(writer: EtcdClient, reader: EtcdClient): Fault {
   return {
-    name: 'a watch has a backlog of 100 MB in values of 1.5 MB',
+    name: 'a watch has a backlog of 24 MB in values of 1.5 MB',
     async inject() {
       const batches = reader.watchBatches('big', { timeoutMs: Infinity })[Symbol.asyncIterator]()
       await batches.next()
       const put = () => writer.put('big', Buffer.alloc(1_500_000)).catch(tolerate)
-      for (let written = 0; written < 67;) if (await put()) written += 1
+      for (let written = 0; written < 16;) if (await put()) written += 1
       return async () => void (await batches.return?.())
     },
   }
