@@ -44,6 +44,24 @@ describe('when a member is killed with SIGKILL', () => {
   )
 })
 
+test('when the leader is killed, no request at the others fails or takes effect twice', async () => {
+  const leader = await cluster.leader()
+  const survivors = cluster.members.filter((member) => member !== leader)
+  const revisions: number[] = []
+  const work = async ({ client }: TestMember, key: string): Promise<void> => {
+    for (let i = 0; i < 2 * ENOUGH; i++) {
+      if (revisions.push(await client.put(key, `${i}`)) === 4 * ENOUGH)
+        leader.process.kill('SIGKILL')
+      expect(await client.get(key)).toBe(`${i}`)
+    }
+  }
+  await Promise.all(
+    survivors.flatMap((member) => [1, 2, 3].map((n) => work(member, `${member.plan.name}/${n}`))),
+  )
+  expect(Math.max(...revisions) - Math.min(...revisions) + 1).toBe(revisions.length)
+  await leader.restart()
+})
+
 async function find(victim: 'leader' | 'follower'): Promise<TestMember> {
   const leader = await cluster.leader()
   if (victim === 'leader') return leader

@@ -360,8 +360,10 @@ describe('a member', () => {
     }
     const transport = metrics.measureTransport(silent)
     const delivered: Message[] = []
+    const down: string[] = []
     await transport.start({
       onMessage: (message) => delivered.push(message),
+      onDown: (peer) => down.push(peer),
       onUnreachable() {},
       async onSnapshot() {},
     })
@@ -388,7 +390,8 @@ describe('a member', () => {
       'etcd_network_active_peers{Local="a",Remote="b"} 1\n',
     )
     started[0]?.onUnreachable('b')
-    expect(delivered).toHaveLength(2)
+    started[0]?.onDown?.('b')
+    expect([delivered.length, down]).toEqual([2, ['b']])
     const body = await metrics.registry.metrics()
     expect(body).toContain('etcd_network_active_peers{Local="a",Remote="b"} 0\n')
     expect(body).toContain('etcd_network_disconnected_peers_total{Local="a",Remote="b"} 1\n')

@@ -278,6 +278,19 @@ describe('limits', () => {
 })
 
 describe('without a leader', () => {
+  test.each([{ isLeaderDown: true }, { term: 9 }] as const)(
+    'requests that require one are taken during a short election: %j',
+    async (change) => {
+      await using harness = await staged()
+      harness.node.changeStatus({ leader: null, ...change })
+      const options = { metadata: { hasleader: 'true' } }
+      const ask = () => harness.client.call('KV/Range', { ...range, serializable: true }, options)
+      expect(await ask()).toHaveProperty('header')
+      harness.time.advance(250)
+      await expect(ask()).rejects.toMatchObject(refused(14, 'etcdserver: no leader'))
+    },
+  )
+
   test('only requests that require one fail immediately', async () => {
     await using harness = await staged()
     harness.node.changeStatus({ leader: null })

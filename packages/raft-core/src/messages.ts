@@ -32,6 +32,30 @@ interface WithAddress extends WithClusterId {
   readonly address: string
 }
 
+/** The leader has appended the first `accepted` commands of a {@link Propose}, from `first` on. */
+export interface Receipt {
+  /** The sender of the batch. */
+  readonly node: NodeId
+  readonly id: number
+  readonly accepted: number
+  readonly first: Position
+}
+
+/** Tells a follower which entries it forwarded, even if the leader that appended them is gone. */
+export interface Receipts {
+  /** An entry of the message from this index on that is in none of the batches was not forwarded. */
+  readonly completeFrom: LogIndex
+  readonly batches: readonly Receipt[]
+}
+
+interface WithReceipts {
+  /**
+   * Added by the node; missing in earlier versions. A leader that sends them appends a
+   * {@link Propose} only in the term in which it was sent.
+   */
+  readonly receipts?: Receipts
+}
+
 interface Header<Type extends string> {
   readonly type: Type
   readonly from: NodeId
@@ -66,7 +90,7 @@ export interface RequestVoteReply extends Header<'request-vote-reply'> {
 }
 
 /** Sent by the leader to replicate entries (Fig. 2). */
-export interface AppendEntries extends Header<'append-entries'>, WithClusterId {
+export interface AppendEntries extends Header<'append-entries'>, WithClusterId, WithReceipts {
   /** The position just before `entries`. */
   readonly prevLog: Position
   readonly entries: readonly Entry[]
@@ -97,7 +121,7 @@ export interface Commit extends Header<'commit'> {
 }
 
 /** Resets the followers' election timers, announces the commit index, and confirms leadership. */
-export interface Heartbeat extends Header<'heartbeat'>, WithAddress {
+export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipts {
   /** At most the last entry that the follower has acknowledged. */
   readonly commitIndex: LogIndex
   readonly round: number

@@ -105,7 +105,8 @@ export interface NodeOptions extends ProtocolOptions {
   readonly maxPendingProposals: number
   /**
    * The maximum size of commands that wait for a leader or for its reply, in bytes; more are
-   * rejected. One always fits. Default 256 MiB.
+   * rejected. One always fits. As much again of appended commands is kept, to propose them anew if
+   * a change of leader loses them. Default 256 MiB.
    */
   readonly maxPendingProposalBytes: number
   /**

@@ -255,7 +255,7 @@ describe('invalid bytes', () => {
 
   test('throw before allocation when the count of entries exceeds their size', () => {
     const claim = encodeMessage(append([]))
-    new DataView(claim.buffer).setUint32(claim.length - 12, 0xff_ff_ff_ff, true)
+    new DataView(claim.buffer).setUint32(claim.length - 13, 0xff_ff_ff_ff, true)
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
@@ -304,11 +304,27 @@ describe('a message of an earlier version', () => {
     )
   })
 
+  test('has no receipts before version 6', () => {
+    const node = fc.string({ minLength: 1 })
+    const batches = fc.array(fc.record({ node, id: integer, accepted: fc.nat(), first: position }))
+    const carrier = fc.oneof(messageOf('heartbeat'), messageOf('append-entries'))
+    fc.assert(
+      fc.property(carrier, fc.record({ completeFrom: integer, batches }), (message, receipts) => {
+        const today = { ...message, receipts }
+        expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
+        expect(decodeMessage(encodeMessage(message).slice(0, -1).with(0, 5), message)).toEqual(
+          message,
+        )
+      }),
+      { numRuns: 30, seed: 6 },
+    )
+  })
+
   test('has no cluster id before version 4', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
         fc.pre(NAMED.includes(message.type))
-        const addedBytes = CLUSTER_ID_BYTES + Number(message.type === 'install-snapshot')
+        const addedBytes = CLUSTER_ID_BYTES + Number(!message.type.endsWith('-vote'))
         const earlier = encodeMessage(message).slice(0, -addedBytes).with(0, version)
         const { clusterId: _, ...rest } = { clusterId: 0, ...message }
         expect(decodeMessage(earlier, message)).toEqual(rest)
@@ -379,7 +395,7 @@ describe('entries', () => {
         const writer = new Writer()
         for (const each of message.entries) writeEntry(writer, each)
         const encoded = encodeMessage(message)
-        const end = encoded.length - 8
+        const end = encoded.length - 9
         expect(encoded.subarray(end - writer.length, end)).toEqual(writer.finish())
       }),
     )

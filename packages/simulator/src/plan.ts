@@ -31,6 +31,8 @@ export interface Plan {
   readonly weakReads: number
   /** The share of nodes that speak a later version of the protocol. */
   readonly laterVersions: number
+  /** The share of the others that send no receipts, as earlier versions. Missing: none. */
+  readonly earlierVersions?: number
   /** The share of nodes whose state machine is durable. */
   readonly durableStates: number
   /** The run ends with a permanent quorum loss, and the recovery of one survivor. */
@@ -57,6 +59,10 @@ export interface FaultRates {
   readonly reconfigureMs: number
   /** A follower is told to forget its leader: never with leases, which rest on that memory. */
   readonly forgetMs: number
+  /** Some followers are told that their leader is down, although it may run. Missing: never. */
+  readonly falseReportMs?: number
+  /** The probability that the peers of a crashed node learn of it at once. Missing: 0. */
+  readonly closesConnections?: number
   /** A membership change is requested. */
   readonly changeMs: number
   /** The leader is isolated when a successor is ready: only with leases, which must survive it. */
@@ -111,6 +117,7 @@ function draw(random: Random): DrawnPlan {
   const live = random.derive('live')
   const durable = random.derive('durable')
   const divergence = random.derive('stranding')
+  const failover = random.derive('failover')
   const burst = random.pick([1, 1, 4, 16])
   const nodes = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5])
   const plan: DrawnPlan = {
@@ -133,6 +140,8 @@ function draw(random: Random): DrawnPlan {
       divergenceMs: divergence.chance(0.1) ? divergence.whole(4, 20) * electionMs : 0,
       reconfigureMs: live.chance(0.3) ? live.whole(1, 10) * electionMs : 0,
       forgetMs: live.chance(0.3) ? live.whole(1, 10) * electionMs : 0,
+      falseReportMs: failover.chance(0.3) ? failover.pick([0.5, 2, 10]) * electionMs : 0,
+      closesConnections: failover.pick([0, 0.5, 1]),
       bitRotMs: sometimes(0.2, () => random.whole(10, 50) * electionMs),
       restartsAtOnce: random.pick([0.1, 0.9, 0.9]),
       allAtOnce: random.pick([0, 0, 0.2]),
@@ -151,6 +160,7 @@ function draw(random: Random): DrawnPlan {
     reads: random.pick([0.2, 0.5, 0.5, 0.8]),
     weakReads: live.pick([0, 0.3, 0.7]),
     laterVersions: live.pick([0, 0, 0.5]),
+    earlierVersions: failover.pick([0, 0, 0.4]),
     durableStates: durable.chance(0.3) ? durable.pick([0.5, 1]) : 0,
     losesQuorum: live.chance(0.15),
     maxValueLength: random.pick([4, 4, 100, 1000]),
@@ -214,6 +224,7 @@ function withoutFaults(plan: DrawnPlan): DrawnPlan {
     changeMs: 0,
     isolationMs: 0,
     divergenceMs: 0,
+    falseReportMs: 0,
     bitRotMs: 0,
   }
   const delay = { minDelayMs: 0, meanDelayMs: 1 }

@@ -1,7 +1,7 @@
 /** The outbound stream to one peer: reconnects, and drops messages when its send queue is full. */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
-import { Reconnector } from '@coracle/raft-core/transport'
+import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import type { Client, ClientDuplexStream } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
 import { FRAME_HEADER_BYTES, seal } from './frame.ts'
@@ -23,12 +23,12 @@ export class Link {
   readonly #options: Resolved
   #attempt: Attempt | null = null
 
-  constructor(peer: NodeId, address: string, options: Resolved, onLost: (peer: NodeId) => void) {
+  constructor(peer: NodeId, address: string, options: Resolved, reports: PeerReports) {
     this.#options = options
     const call = (each: string): void => {
       this.#attempt = this.#call(peer, each)
     }
-    this.reconnector = new Reconnector({ peer, address, options, call, onLost })
+    this.reconnector = new Reconnector({ peer, address, options, call, ...reports })
   }
 
   send(message: Message): void {

@@ -138,7 +138,11 @@ class Grpc implements GrpcTransport {
   }
 
   #link(id: NodeId, address: string): void {
-    const link = new Link(id, address, this.#options, (peer) => this.#handlers?.onUnreachable(peer))
+    const link = new Link(id, address, this.#options, {
+      onLost: (peer) => this.#handlers?.onUnreachable(peer),
+      onDown: (peer) => this.#handlers?.onDown?.(peer),
+      isHeard: (peer) => this.#inbound.has(peer),
+    })
     this.#links.set(id, link)
     if (this.#handlers !== null) link.reconnector.open()
   }
@@ -179,7 +183,9 @@ class Grpc implements GrpcTransport {
     call.on('data', (frame: Bytes) => this.#receive(call, frame, ends))
     call.on('end', () => call.end())
     call.on('close', () => {
-      if (this.#inbound.get(from) === call) this.#inbound.delete(from)
+      if (this.#inbound.get(from) !== call) return
+      this.#inbound.delete(from)
+      this.#links.get(from)?.reconnector.hurry()
     })
   }
 

@@ -94,6 +94,8 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
     this.maxQueuedMessages = maxQueuedMessages
     this.faults = new Faults(environment, maxQueuedMessages, (message) => {
       this.#members.get(message.to)?.receive(message)
+      // A delayed message has outlived its sender.
+      if (!this.#members.has(message.from)) this.#reportDown(message.from, message.to)
     })
   }
 
@@ -153,6 +155,13 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
     if (this.#members.get(id) !== member) return
     this.#members.delete(id)
     this.#breakStreams(({ from, to }) => from === id || to === id, `node ${id} left the network`)
+    for (const other of this.#members.keys()) this.#reportDown(id, other)
+  }
+
+  /** Behind a cut, a node that has left looks like one that runs. */
+  #reportDown(peer: NodeId, to: NodeId): void {
+    if (!this.faults.isCut(peer, to) && !this.faults.isCut(to, peer))
+      this.#members.get(to)?.reportDown(peer)
   }
 
   carry(message: Message): boolean {

@@ -108,6 +108,12 @@ export class MemoryTransport implements Transport {
     return true
   }
 
+  /** Reports that a peer has left the network, after the messages that have arrived from it. */
+  reportDown(peer: NodeId): void {
+    if (this.#peers.has(peer))
+      this.#network.environment.schedule(() => this.#handlers?.onDown?.(peer))
+  }
+
   /** Delivers all messages that arrived before this turn, but none that arrive during it. */
   readonly #deliver = (): void => {
     const messages = this.#inbox

@@ -4,6 +4,7 @@ import { test } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
 transportConformance({
+  reportsDown: true,
   test: (name, body) => test(name, body, 20_000),
   floodMessages: 2_000,
   open: async () => {

@@ -57,6 +57,7 @@ let network: MemoryNetwork
 let nodes: Record<'a' | 'b' | 'c', Transport>
 let delivered: string[]
 let unreachable: string[]
+let down: string[]
 
 beforeEach(async () => {
   environment = new ManualEnvironment()
@@ -64,6 +65,7 @@ beforeEach(async () => {
   nodes = { a: network.transport('a'), b: network.transport('b'), c: network.transport('c') }
   delivered = []
   unreachable = []
+  down = []
   for (const [id, transport] of Object.entries(nodes)) {
     await transport.start({
       onMessage: (message) => delivered.push(show(message)),
@@ -72,6 +74,7 @@ beforeEach(async () => {
         for await (const chunk of chunks) delivered.push(`${id} got ${chunk.length}`)
       },
       onUnreachable: (peer) => unreachable.push(`${id} lost ${peer}`),
+      onDown: (peer) => down.push(`${id} after ${delivered.join()}: ${peer}`),
     })
     transport.setPeers(['a', 'b', 'c'].map((peer) => ({ id: peer, address: '' })))
   }
@@ -290,5 +293,16 @@ describe('an interceptor', () => {
     network.intercept((message) => (message.type === 'install-snapshot' ? null : message))
     async function* none(): AsyncGenerator<Uint8Array> {}
     await expect(sendSnapshot(none())).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  })
+})
+
+describe('a node that leaves is reported as down', () => {
+  test('after its last message, however late that is, and not across a cut', async () => {
+    network.delay(5)
+    network.cut('a', 'c', { oneWay: true })
+    send('a', 'b', 1)
+    await nodes.a[Symbol.asyncDispose]()
+    environment.pass(10)
+    expect(down).toEqual(['b after : a', 'b after ab1: a'])
   })
 })

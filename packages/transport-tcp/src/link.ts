@@ -3,7 +3,7 @@
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessageParts } from '@coracle/raft-core/codec'
-import { Reconnector } from '@coracle/raft-core/transport'
+import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { dial } from './dial.ts'
 import { FRAME_HEADER_BYTES, seal } from './frame.ts'
@@ -15,10 +15,10 @@ export class Link {
   readonly #closed = new AbortController()
   #connection: Connection | null = null
 
-  constructor(peer: NodeId, address: string, options: Resolved, onLost: (peer: NodeId) => void) {
+  constructor(peer: NodeId, address: string, options: Resolved, reports: PeerReports) {
     this.#options = options
     const call = (each: string): void => this.#call(peer, each)
-    this.reconnector = new Reconnector({ peer, address, options, call, onLost })
+    this.reconnector = new Reconnector({ peer, address, options, call, ...reports })
   }
 
   send(message: Message): void {

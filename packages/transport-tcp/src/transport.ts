@@ -131,7 +131,11 @@ class Tcp implements TcpTransport {
   }
 
   #link(id: NodeId, address: string): void {
-    const link = new Link(id, address, this.#options, (peer) => this.#handlers?.onUnreachable(peer))
+    const link = new Link(id, address, this.#options, {
+      onLost: (peer) => this.#handlers?.onUnreachable(peer),
+      onDown: (peer) => this.#handlers?.onDown?.(peer),
+      isHeard: (peer) => this.#inbound.has(inboundKey('messages', peer)),
+    })
     this.#links.set(id, link)
     if (this.#handlers !== null) link.reconnector.open()
   }
@@ -185,11 +189,13 @@ class Tcp implements TcpTransport {
 
   /** A peer has connected and completed the handshake. */
   #accepted(peer: NodeId, purpose: Purpose, connection: Connection): void {
-    const key = `${purpose}\n${peer}`
+    const key = inboundKey(purpose, peer)
     this.#inbound.get(key)?.destroy(new Error('replaced by a newer connection of the peer'))
     this.#inbound.set(key, connection)
     connection.onClosed(() => {
-      if (this.#inbound.get(key) === connection) this.#inbound.delete(key)
+      if (this.#inbound.get(key) !== connection) return
+      this.#inbound.delete(key)
+      this.#links.get(peer)?.reconnector.hurry()
     })
     this.#links.get(peer)?.reconnector.hurry()
     if (this.#handlers === null) return
@@ -210,4 +216,8 @@ class Tcp implements TcpTransport {
       handlers.onMessage(message)
     })
   }
+}
+
+function inboundKey(purpose: Purpose, peer: NodeId): string {
+  return `${purpose}\n${peer}`
 }

@@ -6,6 +6,7 @@ import { tcpTransport } from '../src/index.ts'
 import { vacantAddress, vacantPath } from './nodes.ts'
 
 networkTransportConformance({
+  reportsDown: true,
   test: (name, body) => test(name, body, 20_000),
   open: tcpTransport,
   vacantAddress,

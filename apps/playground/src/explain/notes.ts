@@ -17,6 +17,7 @@ const IGNORED_BY: Readonly<Record<string, Rule>> = {
   'its term is over': RULES.term,
   'the leader is alive': RULES.liveLeader,
   'no election is in progress': RULES.majority,
+  'its sender may yet learn that the leader is down': RULES.leaderDown,
   'its sender was removed': RULES.removedSender,
 }
 
@@ -26,6 +27,7 @@ const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'its term is over': RULES.staleCandidate,
   'the term is over': RULES.staleCandidate,
   'the leader is alive': RULES.noPreVote,
+  'a better candidate campaigns': RULES.rank,
 }
 
 /** By the type of the entry that a leader appends. */
@@ -53,6 +55,8 @@ function factOfMove({ move, events }: Frame): Fact | null {
   const [id, command] = words
   if (name === 'crash') return [RULES.restart, `${id} crashed`]
   if (name === 'restart') return [RULES.restart, `${id} restarted from its disk`]
+  if (name === 'down')
+    return [RULES.leaderDown, `${words.slice(1).join(' and ')} found no connection to ${id}`]
   if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
   if (name === 'partition') return [null, `the network split into ${words.join(' ')}`]
   if (name === 'heal') return [null, 'the network healed']
@@ -167,6 +171,8 @@ function ruleOfRole(
   if (term !== before?.term) return RULES.term
   if (leader !== null) return RULES.follow
   if (node?.role === 'removed') return RULES.removal
+  // The report that made it forget its leader is a fact of its own.
+  if (before.role === 'follower') return null
   if (before.role === 'pre-candidate') return RULES.preVote
   return before.role === 'leader' ? RULES.checkQuorum : RULES.majority
 }

@@ -14,6 +14,16 @@ export const RULES = {
     'protocol/request-vote.ts',
     'A node raises its term only if a majority would vote for it',
   ),
+  leaderDown: rule(
+    'thesis 9.6',
+    'protocol/leader-down.ts',
+    'A follower that is told that its leader is down asks for pre-votes at once',
+  ),
+  rank: rule(
+    '§5.2, §5.4.1',
+    'protocol/leader-down.ts',
+    'Of two such followers, the one with the worse log, or else the higher id, yields',
+  ),
   campaign: rule(
     '§5.2',
     'protocol/request-vote.ts',

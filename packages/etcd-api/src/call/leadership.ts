@@ -5,6 +5,8 @@ import type { EtcdNode } from './settings.ts'
 export interface Leadership extends AsyncDisposable {
   readonly term: Term
   readonly leader: NodeId | null
+  /** There is no leader, and not only for the moment that an election takes. */
+  readonly isLeaderless: boolean
   /** This member is a learner. */
   readonly learner: boolean
   /** The number of leader changes that were observed; a member elected again in a new term counts as one. */
@@ -25,6 +27,8 @@ interface LeaderChange {
 type Clock = Pick<Environment, 'now'>
 
 const MAX_RECENT_CHANGES = 20
+/** Enough for an election that waits for no timeout, and short beside the time to notice a partition. */
+const FAILOVER_MS = 250
 
 /** Observes `node` until disposal or until the node stops. */
 export function followLeadership(node: EtcdNode, clock: Clock): Leadership {
@@ -37,6 +41,7 @@ class LeadershipCache implements Leadership {
   learner = false
   changes = 0
   readonly recentChanges: LeaderChange[] = []
+  #electingUntil = Number.NEGATIVE_INFINITY
   readonly #clock: Clock
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
@@ -47,8 +52,16 @@ class LeadershipCache implements Leadership {
     this.#following = this.#follow(node)
   }
 
+  get isLeaderless(): boolean {
+    return this.leader === null && this.#clock.now() >= this.#electingUntil
+  }
+
   observe(status: NodeStatus): void {
     if (status.term < this.term) return
+    // A member that is cut off loses its leader by a timeout, and hears of no new term.
+    const isElecting = status.isLeaderDown === true || status.term > this.term
+    if (this.leader !== null && status.leader === null)
+      this.#electingUntil = isElecting ? this.#clock.now() + FAILOVER_MS : -Infinity
     this.term = status.term
     this.leader = status.leader
     this.learner = status.membership.learners.includes(status.id)

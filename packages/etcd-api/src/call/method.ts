@@ -229,7 +229,7 @@ function refusalOf(
 ): EtcdError | null {
   if (request instanceof errors.EtcdError) return request
   if (leadership.learner && !onLearner(request as never)) return errors.notSupportedForLearner
-  if (leadership.leader === null && call.metadata('hasleader') === 'true') return errors.noLeader
+  if (leadership.isLeaderless && call.metadata('hasleader') === 'true') return errors.noLeader
   return null
 }
 

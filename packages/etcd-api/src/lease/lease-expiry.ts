@@ -185,7 +185,7 @@ class LeaderExpiry implements LeaseExpiry {
 
   async #execute({ expired, checkpoints }: Work, term: Term): Promise<void> {
     if (checkpoints.length > 0)
-      await this.#propose({ type: 'lease-checkpoint', request: { checkpoints } })
+      await this.#propose({ type: 'lease-checkpoint', request: { checkpoints } }, term)
     if (expired.length === 0) return
     if (await this.#confirmLeadership()) await this.#revokeAll(expired, term)
     // The remaining leases were renewed, or their revocation must be retried.
@@ -217,7 +217,7 @@ class LeaderExpiry implements LeaseExpiry {
         const timed = this.#deadlines.get(lease.id)
         if (timed === null || timed.deadline > now) continue
         const { id, renewal } = timed.lease
-        const result = await this.#propose({ type: 'lease-revoke', request: { id, renewal } })
+        const result = await this.#propose({ type: 'lease-revoke', request: { id, renewal } }, term)
         if (result?.type === 'lease-revoke' && result.revoked) this.expired += 1
       }
     }
@@ -230,10 +230,14 @@ class LeaderExpiry implements LeaseExpiry {
     return status.role === 'leader' && status.term === term
   }
 
-  /** Null if the proposal failed. A later check retries it if necessary. */
-  async #propose(command: KvCommand): Promise<KvResult | null> {
+  /**
+   * Null if the proposal failed. A later check retries it if necessary. It is not forwarded to the
+   * next leader, which has extended all leases.
+   */
+  async #propose(command: KvCommand, term: Term): Promise<KvResult | null> {
+    const isWanted = (): boolean => this.#leads(term)
     try {
-      return (await this.#options.node.propose(encodeCommand(command))).result
+      return (await this.#options.node.propose(encodeCommand(command), { isWanted })).result
     } catch {
       // The node reports its own errors.
       return null

@@ -67,6 +67,7 @@ export function measuredTransport(
           traffic.link(peer).unreachable()
           handlers.onUnreachable(peer)
         },
+        onDown: (peer) => handlers.onDown?.(peer),
       }),
     setPeers: (peers) => transport.setPeers(peers),
     send(message) {

@@ -14,6 +14,7 @@ import type {
   Message,
   MessageType,
   Propose,
+  Receipt,
 } from '../messages.ts'
 import type { Entry, NodeId, Term } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
@@ -36,7 +37,7 @@ import {
 } from './records.ts'
 
 /** The version that is written. All versions from 1 on can be read. */
-export const MESSAGE_VERSION = 5
+export const MESSAGE_VERSION = 6
 
 /** The position of a type in this list is its byte on the wire: append new types at the end. */
 const MESSAGE_TYPES = [
@@ -104,7 +105,7 @@ export function encodeMessageParts(
   if (message.type === 'append-entries') {
     checkEntryRun(message.entries, message.prevLog)
     for (const entry of message.entries) writeEntry(writer, entry)
-    writeClusterId(writer, message)
+    writeTail(writer, message)
   }
   return writer.parts()
 }
@@ -172,7 +173,7 @@ function writeFields(writer: Writer, message: Message): void {
       writer.u64(message.commitIndex)
       writer.u64(message.round)
       writer.string(message.address)
-      return writeClusterId(writer, message)
+      return writeTail(writer, message)
     case 'heartbeat-reply':
       writer.u64(message.round)
       return writer.u64(message.promiseMs)
@@ -208,6 +209,10 @@ function writeFields(writer: Writer, message: Message): void {
 const CLUSTERS_SINCE = 4
 /** The first version with incremental snapshots. */
 const INCREMENTAL_SINCE = 5
+/** The first version with receipts. */
+const RECEIPTS_SINCE = 6
+/** The size of an encoded receipt without the id of its node. */
+const RECEIPT_BYTES = 29
 
 /** 0 means unknown: no cluster has this id. */
 function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterId'>): void {
@@ -217,6 +222,38 @@ function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterI
 function readClusterId(reader: Reader, version: number): Pick<Heartbeat, 'clusterId'> {
   const clusterId = version < CLUSTERS_SINCE ? 0 : reader.u64()
   return clusterId === 0 ? {} : { clusterId }
+}
+
+type Tail = Pick<Heartbeat, 'clusterId' | 'receipts'>
+
+/** The last fields of heartbeats and AppendEntries. */
+function writeTail(writer: Writer, message: Tail): void {
+  const { receipts } = message
+  writeClusterId(writer, message)
+  writer.boolean(receipts !== undefined)
+  if (receipts === undefined) return
+  writer.u64(receipts.completeFrom)
+  writer.u32(receipts.batches.length)
+  for (const { node, id, accepted, first } of receipts.batches) {
+    writer.shortString(node)
+    writer.u64(id)
+    writer.u32(accepted)
+    writePosition(writer, first)
+  }
+}
+
+function readTail(reader: Reader, version: number): Tail {
+  const cluster = readClusterId(reader, version)
+  if (version < RECEIPTS_SINCE || !reader.boolean()) return cluster
+  const completeFrom = reader.u64()
+  const batches: Receipt[] = []
+  for (let left = reader.count(RECEIPT_BYTES); left > 0; left--) {
+    const node = reader.shortString()
+    const id = reader.u64()
+    const accepted = reader.u32()
+    batches.push({ node, id, accepted, first: readPosition(reader) })
+  }
+  return { ...cluster, receipts: { completeFrom, batches } }
 }
 
 /** The origin of a message, and whether a later version may have added fields to it. */
@@ -258,8 +295,7 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const commitIndex = reader.u64()
       const round = reader.u64()
       const address = reader.string()
-      const cluster = readClusterId(reader, version)
-      return { type, from, to, term, commitIndex, round, address, ...cluster }
+      return { type, from, to, term, commitIndex, round, address, ...readTail(reader, version) }
     }
     case 'heartbeat-reply': {
       const round = reader.u64()
@@ -310,17 +346,14 @@ function writeAppendEntries(writer: Writer, message: AppendEntries): void {
   writer.u32(message.entries.length)
 }
 
-/** The size of an encoded cluster id. */
-const CLUSTER_ID_BYTES = 8
-
 function withEntries(writer: Writer, message: AppendEntries): Uint8Array {
   const { prevLog, entries } = message
   const runStart = writer.length
   const runEnd = runStart + entryRunBytes(entries)
-  writeClusterId(writer, message)
+  writeTail(writer, message)
   const ends = writer.finish()
   if (entries.length === 0) return ends
-  const whole = new Uint8Array(runEnd + CLUSTER_ID_BYTES)
+  const whole = new Uint8Array(runEnd + ends.length - runStart)
   whole.set(ends.subarray(0, runStart))
   writeEntryRun(whole, runStart, entries, prevLog)
   whole.set(ends.subarray(runStart), runEnd)
@@ -339,7 +372,7 @@ function readAppendEntries(
   const run = reader.raw(reader.remaining)
   const { entries, length } = count === 0 ? NO_RUN : readEntryRun(run, count, prevLog)
   const rest = new Reader(run.subarray(length))
-  const cluster = readClusterId(rest, version)
+  const tail = readTail(rest, version)
   if (!isLater) rest.end()
   if ((entries.at(-1)?.term ?? 0) > term)
     throw new CodecError('an entry has a later term than its sender')
@@ -352,7 +385,7 @@ function readAppendEntries(
     entries,
     commitIndex,
     round,
-    ...cluster,
+    ...tail,
   }
 }
 

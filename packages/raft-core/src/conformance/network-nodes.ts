@@ -40,6 +40,8 @@ export interface NetworkTransportConformance {
   /** An unused path for a Unix socket. */
   readonly vacantPath: () => Promise<string>
   readonly isThere: (path: string) => boolean
+  /** The transport calls `onDown`. Default false. */
+  readonly reportsDown?: boolean
   /** A new key with a self-signed certificate for `name` at this IPv4 address. */
   readonly certify: (name: string, ip: string) => Certified
 }

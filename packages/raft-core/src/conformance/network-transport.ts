@@ -27,6 +27,7 @@ export function networkTransportConformance(conformance: NetworkTransportConform
     open: async () => networkOf(open),
     vacantAddress,
     floodMessages: FLOOD_MESSAGES,
+    reportsDown: conformance.reportsDown ?? false,
   })
   const promise = networked(test, open)
   optionTests(promise)

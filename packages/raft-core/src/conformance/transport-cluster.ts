@@ -22,6 +22,7 @@ export class Member<Kind extends Transport = Transport> {
   readonly transport: Kind
   readonly received: Message[] = []
   readonly unreachable: NodeId[] = []
+  readonly down: NodeId[] = []
   /** The number of the last greeting from each peer. */
   readonly greeted: Map<NodeId, number> = new Map()
   #greetingsAwaited = 0
@@ -44,6 +45,7 @@ export class Member<Kind extends Transport = Transport> {
       },
       onSnapshot: (message, open) => this.onSnapshot(message, open),
       onUnreachable: (peer) => this.unreachable.push(peer),
+      onDown: (peer) => this.down.push(peer),
     })
   }
 

@@ -24,6 +24,8 @@ export interface TransportConformance {
   readonly floodMessages: number
   /** An unused address, for a transport that supports several addresses, separated by commas. */
   readonly vacantAddress?: () => Promise<string>
+  /** The transport calls `onDown`. Default false. */
+  readonly reportsDown?: boolean
 }
 
 /** Registers the tests of the transport contract. They do not need Raft. */
@@ -42,6 +44,7 @@ export function transportConformance(conformance: TransportConformance): void {
   lossTests(promise, conformance.floodMessages)
   peerTests(promise)
   snapshotTests(promise)
+  if (conformance.reportsDown === true) downTests(promise)
   if (conformance.vacantAddress !== undefined) addressTests(promise, conformance.vacantAddress)
 }
 
@@ -157,6 +160,7 @@ function lossTests(promise: Promised, floodMessages: number): void {
     check(rounds.length < floodMessages, `all ${floodMessages} messages were kept waiting`)
     check(isAscending(rounds), 'what was left arrived out of order')
     checkEqual(b.received[0], { ...template, round: rounds[0] }, 'the first that was left')
+    checkEqual(a.down, [], 'the peers that were reported as down')
   })
 
   promise('a full queue for one peer does not block others', async (cluster) => {
@@ -198,6 +202,31 @@ function lossTests(promise: Promised, floodMessages: number): void {
       check(a.unreachable.length === before, 'send called back')
       return before > 0
     })
+  })
+}
+
+function downTests(promise: Promised): void {
+  promise(
+    'onDown reports a peer that has ended, although nothing is sent to it',
+    async (cluster) => {
+      const { a, b, c } = cluster
+      await b.transport[Symbol.asyncDispose]()
+      await eventually('both know that b is down', () => a.down.length > 0 && c.down.length > 0)
+      checkEqual(
+        [...new Set([...a.down, ...c.down])],
+        ['b'],
+        'the peers that were reported as down',
+      )
+    },
+  )
+
+  promise('onDown does not report a peer whose messages still arrive', async (cluster) => {
+    const { a, b } = cluster
+    const vacated = await cluster.start('d')
+    await vacated.transport[Symbol.asyncDispose]()
+    a.transport.setPeers([{ id: 'b', address: cluster.address('d') }])
+    for (let round = 0; round < 10; round++) await b.reaches(a)
+    checkEqual(a.down, [], 'the peers that were reported as down')
   })
 }
 

@@ -88,7 +88,7 @@ export class Applier<Result> {
     await this.#snapshots.restore()
     return () => {
       this.#isRestoring = false
-      this.#proposals.skipped(index)
+      this.#proposals.restored({ index, term: this.#raft.termAt(index) })
       this.#raft.applied(index)
     }
   }
@@ -125,6 +125,7 @@ export class Applier<Result> {
       const result = entry.type === 'command' ? results[answered++] : undefined
       if (this.#proposals.hasPlaced) this.#proposals.applied(entry.index, entry.term, result)
     }
+    this.#proposals.appliedTerm(last.term)
     this.#raft.applied(last.index)
   }
 

@@ -3,13 +3,14 @@ import type { NodeOptions } from '../options.ts'
 import type { NodeId } from '../types.ts'
 import type { Turns } from './turns.ts'
 
-/** The input since the last turn: received messages, and peers to which messages were lost. */
+/** The input since the last turn: received messages, and what the transport reports of peers. */
 export class Inbox {
   readonly #turns: Turns
   readonly #options: Pick<NodeOptions, 'maxPendingMessages'>
   #messages: Message[] = []
   /** A set, since a peer may be reported several times per turn. */
   #unreachable = new Set<NodeId>()
+  #down = new Set<NodeId>()
 
   constructor(turns: Turns, options: Pick<NodeOptions, 'maxPendingMessages'>) {
     this.#turns = turns
@@ -29,6 +30,12 @@ export class Inbox {
     this.#turns.request()
   }
 
+  noteDown(peer: NodeId): void {
+    if (this.#turns.isOver) return
+    this.#down.add(peer)
+    this.#turns.request()
+  }
+
   takeMessages(): readonly Message[] {
     const messages = this.#messages
     if (messages.length > 0) this.#messages = []
@@ -39,5 +46,11 @@ export class Inbox {
     const unreachable = this.#unreachable
     if (unreachable.size > 0) this.#unreachable = new Set()
     return unreachable
+  }
+
+  takeDown(): Iterable<NodeId> {
+    const down = this.#down
+    if (down.size > 0) this.#down = new Set()
+    return down
   }
 }

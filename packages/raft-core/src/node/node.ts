@@ -51,6 +51,7 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
   /**
    * Proposes a command; resolves after the cluster has committed it and this node has applied it.
    * Works on every node: a follower forwards it to the leader. Without a leader it waits for one.
+   * A command that a change of leader has lost is proposed again; it is never applied twice.
    * The command is copied, so the caller may reuse its buffer at once.
    *
    * Rejects with a {@link RaftError}: `PROPOSAL_DROPPED`, `PROPOSAL_TOO_LARGE` (it did not happen),

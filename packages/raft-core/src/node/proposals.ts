@@ -1,22 +1,25 @@
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
+import {
+  fail,
+  failAsUnknown,
+  fulfill,
+  isStillWanted,
+  NO_COMMAND,
+  type Proposal,
+  withSignal,
+} from './proposal.ts'
 import type { Applied, ProposeOptions } from './requests.ts'
 
-/** A pending command, which is settled exactly once. */
-export interface Proposal<Result> {
-  /** Emptied when the command is in the log, which holds it from then on. */
-  command: Uint8Array
-  /** The tick at which it times out. */
-  readonly deadline: number
-  /** The term in which it was appended; 0 before that. */
-  term: Term
-  /** Whether the caller has its result; later results are ignored. */
-  settled: boolean
-  /** Whether the caller still wants it; undefined for always. */
-  isWanted: (() => boolean) | undefined
-  resolve: (applied: Applied<Result>) => void
-  reject: (reason: unknown) => void
+/** Proposals that were forwarded in one message, to which the leader has not replied. */
+interface Batch<Result> {
+  readonly proposals: readonly Proposal<Result>[]
+  readonly term: Term
+  /** The tick at which the wait for a reply ends. */
+  deadline: number
+  /** It can be committed only in its term, and not without this node seeing its receipt. */
+  isTraceable: boolean
 }
 
 type Limits = Pick<
@@ -24,22 +27,29 @@ type Limits = Pick<
   'maxCommandBytes' | 'maxPendingProposals' | 'maxPendingProposalBytes'
 >
 
-const NO_DATA = new Uint8Array(0)
-
 /**
  * The pending proposals of one node, by stage. The stage decides the error if the wait ends early:
- * a proposal that is still queued did not happen; one that was forwarded or appended may have.
+ * a proposal that is still queued did not happen; one that was forwarded or appended may have. One
+ * that can no longer be committed goes back to the queue.
  */
 export class Proposals<Result> {
   readonly #options: Limits
   /** Queued: they wait for a leader, or until the leader has room. */
   #queue: Proposal<Result>[] = []
   /** Forwarded to the leader, which has not replied yet. By batch id. */
-  readonly #forwarded = new Map<number, readonly Proposal<Result>[]>()
+  readonly #forwarded = new Map<number, Batch<Result>>()
   #forwardedBytes = 0
   #queuedBytes = 0
   /** Appended, by log index. Another entry may still be committed at that index. */
   readonly #placed = new Map<LogIndex, Proposal<Result>>()
+  /** The size of the commands that appended proposals keep for another attempt. */
+  #placedBytes = 0
+  /** Found to be lost by the entries that are being applied; empty between two batches of them. */
+  readonly #overwritten: Proposal<Result>[] = []
+  /** The term in which proposals last left the queue. */
+  #sentTerm: Term = 0
+  #appliedTerm: Term = 0
+  #serial = 0
   /** The leader rejected some: retry at the next tick or with another leader. */
   #isRefused = false
   #batchId: number
@@ -50,9 +60,13 @@ export class Proposals<Result> {
     this.#batchId = firstId
   }
 
-  /** Whether proposals are queued and the leader may accept them. */
-  get wantsLeader(): boolean {
-    return this.#queue.length > 0 && !this.#isRefused
+  /**
+   * Whether proposals are queued and the leader of this term may accept them. They wait for the
+   * outcome of those of an earlier term, which they must not overtake.
+   */
+  wantsLeader(term: Term): boolean {
+    if (this.#queue.length === 0 || this.#isRefused) return false
+    return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
   }
 
   get #count(): number {
@@ -68,7 +82,16 @@ export class Proposals<Result> {
     if (refusal !== null) return Promise.reject(refusal)
     this.#queuedBytes += command.length
     return new Promise((resolve, reject) => {
-      const proposal = { command, deadline, term: 0, settled: false, isWanted, resolve, reject }
+      const proposal: Proposal<Result> = {
+        command,
+        serial: this.#serial++,
+        deadline,
+        term: 0,
+        settled: false,
+        isWanted,
+        resolve,
+        reject,
+      }
       this.#queue.push(signal ? withSignal(proposal, signal) : proposal)
     })
   }
@@ -108,14 +131,14 @@ export class Proposals<Result> {
 
   putBack(proposals: readonly Proposal<Result>[]): void {
     if (proposals.length === 0) return
-    this.#queue = [...proposals, ...this.#queue]
+    this.#queue = [...proposals, ...this.#queue].sort((a, b) => a.serial - b.serial)
     this.#queuedBytes += bytesOf(proposals)
   }
 
   /** The command exceeds the leader's limit, which is lower than this node's. */
   refusedAsTooLarge(proposal: Proposal<Result>): void {
     const size = proposal.command.length
-    settle(
+    fail(
       proposal,
       new RaftError(
         'PROPOSAL_TOO_LARGE',
@@ -124,10 +147,9 @@ export class Proposals<Result> {
     )
   }
 
-  /** The leader rejected them: they go back to the queue. */
-  refused(proposals: readonly Proposal<Result>[]): void {
-    if (proposals.length === 0) return
-    this.#isRefused = true
+  /** A leader rejected them: they go back to the queue. That of a later `term` may take them at once. */
+  refused(proposals: readonly Proposal<Result>[], term: Term): void {
+    if (proposals[0]?.term === term) this.#isRefused = true
     this.putBack(proposals)
   }
 
@@ -141,7 +163,11 @@ export class Proposals<Result> {
     let { index } = first
     for (const proposal of proposals) {
       proposal.term = first.term
-      proposal.command = NO_DATA
+      this.#sentTerm = first.term
+      const { length } = proposal.command
+      if (this.#placedBytes + length <= this.#options.maxPendingProposalBytes)
+        this.#placedBytes += length
+      else proposal.command = NO_COMMAND
       this.#replace(index, proposal)
       index += 1
     }
@@ -151,16 +177,30 @@ export class Proposals<Result> {
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
     const earlier = this.#placed.get(index)
     if (earlier !== undefined) {
-      this.#placed.delete(index)
-      settleUnknown(earlier, `another entry replaced the proposal at index ${index}`)
+      this.#unplace(index, earlier)
+      failAsUnknown(earlier, `another entry replaced the proposal at index ${index}`)
     }
     this.#placed.set(index, proposal)
   }
 
+  #unplace(index: LogIndex, proposal: Proposal<Result>): void {
+    this.#placed.delete(index)
+    this.#placedBytes -= proposal.command.length
+  }
+
   /** Records a batch that is forwarded to the leader. Returns its id. */
-  forward(proposals: readonly Proposal<Result>[]): number {
+  forward(
+    proposals: readonly Proposal<Result>[],
+    { term, isTraceable }: Pick<Batch<Result>, 'term' | 'isTraceable'>,
+  ): number {
+    let deadline = 0
+    for (const proposal of proposals) {
+      proposal.term = term
+      deadline = Math.max(deadline, proposal.deadline)
+    }
+    this.#sentTerm = term
     this.#batchId += 1
-    this.#forwarded.set(this.#batchId, proposals)
+    this.#forwarded.set(this.#batchId, { proposals, term, deadline, isTraceable })
     this.#forwardedCount += proposals.length
     this.#forwardedBytes += bytesOf(proposals)
     return this.#batchId
@@ -170,54 +210,83 @@ export class Proposals<Result> {
    * The leader has replied to a batch. Returns its proposals, or null if they are no longer
    * pending.
    */
-  takeForwarded(batch: number): readonly Proposal<Result>[] | null {
-    const proposals = this.#forwarded.get(batch)
+  takeForwarded(id: number): readonly Proposal<Result>[] | null {
+    const proposals = this.#forwarded.get(id)?.proposals
     if (proposals === undefined) return null
-    this.#forwarded.delete(batch)
+    this.#forwarded.delete(id)
     this.#forwardedCount -= proposals.length
     this.#forwardedBytes -= bytesOf(proposals)
     return proposals
   }
 
-  /** The leader changed before it replied: the outcome of all forwarded proposals is unknown. */
-  loseForwarded(leader: NodeId | null): void {
-    for (const [batch, proposals] of this.#forwarded) {
-      this.#forwarded.delete(batch)
-      for (const proposal of proposals)
-        settleUnknown(proposal, 'the leader changed before it replied to the proposal', leader)
-    }
-    this.#forwardedCount = 0
-    this.#forwardedBytes = 0
+  /** Entries of these terms have arrived without receipts: any batch of such a term may be among them. */
+  loseTrack(terms: ReadonlySet<Term>): void {
+    for (const batch of this.#forwarded.values())
+      if (terms.has(batch.term)) batch.isTraceable = false
+  }
+
+  /** Ends the wait for the outstanding replies of this term at `deadline`, at the latest. */
+  expectReplies(term: Term, deadline: number): void {
+    for (const batch of this.#forwarded.values())
+      if (batch.term === term) batch.deadline = Math.min(batch.deadline, deadline)
   }
 
   /** The entry at `index` is committed and applied. It is the proposal if the term matches. */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
     const proposal = this.#placed.get(index)
     if (proposal === undefined) return
-    this.#placed.delete(index)
-    if (proposal.settled) return
-    proposal.settled = true
-    if (proposal.term === term) proposal.resolve({ index, term, result: result as Result })
-    else
-      proposal.reject(
-        new RaftError(
-          'PROPOSAL_DROPPED',
-          `an entry of term ${term} was committed at index ${index} instead of the proposal`,
-        ),
-      )
-    releaseCaller(proposal)
+    this.#unplace(index, proposal)
+    if (proposal.term === term) fulfill(proposal, { index, term, result: result as Result })
+    else this.#overwritten.push(proposal)
+  }
+
+  /**
+   * Entries were applied, the last of them of this term. Terms never decrease along the log (§5.3),
+   * so a proposal of an earlier term that has not been applied never will be.
+   */
+  appliedTerm(term: Term): void {
+    if (term > this.#appliedTerm) this.#endTermsBefore(term)
+    this.#appliedTerm = term
+    if (this.#overwritten.length === 0) return
+    const lost = this.#overwritten.splice(0)
+    for (const proposal of lost)
+      if (proposal.command === NO_COMMAND)
+        fail(proposal, new RaftError('PROPOSAL_DROPPED', 'a new leader has replaced the proposal'))
+    this.putBack(lost.filter((proposal) => !proposal.settled))
+  }
+
+  #endTermsBefore(term: Term): void {
+    for (const [index, proposal] of this.#placed) {
+      if (proposal.term >= term) continue
+      this.#unplace(index, proposal)
+      this.#overwritten.push(proposal)
+    }
+    for (const [id, batch] of this.#forwarded) {
+      if (batch.term >= term) continue
+      this.takeForwarded(id)
+      for (const proposal of batch.proposals)
+        if (batch.isTraceable) this.#overwritten.push(proposal)
+        else failAsUnknown(proposal, 'the leader changed before it replied to the proposal')
+    }
   }
 
   get hasPlaced(): boolean {
     return this.#placed.size > 0
   }
 
-  /** A snapshot has replaced the entries up to `index`, so their results are unknown. */
+  /** A snapshot has replaced the entries up to this position. Any batch may be among them. */
+  restored({ index, term }: Position): void {
+    for (const batch of this.#forwarded.values()) batch.isTraceable = false
+    this.skipped(index)
+    this.appliedTerm(term)
+  }
+
+  /** The entries up to `index` were applied without their proposals, whose results are unknown. */
   skipped(index: LogIndex): void {
     for (const [at, proposal] of this.#placed) {
       if (at > index) continue
-      this.#placed.delete(at)
-      settleUnknown(proposal, `a snapshot replaced the log up to index ${index}`)
+      this.#unplace(at, proposal)
+      failAsUnknown(proposal, `a snapshot replaced the log up to index ${index}`)
     }
   }
 
@@ -227,7 +296,7 @@ export class Proposals<Result> {
     if (this.#queue.some(isDue)) {
       for (const proposal of this.#queue)
         if (isDue(proposal))
-          settle(
+          fail(
             proposal,
             new RaftError(
               'PROPOSAL_DROPPED',
@@ -238,84 +307,35 @@ export class Proposals<Result> {
       this.#queue = this.#queue.filter((proposal) => !proposal.settled)
       this.#queuedBytes = bytesOf(this.#queue)
     }
-    for (const [batch, proposals] of this.#forwarded) {
-      if (!proposals.every(isDue)) break
-      this.takeForwarded(batch)
+    for (const [id, { proposals, deadline }] of this.#forwarded) {
+      if (deadline > now) break
+      this.takeForwarded(id)
       for (const proposal of proposals)
-        settleUnknown(proposal, 'the leader did not reply within the request timeout', leader)
+        failAsUnknown(proposal, 'the leader did not reply to the proposal in time', leader)
     }
     for (const [index, proposal] of this.#placed) {
       if (!isDue(proposal)) break
-      this.#placed.delete(index)
-      settleUnknown(proposal, `index ${index} was not committed within the request timeout`, leader)
+      this.#unplace(index, proposal)
+      failAsUnknown(proposal, `index ${index} was not committed within the request timeout`, leader)
     }
   }
 
   stop(reason: RaftError): void {
-    const all = [...this.#queue, ...[...this.#forwarded.values()].flat(), ...this.#placed.values()]
+    const forwarded = [...this.#forwarded.values()].flatMap((batch) => batch.proposals)
+    const all = [...this.#queue, ...forwarded, ...this.#placed.values()]
     this.#queue = []
     this.#forwarded.clear()
     this.#placed.clear()
     this.#forwardedCount = 0
     this.#forwardedBytes = 0
     this.#queuedBytes = 0
-    for (const proposal of all) settle(proposal, reason)
+    this.#placedBytes = 0
+    for (const proposal of all) fail(proposal, reason)
   }
 }
-
-/**
- * V8 links the outgrown tables of a Map, which keep deleted proposals alive until the next full
- * garbage collection. They must not keep the caller's request alive, too.
- */
-function releaseCaller<Result>(proposal: Proposal<Result>): void {
-  proposal.isWanted = undefined
-  proposal.resolve = ignore
-  proposal.reject = ignore
-}
-
-function ignore(): void {}
 
 function bytesOf(proposals: readonly { readonly command: Uint8Array }[]): number {
   let bytes = 0
   for (const { command } of proposals) bytes += command.length
   return bytes
-}
-
-/** Rejects a proposal that its caller no longer wants, before it is sent or appended. */
-function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
-  if (!proposal.settled && proposal.isWanted?.() === false)
-    settle(proposal, new RaftError('PROPOSAL_DROPPED', 'the caller no longer wanted the proposal'))
-  return !proposal.settled
-}
-
-function settleUnknown(
-  proposal: Pick<Proposal<unknown>, 'settled' | 'reject'>,
-  why: string,
-  leader: NodeId | null = null,
-): void {
-  settle(proposal, new RaftError('OUTCOME_UNKNOWN', why, { leader }))
-}
-
-function settle(proposal: Pick<Proposal<unknown>, 'settled' | 'reject'>, reason: unknown): void {
-  if (proposal.settled) return
-  proposal.settled = true
-  proposal.reject(reason)
-}
-
-/** The signal ends the wait; it cancels the proposal only while it is queued. */
-function withSignal<Result>(proposal: Proposal<Result>, signal: AbortSignal): Proposal<Result> {
-  const abort = (): void => settle(cancellable, signal.reason)
-  const cancellable: Proposal<Result> = {
-    ...proposal,
-    resolve: (applied) => {
-      signal.removeEventListener('abort', abort)
-      proposal.resolve(applied)
-    },
-    reject: (reason) => {
-      signal.removeEventListener('abort', abort)
-      proposal.reject(reason)
-    },
-  }
-  signal.addEventListener('abort', abort)
-  return cancellable
 }

@@ -9,9 +9,9 @@ export interface Waiting {
 
 export interface ProposeOptions extends Waiting {
   /**
-   * Called just before the command is appended or forwarded, which may be long after `propose`: if
-   * it returns false, the command is dropped. Must not throw. Cheaper than `signal`, but it does
-   * not end the wait early.
+   * Called just before the command is appended or forwarded, which may be long after `propose`, and
+   * again if a change of leader has lost it: if it returns false, the command is dropped. Must not
+   * throw. Cheaper than `signal`, but it does not end the wait early.
    */
   readonly isWanted?: () => boolean
 }

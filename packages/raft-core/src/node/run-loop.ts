@@ -11,7 +11,7 @@ import type { LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
 import { faultOf } from './consistency.ts'
-import { answerForwarded, forwardProposals, handleForwardedReply } from './forwarding.ts'
+import { Forwarding } from './forwarding.ts'
 import { handOver, successors } from './hand-over.ts'
 import { Inbox } from './inbox.ts'
 import { Lifetime } from './lifetime.ts'
@@ -60,6 +60,7 @@ export class RunLoop<Result> {
   readonly #inbox: Inbox
   readonly #addresses: Addresses
   readonly #proposals: Proposals<Result>
+  readonly #forwarding: Forwarding<Result>
   readonly #reads: Reads
   /** All requests other than commands and reads. */
   readonly operations: Operations
@@ -94,6 +95,7 @@ export class RunLoop<Result> {
     this.#addresses = new Addresses(transport, parts.contacts)
     const firstId = randomFirstId(environment)
     this.#proposals = new Proposals(options, firstId)
+    this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals })
     this.#reads = new Reads(options, firstId)
     this.operations = new Operations({ raft, turns, ticking, options })
     const writes = new Writes(storage, (work) => lifetime.spawn(work))
@@ -111,6 +113,7 @@ export class RunLoop<Result> {
       onMessage: (message) => this.#inbox.receive(message),
       onSnapshot: (message, open) => this.#snapshots.receive(message, open),
       onUnreachable: (peer) => this.#inbox.lose(peer),
+      onDown: (peer) => this.#inbox.noteDown(peer),
     })
     this.#addresses.follow(this.#raft.membership.peers)
     this.#ticking.start()
@@ -197,6 +200,8 @@ export class RunLoop<Result> {
       const { now } = this.#ticking
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
+    // After the messages: the last ones of a leader would make this node follow it again.
+    for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
     this.#turns.runJobs()
     this.#tick()
     this.#handleLeaderChange()
@@ -211,13 +216,13 @@ export class RunLoop<Result> {
 
   #stepMessages(): void {
     for (const message of this.#inbox.takeMessages()) {
-      if (message.type === 'propose')
-        this.#transport.send(answerForwarded(this.#raft, message, this.#options))
-      else if (message.type === 'propose-reply')
-        handleForwardedReply(this.#raft, this.#proposals, message)
+      if (message.type === 'propose') this.#forwarding.answer(message)
+      else if (message.type === 'propose-reply') this.#forwarding.handleReply(message)
       // A valid install-snapshot arrives only with its stream: see `onSnapshot`.
       else if (message.type !== 'install-snapshot') {
         this.#raft.step(message)
+        if (message.type === 'append-entries' || message.type === 'heartbeat')
+          this.#forwarding.readReceipts(message)
         if (hasAddress(message)) this.#addresses.learn(message, this.#raft)
       }
     }
@@ -239,16 +244,13 @@ export class RunLoop<Result> {
    */
   #sendProposals(): void {
     const raft = this.#raft
-    if (!this.#proposals.wantsLeader || raft.transferring) return
+    if (!this.#proposals.wantsLeader(raft.term) || raft.transferring) return
     if (raft.role === 'leader') {
       const queue = this.#proposals.takeQueue()
       const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
       this.#proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
       if (accepted < queue.length) this.#proposals.putBack(queue.slice(accepted))
-    } else if (raft.leader !== null)
-      forwardProposals(raft, this.#proposals, raft.leader, (message) =>
-        this.#transport.send(message),
-      )
+    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader)
   }
 
   #requestReadIndex(): void {
@@ -261,7 +263,8 @@ export class RunLoop<Result> {
   #execute(effects: Effects): void {
     // Before sending, or messages to a new peer would be lost.
     if (effects.peers !== null) this.#addresses.follow(effects.peers)
-    for (const message of effects.messages) this.#transport.send(message)
+    for (const message of effects.messages)
+      this.#transport.send(this.#forwarding.addReceipts(message))
     const { append } = effects
     if (append !== null) {
       const sent = this.#messagesSent()
@@ -327,19 +330,18 @@ export class RunLoop<Result> {
     const { appliedIndex, id, term } = this.#raft
     this.#trace?.({ type: 'entries-applied', node: id, term, index: appliedIndex })
     this.#reads.applied(appliedIndex)
-    if (this.#applier.isBehind) this.#turns.request()
+    // The entries may have sent proposals back to the queue, or ended the wait of those in it.
+    if (this.#applier.isBehind || this.#proposals.wantsLeader(term)) this.#turns.request()
   }
 
-  /**
-   * After a change of leader: fails the proposals forwarded to the old one, and retries queued
-   * proposals and reads with the new one.
-   */
+  /** After a change of leader: retries queued proposals and reads with the new one. */
   #handleLeaderChange(): void {
     const { term, leader } = this.#raft
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
-    this.#proposals.loseForwarded(leader)
     if (leader === null) return
+    // If the same leader is back, no new term will reveal what became of the messages lost meanwhile.
+    this.#proposals.expectReplies(term, this.#ticking.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retryAll()
   }

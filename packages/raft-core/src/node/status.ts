@@ -11,6 +11,8 @@ export interface NodeStatus {
   readonly term: Term
   /** The leader of `term`; null if this node knows none. */
   readonly leader: NodeId | null
+  /** Present while this voter elects a successor at once, because its leader's process has ended. */
+  readonly isLeaderDown?: true
   /** The first and last entry in the log; `firstIndex` is one more than `lastIndex` if it is empty. */
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
@@ -70,6 +72,7 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
     membershipIndex: raft.membershipIndex,
     removed: raft.isRemoved,
     peers: raft.peers.map((peer) => ({ ...peer, snapshot: snapshots.sendingTo(peer.id) })),
+    ...(raft.isLeaderDown ? { isLeaderDown: true } : {}),
   }
 }
 

@@ -53,6 +53,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.peerUnreachable(id))
   }
 
+  override peerDown(id: NodeId): void {
+    this.#checked(super.peerDown(id))
+  }
+
   override propose(commands: readonly Uint8Array[]): ProposeOutcome {
     return this.#checked(super.propose(commands))
   }

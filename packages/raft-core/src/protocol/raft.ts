@@ -22,6 +22,7 @@ import {
   installSnapshot,
   wantsSnapshot,
 } from './install-snapshot.ts'
+import { handlePeerDown } from './leader-down.ts'
 import { isLeaseGranted } from './lease.ts'
 import {
   changeMembership,
@@ -113,6 +114,11 @@ export class Raft {
   peerUnreachable(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
     if (peer?.state === 'replicate') becomeProbe(peer, peer.matchIndex + 1)
+  }
+
+  /** The process of this peer has ended: if it is the leader, campaign without waiting. */
+  peerDown(id: NodeId): void {
+    handlePeerDown(this.#raft, id)
   }
 
   // Inputs: the application.
@@ -273,6 +279,11 @@ export class Raft {
 
   get leader(): NodeId | null {
     return this.#raft.leader
+  }
+
+  /** This node has lost its leader by `peerDown`, less than an election timeout ago. */
+  get isLeaderDown(): boolean {
+    return this.#raft.leaderDown !== null
   }
 
   get commitIndex(): LogIndex {

@@ -33,17 +33,20 @@ export function campaign(raft: RaftState): void {
 function requestPreVotes(raft: RaftState): void {
   becomePreCandidate(raft)
   raft.trace?.({ type: 'election-started', node: raft.id, term: raft.term, preVote: true })
-  for (const to of otherVoters(raft))
-    send(raft, {
-      type: 'pre-vote',
-      from: raft.id,
-      to,
-      term: raft.term,
-      lastLog: raft.log.last,
-      address: ownAddress(raft),
-      ...ownCluster(raft),
-    })
+  for (const to of otherVoters(raft)) requestPreVote(raft, to)
   countPreVotes(raft)
+}
+
+export function requestPreVote(raft: RaftState, to: NodeId): void {
+  send(raft, {
+    type: 'pre-vote',
+    from: raft.id,
+    to,
+    term: raft.term,
+    lastLog: raft.log.last,
+    address: ownAddress(raft),
+    ...ownCluster(raft),
+  })
 }
 
 /**
@@ -120,7 +123,11 @@ function refusesVote(raft: RaftState, message: RequestVote): string | null {
  * A learner replies too: it may have been promoted to voter and not know it yet.
  */
 export function handlePreVote(raft: RaftState, message: PreVote): void {
-  const refusal = refusesPreVote(raft, message)
+  answerPreVote(raft, message, refusesPreVote(raft, message))
+}
+
+/** Grants the pre-vote, unless there is a reason to refuse it. */
+export function answerPreVote(raft: RaftState, message: PreVote, refusal: string | null): void {
   traceVote(raft, message, refusal)
   sendWhenDurable(raft, {
     type: 'pre-vote-reply',
@@ -168,6 +175,8 @@ export function handleRequestVoteReply(raft: RaftState, message: RequestVoteRepl
 
 export function handlePreVoteReply(raft: RaftState, message: PreVoteReply): void {
   if (raft.role !== 'pre-candidate') return ignore(raft, message, 'no election is in progress')
+  if (!message.granted && raft.leaderDown?.term === raft.term)
+    return ignore(raft, message, 'its sender may yet learn that the leader is down')
   recordVote(raft, message)
   countPreVotes(raft)
 }

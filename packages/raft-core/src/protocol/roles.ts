@@ -93,5 +93,6 @@ function changeRole(raft: RaftState, role: Role, leader: NodeId | null): void {
   }
   raft.role = role
   raft.leader = leader
+  if (leader !== null) raft.leaderDown = null
   raft.trace?.({ type: 'role-changed', node: raft.id, term: raft.term, role, leader })
 }

@@ -51,6 +51,8 @@ export interface RaftState {
 
   // Candidate variables.
   readonly votes: Map<NodeId, boolean>
+  /** This node campaigns because the leader of that term is down: see leader-down.ts. */
+  leaderDown: { readonly term: Term; ticksLeft: number } | null
 
   // Leader variables.
   peers: Progress[]
@@ -182,6 +184,7 @@ export function createState(init: RaftInit): RaftState {
     now: init.now ?? 0,
     leaderContactAt: Number.NEGATIVE_INFINITY,
     votes: new Map(),
+    leaderDown: null,
     peers: [],
     commitAtLastTurn: 0,
     termStart: 0,

@@ -9,12 +9,12 @@ import { isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
+import { handleRankedPreVote, noteRival } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
 import { handleReadIndex, handleReadIndexReply } from './read-index.ts'
 import { handleRemoved, isRemoved, rejectRemoved } from './removal.ts'
 import {
-  handlePreVote,
   handlePreVoteReply,
   handleRequestVote,
   handleRequestVoteReply,
@@ -94,10 +94,11 @@ function handleStale(raft: RaftState, message: ProtocolMessage): void {
 function dispatch(raft: RaftState, message: ProtocolMessage): void {
   switch (message.type) {
     case 'pre-vote':
-      return handlePreVote(raft, message)
+      return handleRankedPreVote(raft, message)
     case 'pre-vote-reply':
       return handlePreVoteReply(raft, message)
     case 'request-vote':
+      noteRival(raft, message)
       return handleRequestVote(raft, message)
     case 'request-vote-reply':
       return handleRequestVoteReply(raft, message)

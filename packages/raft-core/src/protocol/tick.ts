@@ -1,4 +1,5 @@
 import { tickPeer } from './heartbeat.ts'
+import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
 import { reportAddress } from './address-change.ts'
 import { tickLeaving } from './peers.ts'
@@ -13,6 +14,7 @@ import { tickTransfer } from './transfer.ts'
 export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
   tickWrite(raft)
+  tickLeaderDown(raft)
   if (raft.role === 'leader') tickLeader(raft)
   else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
   reportAddress(raft)

@@ -3,7 +3,7 @@
  */
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
-export { Reconnector } from './reconnector.ts'
+export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from './event.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {

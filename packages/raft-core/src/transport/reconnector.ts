@@ -7,7 +7,26 @@ import type { TransportEvent } from './event.ts'
 /** The minimum interval between two reports of lost messages. */
 const LOST_EVERY_MS = 100
 
-export interface ReconnectorParts {
+/**
+ * The attempts without backoff after a connection has ended. A dying process may close its connections
+ * before its listener, which then accepts the first attempt and resets it.
+ */
+const PROBES = 3
+
+/** The errors of an address at which nothing listens. Some libraries have them only in their text. */
+const NOBODY_LISTENS = /\bconnect (ECONNREFUSED|ENOENT)\b/
+
+/** What a {@link Reconnector} tells its transport of a peer, and asks it. */
+export interface PeerReports {
+  /** Called when messages to the peer were lost. */
+  readonly onLost: (peer: NodeId) => void
+  /** Called when the peer has no connection to this node, and all its addresses have refused one. */
+  readonly onDown?: (peer: NodeId) => void
+  /** Whether the peer has a connection for messages to this node. Default: never. */
+  readonly isHeard?: (peer: NodeId) => boolean
+}
+
+export interface ReconnectorParts extends PeerReports {
   readonly peer: NodeId
   /** One address, or several separated by commas. */
   readonly address: string
@@ -21,8 +40,6 @@ export interface ReconnectorParts {
    * exception counts as a failure.
    */
   readonly call: (address: string) => void
-  /** Called when messages to the peer were lost. */
-  readonly onLost: (peer: NodeId) => void
   readonly environment?: Environment
 }
 
@@ -42,6 +59,10 @@ export class Reconnector {
   #why: string | null = null
   #refused: string | null = null
   #lostAt = -Infinity
+  #probedAt = -Infinity
+  #probesLeft = 0
+  /** Nothing listens at the addresses that were tried since the last backoff. */
+  #isVacant = true
 
   constructor(parts: ReconnectorParts) {
     this.address = parts.address
@@ -73,8 +94,8 @@ export class Reconnector {
   }
 
   /**
-   * Ends the backoff and connects at once: the peer has just connected to this node, so it is
-   * running.
+   * Ends the backoff and connects at once: the peer's connection to this node has just begun, so it
+   * is running, or ended, so it may be down.
    */
   hurry(): void {
     if (this.#stopWaiting === null) return
@@ -86,6 +107,7 @@ export class Reconnector {
   /** The attempt has succeeded. */
   connected(): void {
     this.#backoff.reset()
+    this.#isVacant = true
     this.#why = null
     this.#addresses.succeeded()
     const { peer, options } = this.#parts
@@ -95,18 +117,31 @@ export class Reconnector {
   /** The attempt has failed. Tries the next address at once, or waits if all have failed. */
   failed(reason: unknown): void {
     if (this.#isClosed) return
+    this.#isVacant &&= isRefusal(reason)
     const why = this.#addresses.failed(reason instanceof Error ? reason.message : String(reason))
-    if (why === null) this.open()
-    else this.#callLater(why, this.address)
+    if (why === null) return this.open()
+    const { peer, onDown, isHeard } = this.#parts
+    const isVacant = this.#isVacant
+    this.#isVacant = true
+    if (isVacant) this.#probesLeft = 0
+    this.#callLater(why, this.address)
+    // A peer that is still heard runs, behind a proxy that has failed or a firewall that rejects.
+    if (isVacant && isHeard?.(peer) !== true) onDown?.(peer)
   }
 
   /**
-   * An established connection has ended. Always waits before reconnecting, even if another address
-   * is left.
+   * An established connection has ended. Reconnects at once, to learn whether the peer is down; but
+   * after a backoff if that has just been done, or a peer that hangs up would be called in a loop.
    */
   ended(why: string): void {
     this.lost()
-    if (!this.#isClosed) this.#callLater(why, this.#addresses.current)
+    if (this.#isClosed) return
+    const now = this.#environment.now()
+    const mayProbe =
+      this.#parts.onDown !== undefined && now - this.#probedAt >= this.#parts.options.maxReconnectMs
+    this.#probesLeft = mayProbe ? PROBES : 0
+    if (mayProbe) this.#probedAt = now
+    this.#callLater(why, this.#addresses.current)
   }
 
   /** Drops a message that can never be sent, for example because it is too large. */
@@ -135,7 +170,17 @@ export class Reconnector {
       this.#why = why
       options.trace({ type: 'peer-unreachable', peer, address, why })
     }
+    if (this.#probesLeft > 0) {
+      this.#probesLeft -= 1
+      return this.open()
+    }
     const waitMs = this.#backoff.nextMs(this.#environment.random())
     this.#stopWaiting = this.#environment.every(waitMs, () => this.hurry())
   }
+}
+
+/** Node reports the failures of a name with several IP addresses as one error. */
+function isRefusal(reason: unknown): boolean {
+  if (reason instanceof AggregateError) return reason.errors.some(isRefusal)
+  return NOBODY_LISTENS.test(String(reason))
 }

@@ -220,8 +220,8 @@ describe('every queue is bounded', () => {
     await world.settle()
     expect([large.state(), refused.state()]).toEqual(['waiting', 'failed'])
     expect(refused.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    // Lost with its leader, it makes room.
-    await world.tick(25, ['b'])
+    // Timed out, it makes room.
+    await world.tick(70, ['b'])
     expect(large.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
     const [first, second, third] = [propose(60), propose(40), propose(1)]
     await world.settle()

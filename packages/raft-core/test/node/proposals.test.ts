@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import type { RaftError } from '../../src/errors.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
@@ -110,9 +109,7 @@ describe('propose: it did not happen', () => {
     world.heal()
     await world.tick(5)
     expect(kept.slice(0, 3).map(({ state }) => state())).toEqual(['done', 'done', 'done'])
-    expect(waiting.map(({ error }) => (error() as RaftError).code)).toEqual(
-      Array(3).fill('PROPOSAL_DROPPED'),
-    )
+    expect(waiting.map(({ state }) => state())).toEqual(['done', 'done', 'done'])
     const later = propose(world, 'a', '5')
     await world.tick(2)
     expect(later.state()).toBe('done')
@@ -127,9 +124,11 @@ describe('propose: it did not happen', () => {
     }
   })
 
-  test('PROPOSAL_DROPPED: another entry was committed at its index', async () => {
-    await using world = await World.of(ids)
+  test('PROPOSAL_DROPPED: it was overwritten, and there was no room to keep its command', async () => {
+    await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
+    propose(world, 'a', 'again')
+    await world.settle()
     const lost = propose(world, 'a', 'lost')
     await world.settle()
     await world.elect('b')
@@ -139,23 +138,11 @@ describe('propose: it did not happen', () => {
     world.heal()
     await world.tick(3)
     expect(lost.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    for (const id of ids) expect(world.at(id).machine.state).toEqual(['kept'])
+    for (const id of ids) expect(world.at(id).machine.state).toEqual(['kept', 'again'])
   })
 })
 
 describe('propose: perhaps it happened', () => {
-  test('OUTCOME_UNKNOWN: the leader changed before it replied', async () => {
-    await using world = await World.of(ids)
-    world.loses = ({ type }) => type === 'propose-reply'
-    const outcome = propose(world, 'b', 'x')
-    await world.settle()
-    expect(world.at('a').machine.state).toEqual(['x'])
-    expect(outcome.state()).toBe('waiting')
-    world.isolate('a')
-    await world.elect('c')
-    expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
-  })
-
   test('OUTCOME_UNKNOWN: not committed within the request timeout, but perhaps later', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5, electionTicks: 50 })
     world.isolate('a')

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Environment } from '../../src/environment.ts'
-import { Reconnector } from '../../src/transport/reconnector.ts'
+import { type PeerReports, Reconnector } from '../../src/transport/reconnector.ts'
 import type { TransportEvent } from '../../src/transport/event.ts'
 
 /** Simulated time, which the test advances. */
@@ -37,7 +37,11 @@ class Time implements Environment {
   }
 }
 
-function start(address: string, call: (address: string) => void = () => {}) {
+function start(
+  address: string,
+  call: (address: string) => void = () => {},
+  reports: Partial<PeerReports> = {},
+) {
   const time = new Time()
   const called: string[] = []
   const lost: string[] = []
@@ -52,6 +56,7 @@ function start(address: string, call: (address: string) => void = () => {}) {
     },
     onLost: (peer) => lost.push(peer),
     environment: time,
+    ...reports,
   })
   reconnector.open()
   return { reconnector, time, called, lost, events }
@@ -114,6 +119,65 @@ describe('a peer is dialed', () => {
     time.pass(1_000)
     expect(called).toHaveLength(1)
     expect(events).toHaveLength(1)
+  })
+})
+
+describe('a peer is reported as down', () => {
+  const refused = new Error('connect ECONNREFUSED 127.0.0.1:1')
+
+  /** The connection has just ended. */
+  function ended(address: string, isHeard = () => false) {
+    const down: string[] = []
+    const started = start(address, () => {}, { onDown: (peer) => down.push(peer), isHeard })
+    started.reconnector.connected()
+    started.reconnector.ended('it hung up')
+    return { ...started, down }
+  }
+
+  test.each([
+    refused,
+    new Error('connect ENOENT /run/b'),
+    new AggregateError([new Error('connect EADDRNOTAVAIL ::1:1'), refused]),
+  ])('without a backoff, after %s', (error) => {
+    const { reconnector, called, down } = ended('b:1')
+    expect([called.length, down]).toEqual([2, []])
+    reconnector.failed(error)
+    expect([called.length, down]).toEqual([2, ['b']])
+  })
+
+  test('only when all its addresses refuse', () => {
+    const { reconnector, down } = ended('b:1,b:2')
+    for (const error of ['handshake timeout', refused, refused]) reconnector.failed(error)
+    expect(down).toEqual([])
+    reconnector.failed(refused)
+    expect(down).toEqual(['b'])
+  })
+
+  test('not while it has a connection to this node', () => {
+    let isHeard = true
+    const { reconnector, down } = ended('b:1', () => isHeard)
+    reconnector.failed(refused)
+    expect(down).toEqual([])
+    isHeard = false
+    reconnector.hurry()
+    reconnector.failed(refused)
+    expect(down).toEqual(['b'])
+  })
+
+  test.each(['read ECONNRESET', 'certificate has expired', 'connect EHOSTUNREACH'])(
+    'never for %s, which is tried three times without a backoff',
+    (why) => {
+      const { reconnector, time, called, down } = ended('b:1')
+      for (let attempt = 0; attempt < 3; attempt++) reconnector.failed(why)
+      expect([called.length, time.waits.length, down]).toEqual([4, 1, []])
+    },
+  )
+
+  test('and one that keeps hanging up is not called in a loop', () => {
+    const { reconnector, called } = ended('b:1')
+    reconnector.connected()
+    reconnector.ended('it hung up')
+    expect(called).toHaveLength(2)
   })
 })
 

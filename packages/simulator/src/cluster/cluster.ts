@@ -103,6 +103,9 @@ export class Cluster implements WorldView {
           })
     const isLaterVersion = own.derive('version').chance(plan.laterVersions)
     if (isLaterVersion) this.injected('node of a later version')
+    const isEarlierVersion =
+      !isLaterVersion && own.derive('earlier version').chance(plan.earlierVersions ?? 0)
+    if (isEarlierVersion) this.injected('node of an earlier version')
     const isDurable = own.derive('durable').chance(plan.durableStates)
     if (isDurable) this.injected('durable state machine')
     const host = new Host({
@@ -119,6 +122,7 @@ export class Cluster implements WorldView {
       files: new VirtualFiles({ ...hardware, random: own.derive('files') }),
       drift: 1 + (own.next() * 2 - 1) * plan.drift,
       isLaterVersion,
+      isEarlierVersion,
       isDurable,
       turnMs: plan.turnMs,
       applyMs: plan.isUneven && slowness < 1 ? 0 : plan.applyMs * slowness,
@@ -195,6 +199,22 @@ export class Cluster implements WorldView {
     this.#parts.traceLine(`${id} crashes (power loss)`)
     this.injected('crash')
     this.host(id).turnOff()
+  }
+
+  /** Tells all other nodes that this one is down, as its machine does when only the process ends. */
+  closeConnections(id: NodeId): void {
+    this.#parts.traceLine(`the connections of ${id} close`)
+    this.injected('connections closed')
+    for (const other of this.ids) if (other !== id) this.network.reportDown(id, other)
+  }
+
+  /** Tells a node that its leader is down, although it may run. */
+  reportLeaderDown(id: NodeId): void {
+    const leader = this.statusOf(id)?.leader ?? null
+    if (leader === null) return
+    this.#parts.traceLine(`${id} is told that ${leader} is down`)
+    this.injected('leader falsely reported down')
+    this.network.reportDown(leader, id)
   }
 
   /** Stalls the event loop of a node. */

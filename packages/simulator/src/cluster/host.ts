@@ -45,6 +45,8 @@ export interface HostParts {
   readonly drift: number
   /** It speaks a later version of the protocol than the others. */
   readonly isLaterVersion: boolean
+  /** It speaks a version of the protocol without receipts. */
+  readonly isEarlierVersion: boolean
   /** The mean duration of a turn of the event loop. */
   readonly turnMs: number
   /** For a state machine that keeps its state in files. */
@@ -319,6 +321,7 @@ export class Host {
     const endpoint: Endpoint = {
       id: this.id,
       isLaterVersion: this.#parts.isLaterVersion,
+      isEarlierVersion: this.#parts.isEarlierVersion,
       isAlive: () => life.isAlive,
       stalledUntil: () => this.#stalledUntil,
       sent: (message, bytes) => {

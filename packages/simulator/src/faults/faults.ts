@@ -62,6 +62,9 @@ export const FAULTS = [
   'removed node turned off',
   'removed node left running',
   'removed node stopped',
+  'connections closed',
+  'leader falsely reported down',
+  'node of an earlier version',
 ] as const
 
 export type Fault = (typeof FAULTS)[number]

@@ -38,8 +38,11 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   const victim = random.pick(cluster.ids)
   const pickTarget = (): NodeId =>
     faults.hasVictim && random.chance(0.9) ? victim : random.pick(cluster.ids)
+  const reports = random.derive('reports')
   const crash = (id: NodeId): void => {
+    const closes = cluster.host(id).isOn && reports.chance(faults.closesConnections ?? 0)
     cluster.crash(id)
+    if (closes) cluster.closeConnections(id)
     if (random.chance(faults.restartsAtOnce)) cluster.start(id)
   }
 
@@ -64,6 +67,9 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   })
   if (plan.options.reads !== 'lease')
     repeatedly(faults.forgetMs, () => cluster.forgetLeader(random.pick(cluster.ids)))
+  repeatedly(faults.falseReportMs ?? 0, () => {
+    for (const id of cluster.ids) if (reports.chance(0.5)) cluster.reportLeaderDown(id)
+  })
   repeatedly(faults.bitRotMs, () => cluster.host(random.pick(cluster.ids)).rot())
   const membershipChanger = new MembershipChanger(cluster, plan, random.derive('administrator'))
   repeatedly(faults.changeMs, () => {

@@ -64,6 +64,10 @@ export class CheckedNetwork implements Network {
     )
   }
 
+  reportDown(peer: NodeId, to: NodeId): void {
+    this.#transports.get(to)?.reportDown(peer)
+  }
+
   cut(from: NodeId, to: NodeId): void {
     this.#inner.cut(from, to, { oneWay: true })
   }
@@ -115,6 +119,7 @@ class CheckedTransport implements Transport {
   readonly #network: CheckedNetwork
   readonly #endpoint: Endpoint
   readonly #inner: Transport
+  #handlers: TransportHandlers | null = null
 
   constructor(network: CheckedNetwork, endpoint: Endpoint, inner: Transport) {
     this.#network = network
@@ -124,6 +129,7 @@ class CheckedTransport implements Transport {
 
   start(handlers: TransportHandlers): Promise<void> {
     const { id } = this.#endpoint
+    this.#handlers = handlers
     return this.#inner.start({
       onMessage: (message) => {
         if (!this.#endpoint.isAlive()) return
@@ -135,7 +141,12 @@ class CheckedTransport implements Transport {
         return handlers.onSnapshot(message, open)
       },
       onUnreachable: (peer) => this.#whenFree(() => handlers.onUnreachable(peer)),
+      onDown: (peer) => this.reportDown(peer),
     })
+  }
+
+  reportDown(peer: NodeId): void {
+    this.#whenFree(() => this.#handlers?.onDown?.(peer))
   }
 
   /** Queues deliveries until the event loop ends its stall, in order. */

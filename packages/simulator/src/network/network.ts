@@ -5,6 +5,8 @@ export interface Endpoint {
   readonly id: NodeId
   /** It speaks a later version of the protocol. */
   readonly isLaterVersion: boolean
+  /** It speaks a version of the protocol without receipts. */
+  readonly isEarlierVersion?: boolean
   readonly isAlive: () => boolean
   /** When the event loop ends its stall. */
   readonly stalledUntil: () => number
@@ -16,6 +18,8 @@ export interface Network {
   attach(endpoint: Endpoint): Transport
   /** The node is down: its streams break. */
   leave(id: NodeId): void
+  /** Tells `to` that the process of `peer` has ended, whether or not it has. */
+  reportDown(peer: NodeId, to: NodeId): void
   /** Drops everything sent from `from` to `to` from now on. */
   cut(from: NodeId, to: NodeId): void
   /** Ends all cuts. */

@@ -11,8 +11,8 @@ import { decodeMessage, encodeMessage, type Ends } from '@coracle/raft-core/code
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../faults/faults.ts'
-import { encodeAsLaterVersion, unknownMessage } from './later-version.ts'
 import type { Network, Endpoint } from './network.ts'
+import { encodeAsLaterVersion, unknownMessage, withoutReceipts } from './other-versions.ts'
 import { SnapshotStream } from './snapshot-stream.ts'
 
 /** How the network behaves, on all links. Probabilities are per message. */
@@ -78,6 +78,16 @@ export class VirtualNetwork implements Network {
     for (const stream of this.#streams) if (stream.from === id || stream.to === id) stream.break()
   }
 
+  /** The report follows the messages in flight, as the end of a connection does. */
+  reportDown(peer: NodeId, to: NodeId): void {
+    const receiver = this.#endpoints.get(to)
+    const busyMs = (this.#linkBusyUntil.get(`${peer}>${to}`) ?? 0) - this.clock.now
+    this.clock.afterSync(Math.max(0, busyMs) + this.delay(), () => {
+      if (this.#endpoints.get(to) === receiver && !this.isCut(peer, to))
+        receiver?.handlers.onDown?.(peer)
+    })
+  }
+
   cut(from: NodeId, to: NodeId): void {
     this.#cuts.add(`${from}>${to}`)
     for (const stream of this.#streams) if (stream.isBetween(from, to)) stream.break()
@@ -122,7 +132,8 @@ export class VirtualNetwork implements Network {
   }
 
   encode(message: Message, sender: Endpoint | undefined): Uint8Array {
-    const bytes = encodeMessage(message)
+    const isEarlier = sender?.isEarlierVersion === true
+    const bytes = encodeMessage(isEarlier ? withoutReceipts(message) : message)
     return sender?.isLaterVersion === true ? encodeAsLaterVersion(bytes, this.random) : bytes
   }
 

@@ -165,6 +165,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   heal: (run) => run.cluster.heal(),
   unreachable: (run, [id = '', peer = '']) => run.cluster.node(id).raft.peerUnreachable(peer),
 
+  down(run, [peer = '', ...ids]) {
+    for (const id of ids) run.cluster.node(id).raft.peerDown(peer)
+  },
+
   // Disks and crashes.
 
   stall: (run, [id = '', part]) => run.cluster.node(id).stalled.add(parsePart(part)),

@@ -38,6 +38,7 @@ export class ScenarioError extends Error {
  * | `partition a b \| c` | cuts all links between the groups |
  * | `heal` | ends all cuts |
  * | `unreachable a b` | reports to `a` that its messages to `b` are lost |
+ * | `down a b …` | reports to `b` and the others that the process of `a` has ended |
  * | `hold [a] [b] [type]` | holds messages from `a` to `b` back from now on |
  * | `unhold [a] [b] [type]` | ends the hold |
  * | `release [a] [b] [type]` | ends the hold, and puts the held messages in flight |

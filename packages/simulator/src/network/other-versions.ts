@@ -1,3 +1,4 @@
+import type { Message } from '@coracle/raft-core'
 import { MESSAGE_VERSION } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 
@@ -19,4 +20,11 @@ export function unknownMessage(random: Random): Uint8Array {
   bytes[0] = MESSAGE_VERSION + 1
   bytes[1] = 255
   return bytes
+}
+
+/** A message as a node of an earlier version sends it. */
+export function withoutReceipts(message: Message): Message {
+  if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
+  const { receipts: _, ...earlier } = message
+  return earlier
 }

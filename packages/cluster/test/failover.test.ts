@@ -1,0 +1,37 @@
+import type { Transport } from '@coracle/raft-core'
+import { freeAddresses } from '@coracle/tooling-test-support'
+import { grpcTransport } from '@coracle/transport-grpc'
+import { tcpTransport } from '@coracle/transport-tcp'
+import { expect, test } from 'vitest'
+import type { ClusterOptions } from '../src/index.ts'
+import { COMMAND, start } from './support.ts'
+
+test.each([
+  ['TCP', tcpTransport],
+  ['gRPC', grpcTransport],
+])('over %s, proposals outlive the leader without an election timeout', async (_, open) => {
+  const founders = await freeAddresses(3)
+  const transports = new Map<string, Transport>()
+  const transport: ClusterOptions['transport'] = (options) => {
+    const opened = open(options)
+    transports.set(options.id, opened)
+    return opened
+  }
+  const members = await Promise.all(
+    founders.map((address) =>
+      start({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
+    ),
+  )
+  const nodes = members.map(({ node }) => node)
+  for (const node of nodes) await node.read()
+  // No timer runs out during the test.
+  for (const node of nodes) await node.reconfigure({ electionTicks: 1_000 })
+  const leader = nodes.find((node) => node.status().role === 'leader')!
+  const survivors = nodes.filter((node) => node !== leader)
+
+  const proposeEverywhere = () => survivors.map((node) => node.propose(COMMAND))
+  const before = proposeEverywhere()
+  await transports.get(leader.id)![Symbol.asyncDispose]()
+  const applied = await Promise.all([...before, ...proposeEverywhere()])
+  expect(applied.map(({ result }) => result).toSorted((a, b) => a - b)).toEqual([1, 2, 3, 4])
+})

@@ -1,0 +1,72 @@
+import type { PreVote, RequestVote } from '../messages.ts'
+import type { NodeId } from '../types.ts'
+import {
+  answerPreVote,
+  campaign,
+  forgetLeader,
+  handlePreVote,
+  mayCampaign,
+  requestPreVote,
+} from './request-vote.ts'
+import { becomeFollower } from './roles.ts'
+import { isDiskStalled } from './stalled-leader.ts'
+import type { RaftState } from './state.ts'
+
+/**
+ * An election without the election timeout, when the transport reports that the leader's process has
+ * ended. The report only starts a pre-vote (thesis 9.6), so safety does not depend on it, and a
+ * follower that is wrong is outvoted by those that still hear from the leader.
+ *
+ * All followers get the report at nearly the same moment, so no randomized timeout keeps them from
+ * splitting the vote (§5.2). Their rank does: the more up-to-date log, or else the lower id.
+ */
+
+/** A candidate waits at least one whole tick for a rival to win. */
+const SPLIT_VOTE_TICKS = 2
+
+/**
+ * The transport reports that this peer is down. Without a pre-vote, one false report would depose
+ * the leader; and `forgetLeader` refuses to break a leader lease.
+ */
+export function handlePeerDown(raft: RaftState, peer: NodeId): void {
+  if (peer !== raft.leader || !raft.options.preVote || !forgetLeader(raft)) return
+  if (!mayCampaign(raft) || isDiskStalled(raft)) return
+  raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
+  campaign(raft)
+}
+
+/** Ranks count for one election timeout: the node with the highest may be unable to win. */
+export function tickLeaderDown(raft: RaftState): void {
+  if (raft.leaderDown === null) return
+  raft.leaderDown.ticksLeft -= 1
+  if (raft.leaderDown.ticksLeft === 0) raft.leaderDown = null
+}
+
+/** Of two nodes that campaign because the leader is down, one yields and the other asks again. */
+export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
+  if (raft.leaderDown?.term !== message.term || message.term !== raft.term)
+    return handlePreVote(raft, message)
+  if (outranks(raft, message)) {
+    answerPreVote(raft, message, 'a better candidate campaigns')
+    // The sender may have refused this node before it knew that the leader is down.
+    if (raft.role === 'pre-candidate') requestPreVote(raft, message.from)
+  } else {
+    becomeFollower(raft, raft.term, null)
+    handlePreVote(raft, message)
+  }
+}
+
+/**
+ * Among five or more, two nodes can win their pre-votes before they hear of each other. If neither
+ * wins the election, the higher one starts the next without a whole election timeout.
+ */
+export function noteRival(raft: RaftState, message: RequestVote): void {
+  if (raft.leaderDown === null || raft.role !== 'candidate' || message.term !== raft.term) return
+  if (outranks(raft, message))
+    raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + SPLIT_VOTE_TICKS)
+}
+
+function outranks({ id, log }: RaftState, { from, lastLog }: PreVote | RequestVote): boolean {
+  const isSameLog = lastLog.term === log.last.term && lastLog.index === log.lastIndex
+  return isSameLog ? id < from : !log.isUpToDate(lastLog)
+}

@@ -1,0 +1,165 @@
+import * as fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import type { NodeId } from '../src/types.ts'
+import { Cluster, from, ofType, to } from './support/cluster.ts'
+import { heartbeat, preVote, voters } from './support/messages.ts'
+import { Server, server, type ServerOptions } from './support/server.ts'
+
+const THREE = ['a', 'b', 'c']
+const FIVE = ['a', 'b', 'c', 'd', 'e']
+
+function ledByA(ids: readonly NodeId[], options: ServerOptions = {}): Cluster {
+  const cluster = new Cluster(ids, options)
+  cluster.elect('a')
+  return cluster
+}
+
+function report(cluster: Cluster, ...ids: readonly NodeId[]): void {
+  for (const id of ids) cluster.at(id).input((raft) => raft.peerDown('a'))
+  cluster.collect()
+}
+
+/** The leaders after a, with their terms. */
+function successors({ servers }: Cluster): string[] {
+  return [...servers.values()]
+    .filter(({ id, raft }) => id !== 'a' && raft.role === 'leader')
+    .map(({ id, raft }) => `${id} at ${raft.term}`)
+}
+
+describe('when the leader is down, another is elected without a tick', () => {
+  test.each(['b c', 'c b', 'b | c', 'c | b'])('the lower id, after reports to %s', (order) => {
+    const cluster = ledByA(THREE)
+    cluster.crash('a')
+    for (const ids of order.split(' | ')) {
+      report(cluster, ...ids.split(' '))
+      cluster.stabilize()
+    }
+    expect(successors(cluster)).toEqual(['b at 3'])
+  })
+
+  test.each(['b c', 'b | c', 'c | b'])('the longer log, after reports to %s', (order) => {
+    const cluster = ledByA(THREE)
+    cluster.propose('a', 'x')
+    cluster.deliver(to('c'))
+    cluster.drop()
+    cluster.crash('a')
+    for (const ids of order.split(' | ')) {
+      report(cluster, ...ids.split(' '))
+      cluster.stabilize()
+    }
+    expect(successors(cluster)).toEqual(['c at 3'])
+  })
+
+  test('although refusals from before the reports arrive late', () => {
+    const cluster = ledByA(FIVE)
+    cluster.crash('a')
+    report(cluster, 'b')
+    cluster.deliver(ofType('pre-vote'))
+    report(cluster, 'c', 'd', 'e')
+    cluster.stabilize()
+    expect(successors(cluster)).toEqual(['b at 3'])
+  })
+})
+
+describe('among five', () => {
+  test('a split vote is repeated after two ticks', () => {
+    const cluster = ledByA(FIVE)
+    cluster.crash('a')
+    for (const id of ['d', 'e']) cluster.at(id).input((raft) => raft.forgetLeader())
+    report(cluster, 'b', 'c')
+    cluster.deliver(to('d', 'e'))
+    cluster.deliver(ofType('pre-vote-reply'))
+    cluster.deliver((message) => from('b')(message) && to('d')(message))
+    cluster.deliver((message) => from('c')(message) && to('e')(message))
+    cluster.stabilize()
+    cluster.tick(1)
+    expect(successors(cluster)).toEqual([])
+    cluster.tick(1)
+    expect(successors(cluster)).toEqual(['b at 4'])
+  })
+
+  test('there is a leader within two ticks, in any order of reports and messages', () => {
+    const survivors = FIVE.slice(1)
+    const id = fc.constantFrom(...survivors)
+    const steps = fc.array(fc.tuple(id, id), { minLength: 60, maxLength: 60 })
+    fc.assert(
+      fc.property(fc.subarray(survivors), steps, (ahead, links) => {
+        const cluster = ledByA(FIVE)
+        cluster.propose('a', 'x')
+        cluster.deliver(to(...ahead))
+        cluster.drop()
+        cluster.crash('a')
+        for (const [sender, receiver] of links)
+          if (sender === receiver) report(cluster, sender)
+          else cluster.deliver((message) => message.from === sender && message.to === receiver)
+        report(cluster, ...survivors)
+        cluster.stabilize()
+        cluster.tick(2)
+        expect(successors(cluster)).toHaveLength(1)
+      }),
+      { numRuns: 150, seed: 34 },
+    )
+  })
+})
+
+describe('a false report', () => {
+  test.each([
+    [THREE, ['b']],
+    [FIVE, ['b', 'c']],
+  ])('in a cluster of %j, to %j, changes no term', (ids, wrong) => {
+    const cluster = ledByA(ids)
+    for (let round = 0; round < 20; round++) {
+      report(cluster, ...wrong)
+      cluster.stabilize()
+      cluster.tick(1)
+    }
+    for (const { raft } of cluster.servers.values())
+      expect([raft.leader, raft.term]).toEqual(['a', 2])
+  })
+
+  test('is forgotten with the next message of the leader', () => {
+    const cluster = ledByA(THREE)
+    report(cluster, 'b')
+    expect(cluster.at('b').raft.isLeaderDown).toBe(true)
+    cluster.tick(1)
+    expect(cluster.at('b').raft.isLeaderDown).toBe(false)
+  })
+})
+
+/** Follows b in term 2. */
+function follower(options: ServerOptions = {}) {
+  const a = server({ term: 2 }, options)
+  a.receive(heartbeat({ from: 'b', term: 2 }))
+  return a
+}
+
+describe('a report starts no election', () => {
+  test.each<[string, ServerOptions, NodeId]>([
+    ['without PreVote', { preVote: false }, 'b'],
+    ['with leases', { reads: 'lease' }, 'b'],
+    ['if it is about another follower', {}, 'c'],
+  ])('%s', (_, options, peer) => {
+    const a = follower(options)
+    a.input((raft) => raft.peerDown(peer))
+    expect([a.raft.role, a.raft.leader, a.raft.term]).toEqual(['follower', 'b', 2])
+  })
+
+  test('at a learner', () => {
+    const membership = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
+    const a = new Server({ membership })
+    a.receive(heartbeat({ from: 'b', term: 2 }))
+    a.input((raft) => raft.peerDown('b'))
+    expect([a.raft.role, a.raft.leader]).toEqual(['follower', null])
+  })
+})
+
+test('a node that cannot win stands in the way for one election timeout only', () => {
+  const a = follower()
+  a.input((raft) => raft.peerDown('b'))
+  const { lastIndex } = a.raft
+  const asking = preVote({ from: 'c', term: 2, last: [a.raft.termAt(lastIndex), lastIndex] })
+  a.tick(9)
+  expect(a.receive(asking)).toMatchObject([{ granted: false }, { type: 'pre-vote', to: 'c' }])
+  a.tick(1)
+  expect(a.receive(asking)).toMatchObject([{ granted: true }])
+})

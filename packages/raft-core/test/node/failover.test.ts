@@ -1,0 +1,182 @@
+import { describe, expect, test } from 'vitest'
+import type { Message } from '../../src/messages.ts'
+import { only, text } from '../support/messages.ts'
+import { watchOutcome, World } from '../support/world.ts'
+
+const ids = ['a', 'b', 'c']
+const propose = (world: World, id: string, words: string) =>
+  watchOutcome(world.at(id).node.propose(text(words)))
+
+/** The process of a ends, and its machine tells the others. */
+async function killLeader(world: World): Promise<void> {
+  world.isolate('a')
+  for (const id of ['b', 'c']) world.receiver(id).onDown?.('a')
+  await world.settle()
+}
+
+const fromLeaderToB = ({ from, to }: Message): boolean => from === 'a' && to === 'b'
+
+/** What the node receives from now on comes from a version without receipts. */
+function dropReceipts(world: World, id: string): void {
+  const handlers = world.receiver(id)
+  const { onMessage } = handlers
+  handlers.onMessage = (message) => {
+    const { receipts: _, ...earlier } = { receipts: null, ...message }
+    onMessage(earlier)
+  }
+}
+
+describe('a proposal at a follower outlives the leader, and is applied once', () => {
+  test.each<[string, (message: Message) => boolean]>([
+    ['it never arrived', ({ type }) => type === 'propose'],
+    ['it was appended, and the reply was lost', ({ from }) => from === 'a'],
+    ['it was appended and not replicated', ({ type }) => type === 'append-entries'],
+    ['it was committed, and the follower heard nothing', fromLeaderToB],
+    ['it was replicated, and not committed', ({ type }) => type === 'append-entries-reply'],
+  ])('if %s', async (_, loses) => {
+    await using world = await World.of(ids)
+    world.loses = loses
+    const outcome = propose(world, 'b', 'x')
+    await world.settle()
+    expect(outcome.state()).toBe('waiting')
+    await killLeader(world)
+    expect(outcome.value()).toMatchObject({ result: 'x is number 1' })
+    world.heal()
+    await world.tick(3)
+    for (const id of ids) expect(world.at(id).machine.state).toEqual(['x'])
+  })
+
+  test('after the election timeout, if the leader is only silent; so does a read', async () => {
+    await using world = await World.of(ids)
+    world.isolate('a')
+    const outcomes = [propose(world, 'b', 'x'), watchOutcome(world.at('c').node.read())]
+    await world.tick(25)
+    expect(outcomes.map(({ state }) => state())).toEqual(['done', 'done'])
+    expect(world.at('c').machine.state).toEqual(['x'])
+  })
+
+  test('although others have proposed the same bytes', async () => {
+    await using world = await World.of(ids)
+    world.loses = ({ type, from }) => type === 'propose' && from === 'b'
+    const outcomes = ['b', 'a', 'c'].map((id) => propose(world, id, 'x'))
+    await world.settle()
+    await killLeader(world)
+    expect(outcomes.map(({ value }) => value()?.result)).toEqual(
+      [3, 1, 2].map((number) => `x is number ${number}`),
+    )
+  })
+
+  test('in the order of the proposals', async () => {
+    await using world = await World.of(ids)
+    for (const lost of ['propose', 'append-entries']) {
+      world.loses = ({ type }) => type === lost
+      propose(world, 'c', `without ${lost}`)
+      await world.settle()
+    }
+    world.isolate('a')
+    world.receiver('c').onDown?.('a')
+    await world.settle()
+    propose(world, 'c', 'without leader')
+    await killLeader(world)
+    expect(world.at('c').machine.state).toEqual([
+      'without propose',
+      'without append-entries',
+      'without leader',
+    ])
+  })
+
+  test('although its first message arrives when the old leader leads again', async () => {
+    await using world = await World.of(ids)
+    world.loses = ({ type }) => type === 'propose'
+    propose(world, 'b', 'x')
+    await world.settle()
+    const [delayed] = only(world.sent, 'propose')
+    await killLeader(world)
+    world.heal()
+    await world.tick(3)
+    await world.elect('a')
+    await world.deliver(delayed!)
+    for (const id of ids) expect(world.at(id).machine.state).toEqual(['x'])
+  })
+})
+
+test('a proposal whose caller has given up is not proposed again', async () => {
+  await using world = await World.of(ids, { requestTimeoutTicks: 3 })
+  world.loses = ({ type }) => type === 'append-entries'
+  const { node } = world.at('b')
+  const late = propose(world, 'b', 'late')
+  await world.tick(4)
+  const controller = new AbortController()
+  const aborted = watchOutcome(node.propose(text('aborted'), { signal: controller.signal }))
+  let isWanted = true
+  const unwanted = watchOutcome(node.propose(text('unwanted'), { isWanted: () => isWanted }))
+  await world.settle()
+  controller.abort()
+  isWanted = false
+  await killLeader(world)
+  expect([late.error(), aborted.error(), unwanted.error()]).toMatchObject([
+    { code: 'OUTCOME_UNKNOWN' },
+    { name: 'AbortError' },
+    { code: 'PROPOSAL_DROPPED' },
+  ])
+  expect(node.status().leader).toBe('b')
+  expect(world.at('b').machine.state).toEqual([])
+})
+
+describe('OUTCOME_UNKNOWN remains, and nothing is proposed again', () => {
+  async function expectUnknown(world: World, between: () => Promise<unknown>): Promise<void> {
+    world.loses = fromLeaderToB
+    const outcome = propose(world, 'b', 'x')
+    await world.tick(1)
+    await between()
+    await killLeader(world)
+    await world.tick(25)
+    expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    expect(world.at('b').machine.state).toEqual(['x'])
+  }
+
+  test('if the new leader has lost the receipt in a restart', async () => {
+    await using world = await World.of(ids)
+    await expectUnknown(world, () => world.restart('c'))
+  })
+
+  test('if the new leader is of a version without receipts', async () => {
+    await using world = await World.of(ids)
+    await expectUnknown(world, async () => dropReceipts(world, 'b'))
+  })
+
+  test('if the new leader got the entry without its receipt', async () => {
+    await using world = await World.of(ids)
+    dropReceipts(world, 'c')
+    await expectUnknown(world, async () => {})
+  })
+
+  test('if the entry arrives in a snapshot', async () => {
+    await using world = await World.of(ids, { keepEntries: 0 })
+    await expectUnknown(world, () => Promise.all([world.at('c').node.snapshot(), world.settle()]))
+    expect(world.streams).toMatchObject([{ to: 'b' }])
+  })
+
+  test('if the old leader sent no receipts, since it may append the batch in a later term', async () => {
+    await using world = await World.of(ids)
+    dropReceipts(world, 'b')
+    await world.elect('c')
+    await world.elect('a')
+    world.isolate('a')
+    const outcome = propose(world, 'b', 'x')
+    await world.settle()
+    await killLeader(world)
+    expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    expect(world.at('b').machine.state).toEqual([])
+  })
+
+  test('an election timeout after the same leader is back', async () => {
+    await using world = await World.of(ids)
+    world.isolate('b')
+    const outcome = propose(world, 'b', 'x')
+    await world.tick(25)
+    world.heal()
+    await world.tick(12)
+    expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
+  })
+})
