@@ -3,8 +3,19 @@
  *
  * @packageDocumentation
  */
-export { consoleLog, type Log, type LogEvent } from './log.ts'
-export { type Member, startMember } from './member/member.ts'
+export type { BackupInfo, BackupSource } from './data/backup-format.ts'
+export {
+  type DataOptions,
+  readBackup,
+  recoverMember,
+  type RecoverOptions,
+  restoreBackup,
+} from './data/offline.ts'
+export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
+export { consoleLog, guardLog, type Log, type LogEvent } from './log.ts'
+export type { Leadership } from './member/lead.ts'
+export type { Member, Operations, RunningMember } from './member/member.ts'
+export { startMember } from './member/start-member.ts'
 export { inProcessNetwork } from './network/in-process.ts'
 export type { Endpoint, Network, Port } from './network/network.ts'
 export type { Secret } from './network/secret.ts'

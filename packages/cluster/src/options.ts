@@ -7,9 +7,15 @@ import {
   type Storage,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { checkFunction } from '@coracle/raft-core/checks'
+import {
+  checkFunction,
+  checkInteger,
+  checkObject,
+  checkOptional,
+  checkString,
+} from '@coracle/raft-core/checks'
 import { resolveNumbers } from '@coracle/raft-core/transport'
-import { consoleLog, type Log } from './log.ts'
+import { consoleLog, guardLog, type Log } from './log.ts'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
 
@@ -41,10 +47,21 @@ export interface ClusterOptions
   /** Members with another name are refused. 1 to 255 bytes. Default `coracle`. */
   readonly name?: string
   /**
-   * Learners are promoted until there are this many voters. The same on all members. Default 3, or
-   * the number of founders if that is greater.
+   * The number of voters that this member asks for. A cluster keeps its number while that lies
+   * between the least and the most that its running members ask for, and never shrinks below 3 for
+   * that reason. Default with `founders`: 3, or their number if that is greater. Otherwise the member
+   * asks for nothing; if no member does, the cluster grows to 3.
    */
   readonly voters?: number
+  /** Takes the vote of a member that is not preferred. Default: whether it is one of `founders`. */
+  readonly preferred?: boolean
+  /**
+   * If false, a member with data starts as soon as it has applied its own log, and serves local reads
+   * until there is a majority. `health().isReady` then tells when it has its place. Default true.
+   */
+  readonly waitForMajority?: boolean
+  /** How long to wait while another process has `location`, before `LOCKED`. Default 0. */
+  readonly lockTimeoutMs?: number
   /** A voter that is silent for this long yields to a learner, if there is one. Default 30 s. */
   readonly replaceAfterMs?: number
   /** A learner that is silent for this long is removed permanently. Default 24 h. */
@@ -56,7 +73,14 @@ export interface ClusterOptions
 }
 
 export interface MemberOptions<Result>
-  extends ClusterOptions, Pick<StartOptions<Result>, 'stateMachine' | 'copyCommands'> {}
+  extends ClusterOptions, Pick<StartOptions<Result>, 'stateMachine' | 'copyCommands'> {
+  /**
+   * Lets another package send its own requests through the authenticated port.
+   *
+   * @internal
+   */
+  readonly wrapNetwork?: (network: Network) => Network
+}
 
 export interface Settings {
   readonly name: string
@@ -64,7 +88,12 @@ export interface Settings {
   /** Sorted, so that all founders agree on the first. */
   readonly founders: readonly string[]
   readonly join: readonly string[]
-  readonly voters: number
+  /** Undefined if this member leaves it to the others. */
+  readonly voters: number | undefined
+  readonly isPreferred: boolean
+  readonly waitForMajority: boolean
+  readonly handOver: boolean
+  readonly lockTimeoutMs: number
   readonly replaceAfterMs: number
   readonly removeAfterMs: number
   readonly electionMs: number
@@ -76,14 +105,51 @@ export interface Settings {
 /** The address of a member that runs alone. */
 export const NO_ADDRESS = ''
 
+/** The fewest voters that survive the loss of one. */
+export const DEFAULT_VOTERS = 3
+
 const FOR_PEERS = ['secret', 'tls', 'insecure', 'listen'] as const
+
+/** The options besides those of the node. The type keeps the list complete. */
+const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOptions>, true> = {
+  stateMachine: true,
+  location: true,
+  storage: true,
+  address: true,
+  founders: true,
+  join: true,
+  name: true,
+  secret: true,
+  tls: true,
+  insecure: true,
+  listen: true,
+  transport: true,
+  network: true,
+  wrapNetwork: true,
+  voters: true,
+  preferred: true,
+  replaceAfterMs: true,
+  removeAfterMs: true,
+  waitForMajority: true,
+  lockTimeoutMs: true,
+  log: true,
+  signal: true,
+  environment: true,
+  trace: true,
+  checkInvariants: true,
+  handOver: true,
+  copyCommands: true,
+}
 
 /** Throws a TypeError or a RangeError that names the invalid option. */
 export function resolveSettings(options: ClusterOptions): Settings {
-  const { name = 'coracle', address = NO_ADDRESS, log = consoleLog } = options
+  checkOptionNames(options, Object.keys({ ...OWN_OPTIONS, ...resolveOptions({}) }))
+  const { name = 'coracle', address = NO_ADDRESS, log = consoleLog, lockTimeoutMs = 0 } = options
+  checkString('address', address)
   checkFunction('log', log)
-  if ((options.location === undefined) === (options.storage === undefined))
-    throw new TypeError('exactly one of location and storage is required')
+  checkInteger('lockTimeoutMs', lockTimeoutMs)
+  checkOptional(options, { preferred: 'boolean', waitForMajority: 'boolean' })
+  checkPlace(options)
   const founders = addressList('founders', options.founders ?? [])
   const join = addressList('join', [options.join ?? []].flat())
   const isAlone = address === NO_ADDRESS
@@ -98,21 +164,44 @@ export function resolveSettings(options: ClusterOptions): Settings {
   // A member that runs alone has no leader to wait for.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
   const node = resolveOptions(isAlone ? { ...shortest, ...options } : options)
+  const { voters, ...timeouts } = resolveNumbers(options, {
+    voters: Math.max(DEFAULT_VOTERS, founders.length),
+    replaceAfterMs: 30_000,
+    removeAfterMs: 86_400_000,
+  })
   return {
     name,
     address,
     founders: isAlone ? [address] : founders,
     join,
-    ...resolveNumbers(options, {
-      voters: Math.max(3, founders.length),
-      replaceAfterMs: 30_000,
-      removeAfterMs: 86_400_000,
-    }),
+    voters: options.voters === undefined && founders.length === 0 ? undefined : voters,
+    isPreferred: options.preferred ?? founders.includes(address),
+    waitForMajority: options.waitForMajority ?? true,
+    // As for a node: with another environment, a close ends only if its time advances.
+    handOver: options.handOver ?? options.environment === undefined,
+    lockTimeoutMs,
+    ...timeouts,
     electionMs: node.electionTicks * node.tickMs,
     node,
     environment: options.environment ?? systemEnvironment(),
-    log,
+    log: guardLog(log),
   }
+}
+
+/** A misspelt option would silently leave its default in force. */
+export function checkOptionNames(options: object, known: readonly string[]): void {
+  checkObject('options', options)
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown === undefined) return
+  const start = unknown.slice(0, 3).toLowerCase()
+  const similar = known.filter((name) => name.startsWith(start))
+  const hint = similar.length === 0 ? '' : `: did you mean ${similar.join(' or ')}?`
+  throw new TypeError(`unknown option ${unknown}${hint}`)
+}
+
+export function checkPlace(options: Pick<ClusterOptions, 'location' | 'storage'>): void {
+  if ((options.location === undefined) === (options.storage === undefined))
+    throw new TypeError('exactly one of location and storage is required')
 }
 
 function addressList(option: string, addresses: readonly string[]): readonly string[] {

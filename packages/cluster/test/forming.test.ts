@@ -1,9 +1,8 @@
-import { recoverCluster } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { type ClusterOptions, inProcessNetwork, type Member } from '../src/index.ts'
+import { type ClusterOptions, inProcessNetwork, type Member, recoverMember } from '../src/index.ts'
 import { COMMAND, start, waitsFor } from './support.ts'
 
 const founders = ['a', 'b', 'c']
@@ -54,7 +53,7 @@ test('empty founders leave a survivor alone until an operator recovers it', asyn
   await Promise.all([a.close(), b.close(), c.close()])
   const emptied = Promise.all(['a', 'b'].map((address) => start({ ...shared, address })))
   const stop = new AbortController()
-  await waitsFor(/a majority of 3 voters: .*a has lost its data/, {
+  await waitsFor(/a majority of 3 voters: .*a has lost its data.* ends in term \d+ at index \d+/, {
     ...shared,
     address: 'c',
     storage: storageOfC(),
@@ -62,8 +61,7 @@ test('empty founders leave a survivor alone until an operator recovers it', asyn
   })
   stop.abort()
 
-  const { id } = c.node
-  await recoverCluster(storageOfC(), { id, members: [{ id, address: 'c' }], commitUncertain: true })
+  await recoverMember({ storage: storageOfC() })
   const survivor = await eventually(() => start({ ...shared, address: 'c', storage: storageOfC() }))
   const others = await emptied
   await eventually(() => expect(votersOf(survivor)).toEqual(idsOf(survivor, ...others)))
@@ -71,7 +69,10 @@ test('empty founders leave a survivor alone until an operator recovers it', asyn
 })
 
 test('a learner replaces a dead voter, which returns as a learner, even at another address', async () => {
-  const { shared, a, b, c, storageOfC } = await threeFounders({ replaceAfterMs: 300 })
+  const { shared, a, b, c, storageOfC } = await threeFounders({
+    replaceAfterMs: 300,
+    handOver: false,
+  })
   const d = await start({ ...shared, address: 'd' })
   await c.close()
   await eventually(() => expect(votersOf(a)).toEqual(idsOf(a, b, d)))
@@ -114,7 +115,9 @@ test('a member that ran alone gets an address, and grows into a cluster', async 
   const network = inProcessNetwork(memoryNetwork())
   const a = await start({ network, address: 'a', storage: disk.open() })
   const b = await start({ network, address: 'b', join: 'a' })
-  expect(votersOf(b)).toEqual(idsOf(alone, b))
+  expect(votersOf(b)).toEqual(idsOf(alone))
+  const c = await start({ network, address: 'c', join: 'a' })
+  await eventually(() => expect(votersOf(c)).toEqual(idsOf(alone, b, c)))
   await a.close()
   disk.crash()
   await expect(start({ storage: disk.open() })).rejects.toThrow('address is required')

@@ -1,29 +1,70 @@
-import type { NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { resolveSettings } from '../src/options.ts'
-import { nextRepair } from '../src/protocol/healing.ts'
+import { nextRepair, type Policy } from '../src/protocol/healing.ts'
+import type { Sender } from '../src/protocol/messages.ts'
+import type { Standing } from '../src/protocol/roster.ts'
 
-const policy = resolveSettings({ location: '.', address: 'a' })
+const policy: Policy = { ...resolveSettings({ location: '.', address: 'a' }), twoVotersMs: 0 }
 
-/** Leader a has voter b, and a learner that has caught up: one voter is missing. */
-function statusWith(learnerAt: string, silentTicksOfB: number): NodeStatus {
-  const addresses = Object.entries({ a: 'a', b: 'b', c: learnerAt })
-  const progress = { matchIndex: 9, snapshot: null }
+/** A healthy member; a leads. Capital letters are learners. */
+function member(id: string, more: Partial<Standing> = {}, voters?: number): Standing {
   return {
-    id: 'a',
-    lastIndex: 9,
-    membershipIndex: 5,
-    membership: { voters: ['a', 'b'], peers: addresses.map(([id, address]) => ({ id, address })) },
-    peers: [
-      { ...progress, id: 'b', part: 'voter', silentTicks: silentTicksOfB },
-      { ...progress, id: 'c', part: 'learner', silentTicks: 0 },
-    ],
-  } as unknown as NodeStatus
+    id,
+    address: id,
+    isLeader: id === 'a',
+    isVoter: id === id.toLowerCase(),
+    lag: 0,
+    silentMs: 0,
+    isResponsive: true,
+    isPrompt: true,
+    isCaughtUp: true,
+    isReceivingSnapshot: false,
+    sender: { voters, isPreferred: false } as Sender,
+    phase: 'serving',
+    phaseMs: 0,
+    ...more,
+  }
 }
 
+const SILENT = { silentMs: 1_000, isResponsive: false, isPrompt: false }
+const repair = (roster: Standing[], more: Partial<Policy> = {}) =>
+  nextRepair(roster, { ...policy, ...more }).map(
+    (change) => `${change.type} ${'id' in change ? change.id : ''}`,
+  )
+/** Members that ask for these numbers of voters. */
+const asking = (ids: string, ...voters: (number | undefined)[]) =>
+  ids.split('').map((id, at) => member(id, {}, voters[at]))
+
 test('a learner at the address of a voter gets its vote, never a second one', () => {
-  const promotion = { type: 'promote-learner', id: 'c' }
-  expect(nextRepair(statusWith('c', 0), policy)).toEqual([promotion])
-  expect(nextRepair(statusWith('b', 0), policy)).toEqual([])
-  expect(nextRepair(statusWith('b', 10), policy)).toEqual([promotion, { type: 'remove', id: 'b' }])
+  const beside = member('C', { address: 'b' })
+  expect(repair(asking('abC'))).toEqual(['promote-learner C'])
+  expect(repair([member('a'), member('b'), beside])).toEqual([])
+  expect(repair([member('a'), member('b', SILENT), beside])).toEqual([
+    'promote-learner C',
+    'remove b',
+  ])
+})
+
+test('the number of voters changes only when no running member asks for it any more', () => {
+  expect(repair(asking('abcDE', 5, 5, 3, 5, 5))).toEqual([])
+  expect(repair(asking('abcDE', 5, 5, 5))).toEqual(['promote-learner D', 'promote-learner E'])
+  expect(repair(asking('abcde', 3, 3, 3, 3, 5))).toEqual([])
+  expect(repair(asking('abcde', 3, 3, 3, 3, 3))).toEqual(['demote-voter b'])
+  expect(repair(asking('abcde'))).toEqual([])
+  expect(repair(asking('abc', 1, 1, 1))).toEqual([])
+  expect(repair([...asking('abcd', 3, 3, 3, 3), member('e', { sender: undefined })])).toEqual([])
+})
+
+test('a cluster does not rest at two voters, unless it is told to', () => {
+  const rested = { twoVotersMs: policy.replaceAfterMs }
+  expect(repair(asking('aB'))).toEqual([])
+  expect(repair(asking('aBC'))).toEqual(['promote-learner B', 'promote-learner C'])
+  expect(repair(asking('ab'))).toEqual([])
+  expect(repair(asking('ab'), rested)).toEqual(['demote-voter b'])
+  expect(repair(asking('ab'), { ...rested, founders: ['a', 'b'] })).toEqual([])
+  expect(repair(asking('aB', 2, 2))).toEqual(['promote-learner B'])
+})
+
+test('a second member of release 0.2 gets the vote for which its start waits', () => {
+  expect(repair([member('a'), member('B', { sender: null })])).toEqual(['promote-learner B'])
 })

@@ -1,7 +1,12 @@
 import type { StateMachine } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { onTestFinished } from 'vitest'
-import { type ClusterOptions, type Member, startMember } from '../src/index.ts'
+import {
+  type ClusterOptions,
+  type MemberOptions,
+  type RunningMember,
+  startMember,
+} from '../src/index.ts'
 
 export const COMMAND: Uint8Array = Uint8Array.of(1)
 
@@ -20,7 +25,7 @@ function counter(): StateMachine<number> {
 }
 
 /** Starts a member, which ends with the test. */
-export function start(options: ClusterOptions): Promise<Member<number>> {
+export function start(options: Partial<MemberOptions<number>>): Promise<RunningMember<number>> {
   const ended = new AbortController()
   const starting = startMember({
     stateMachine: counter(),

@@ -16,7 +16,11 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
     return true
   }
   const faults: Readonly<Record<string, (host: Host) => void>> = {
-    restart: (host) => host.restart(),
+    restart(host) {
+      // A close that would cost the majority takes the votes of absent members.
+      fleet.minVoters = Math.min(fleet.minVoters, 3)
+      host.restart()
+    },
     stall: (host) => host.stall(duration()),
     crash(host) {
       host.crash()
@@ -39,7 +43,8 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
       host.start()
     },
     leave(host) {
-      fleet.minVoters = plan.founders.length - 1
+      // A cluster does not rest at two voters.
+      fleet.minVoters = 1
       if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
   }

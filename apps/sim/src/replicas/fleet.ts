@@ -11,7 +11,7 @@ export class Fleet {
   readonly ledger: Ledger
   readonly requests: Requests
   hosts: readonly Host[]
-  /** Only a member that leaves may reduce the number of voters. */
+  /** Only a member that leaves or closes may reduce the number of voters. */
   minVoters: number
   readonly #world: World
   /** The voters in the first entry of each disk. */

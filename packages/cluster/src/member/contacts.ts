@@ -1,68 +1,90 @@
-import type { Peer } from '@coracle/raft-core'
 import type { Port } from '../network/network.ts'
 import type { Settings } from '../options.ts'
 import {
-  membersAmong,
+  formatRequest,
   parseReply,
   type Replies,
   type Reply,
   type Request,
 } from '../protocol/messages.ts'
 import type { Lifetime } from './lifetime.ts'
+import type { Presence } from './presence.ts'
 
-/** Sends requests to every address at which a member may run. */
+/** A request. By default it is about this member, and meant for the cluster of this member. */
+export type Question = Pick<Request, 'type' | 'clusterId'> & Partial<Pick<Request, 'peer'>>
+
+export const PROBE: Question = { type: 'probe' }
+
+/** Sends requests to addresses, and knows those that the options name. */
 export class Contacts {
   readonly #port: Port
   readonly #settings: Settings
   readonly #lifetime: Lifetime
-  /** The members in the latest replies: the leader may be at none of the configured addresses. */
-  #learned: readonly Peer[] = []
-  #announced: readonly Peer[] = []
+  readonly #presence: Presence
+  /** The latest addresses of the names in `join`. */
+  #resolved: readonly string[] = []
 
-  constructor(port: Port, settings: Settings, lifetime: Lifetime) {
+  constructor(port: Port, settings: Settings, lifetime: Lifetime, presence: Presence) {
     this.#port = port
     this.#settings = settings
     this.#lifetime = lifetime
+    this.#presence = presence
   }
 
-  /** The last member that has announced itself is a contact, too. */
-  heardFrom(member: Peer): void {
-    this.#announced = [member]
+  /** The other founders, and the addresses of `join` as of the last `resolve`. */
+  get named(): readonly string[] {
+    return this.#others([...this.#settings.founders, ...this.#resolved])
   }
 
-  /** Resolves when every request has a reply or has failed. */
-  async broadcast(
-    type: Request['type'],
-    peer: Peer,
-    members: readonly Peer[] = [],
+  async resolve(): Promise<void> {
+    // A name that does not resolve stays as it is: the request to it then reports the reason.
+    const resolve = async (name: string): Promise<readonly string[]> =>
+      (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
+    const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
+    this.#resolved = found.flat()
+  }
+
+  /** Resolves when every request has a reply or has failed, or earlier if the replies are enough. */
+  broadcast(
+    addresses: readonly string[],
+    ask: (address: string) => Question,
+    isEnough: (replies: Replies) => boolean = () => false,
   ): Promise<Replies> {
-    const { name, address: own, founders, join } = this.#settings
-    const request = JSON.stringify({ type, cluster: name, peer } satisfies Request)
-    const resolved = await this.#lifetime.wait(() =>
-      Promise.all(join.map((each) => this.#resolve(each))),
+    const others = this.#others(addresses)
+    const replies = new Map<string, Reply>()
+    // In the order of the addresses, so that a message that lists them stays the same.
+    const sorted = (): Replies =>
+      new Map([...replies].sort(([a], [b]) => others.indexOf(a) - others.indexOf(b)))
+    return this.#lifetime.wait(
+      () =>
+        new Promise((resolve, reject) => {
+          const collect = async (address: string): Promise<void> => {
+            replies.set(address, await this.send(address, ask(address)))
+            if (isEnough(replies)) resolve(sorted())
+          }
+          Promise.all(others.map(collect)).then(() => resolve(sorted()), reject)
+        }),
     )
-    const known = [...members, ...this.#learned, ...this.#announced].map(({ address }) => address)
-    const addresses = [...new Set([...founders, ...resolved.flat(), ...known])].filter(
-      (each) => each !== own,
-    )
-    const replies = new Map(
-      await this.#lifetime.wait(() => Promise.all(addresses.map((to) => this.#send(to, request)))),
-    )
-    const learned = membersAmong(replies).flatMap(({ membership }) => membership.peers)
-    if (learned.length > 0) this.#learned = learned
-    return replies
   }
 
-  /** A name that does not resolve stays as it is: the request to it then reports the reason. */
-  async #resolve(name: string): Promise<readonly string[]> {
-    return (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
-  }
-
-  async #send(address: string, request: string): Promise<readonly [string, Reply]> {
+  /** Never rejects. */
+  async send(address: string, question: Question): Promise<Reply> {
+    const { name, founders } = this.#settings
+    const from = this.#presence.sender
+    const { type, peer = { id: from.id, address: from.address } } = question
+    const isAlias = this.#resolved.includes(address) && !founders.includes(address)
+    const to = isAlias ? undefined : address
+    const clusterId = question.clusterId ?? from.clusterId
     try {
-      return [address, parseReply(await this.#port.request(address, request))]
+      const request = formatRequest({ type, cluster: name, clusterId, to, from, peer })
+      const reply = parseReply(await this.#port.request(address, request))
+      return reply.from?.process === from.process ? { state: 'self' } : reply
     } catch (error) {
-      return [address, { state: 'unreachable', why: (error as Error).message }]
+      return { state: 'unreachable', why: (error as Error).message }
     }
+  }
+
+  #others(addresses: readonly string[]): readonly string[] {
+    return [...new Set(addresses)].filter((each) => each !== this.#settings.address && each !== '')
   }
 }

@@ -27,6 +27,17 @@ export class Lifetime {
     return resource
   }
 
+  /** Owns a resource until the result is disposed, which disposes the resource. */
+  lend(resource: AsyncDisposable): AsyncDisposable {
+    this.own(resource)
+    return {
+      [Symbol.asyncDispose]: async () => {
+        const at = this.#resources.indexOf(resource)
+        if (at >= 0) await this.#resources.splice(at, 1)[0]?.[Symbol.asyncDispose]()
+      },
+    }
+  }
+
   /** The member ends if the work fails. */
   spawn(work: Promise<unknown>): void {
     work.catch((error: Error) => this.end(error))
@@ -44,11 +55,18 @@ export class Lifetime {
   }
 
   async sleep(ms: number): Promise<void> {
+    await this.within(ms, new Promise(() => {}))
+  }
+
+  /** Settles like `work`, or resolves with undefined after `ms`. */
+  async within<Value>(ms: number, work: Promise<Value>): Promise<Value | undefined> {
     let cancel = (): void => {}
+    const timeout = new Promise<undefined>((wake) => {
+      cancel = this.#environment.every(ms, () => wake(undefined))
+    })
+    const first = Promise.race([work, timeout])
     try {
-      await this.wait(
-        () => new Promise<void>((wake) => (cancel = this.#environment.every(ms, wake))),
-      )
+      return await this.wait(() => first)
     } finally {
       cancel()
     }
@@ -68,7 +86,7 @@ export class Lifetime {
 
   async #dispose(cause: Error | null): Promise<Error | null> {
     const errors = cause === null ? [] : [cause]
-    for (const resource of this.#resources) {
+    for (const resource of this.#resources.splice(0)) {
       try {
         await resource[Symbol.asyncDispose]()
       } catch (error) {

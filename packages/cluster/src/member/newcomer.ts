@@ -1,14 +1,34 @@
 import {
   type Admission,
   admissionOf,
+  ANNOUNCED_TIMEOUTS,
   awaitedByEmpty,
+  chooseCluster,
   foundingDelayMs,
   foundingMembership,
+  isDeployedWith,
   isSameList,
 } from '../protocol/founding.ts'
-import type { Replies, Reply, Request } from '../protocol/messages.ts'
-import { type Parts, throwIfRemoved } from './parts.ts'
+import {
+  findAddress,
+  isSameCluster,
+  newestReply,
+  throwIfCopy,
+  throwIfRemoved,
+} from '../protocol/identity.ts'
+import {
+  hasData,
+  type MemberReply,
+  membersAmong,
+  type Replies,
+  type Reply,
+  type Request,
+} from '../protocol/messages.ts'
+import { PROBE, type Question } from './contacts.ts'
+import type { Parts } from './parts.ts'
 import { WaitingLog } from './waiting-log.ts'
+
+const MAX_CALLERS = 16
 
 /**
  * A member with an empty storage. It runs no node until it knows its cluster.
@@ -22,6 +42,13 @@ import { WaitingLog } from './waiting-log.ts'
 export class Newcomer {
   readonly #parts: Parts
   readonly #foundsFromMs: number
+  /** Members that have called, and until when they are waited for unless they prove to be strangers. */
+  readonly #callers = new Map<string, number>()
+  readonly #strangers = new Set<string>()
+  /** The cluster to enter, as it was last seen. */
+  #cluster: MemberReply | undefined
+  /** Where members of it have replied. One that falls silent may be its last survivor. */
+  readonly #survivors = new Set<string>()
   #isAdmitted = false
   /** The replies in flight are void. */
   #isFenced = false
@@ -31,43 +58,136 @@ export class Newcomer {
     this.#foundsFromMs = parts.settings.environment.now() + foundingDelayMs(parts.settings)
   }
 
-  reply({ type, peer }: Request): Reply {
-    if (this.#isAdmitted) return { state: 'starting' }
+  reply({ type, peer, from: caller }: Request): Reply {
+    const { self, settings, presence } = this.#parts
+    const from = presence.sender
+    if (this.#isAdmitted) return { state: 'starting', from }
     if (type === 'found') this.#isFenced = true
-    if (type === 'announce') this.#parts.contacts.heardFrom(peer)
-    return { state: 'empty', id: this.#parts.self.id, founders: this.#parts.settings.founders }
+    const isMember = caller === undefined ? type === 'announce' : caller.phase !== 'empty'
+    if (isMember && this.#callers.size < MAX_CALLERS) {
+      const untilMs = settings.environment.now() + ANNOUNCED_TIMEOUTS * settings.electionMs
+      this.#callers.set(caller?.address ?? peer.address, untilMs)
+    }
+    const isJoining = this.#listAwaited().length > 0
+    return { state: 'empty', from, id: self.id, founders: settings.founders, isJoining }
   }
 
   /** Resolves when this member has founded a cluster, or one lists it. */
   async admission(): Promise<Admission> {
-    const { self, settings, contacts, lifetime } = this.#parts
+    const { self, settings, lifetime } = this.#parts
     if (settings.founders.length + settings.join.length === 0)
       throw new TypeError('a member with an address and an empty storage requires founders or join')
     const waiting = new WaitingLog(self, settings)
     for (;;) {
       this.#isFenced = false
-      const replies = await contacts.broadcast('join', self)
+      const hadCluster = this.#cluster !== undefined
+      const replies = await this.#ask(PROBE)
       if (this.#isFenced) continue
-      throwIfRemoved(self, replies)
-      const admission = admissionOf(self.id, replies) ?? (await this.#found(replies))
+      const admission = this.#enter(replies) ?? (await this.#found(replies))
       if (admission !== null) {
         this.#isAdmitted = true
         return admission
       }
-      waiting.report(awaitedByEmpty(self, settings.founders, replies))
-      await lifetime.sleep(waiting.backoffMs)
+      waiting.report(this.#describeAwaited(replies))
+      if (hadCluster || this.#cluster === undefined) await lifetime.sleep(waiting.backoffMs)
     }
   }
 
+  #enter(replies: Replies): Admission | null {
+    const { self } = this.#parts
+    throwIfRemoved(self, replies)
+    const listed = findAddress(self.id, newestReply(membersAmong(replies)))
+    throwIfCopy(self, listed, replies)
+    return this.#hasAskedAt(listed, replies) ? admissionOf(self.id, replies) : null
+  }
+
   async #found(replies: Replies): Promise<Admission | null> {
-    const { self, settings, contacts } = this.#parts
+    const { self, settings } = this.#parts
     const { founders, environment, log } = settings
     if (environment.now() < this.#foundsFromMs) return null
     const membership = foundingMembership(self, founders, replies)
-    if (membership === null) return null
-    const confirmed = foundingMembership(self, founders, await contacts.broadcast('found', self))
+    if (membership === null || this.#listAwaited().length > 0) return null
+    const confirmed = foundingMembership(self, founders, await this.#ask({ type: 'found' }))
     if (confirmed === null || !isSameList(confirmed.voters, membership.voters)) return null
+    if (this.#listAwaited().length > 0) return null
     log({ level: 'info', type: 'founded', message: `founded a cluster of ${founders.length}` })
     return { membership }
+  }
+
+  /** Asks the members of its cluster to add it, and everybody else `question`. Leaves out strangers. */
+  async #ask(question: Question): Promise<Replies> {
+    const { self, contacts } = this.#parts
+    await contacts.resolve()
+    const cluster = this.#cluster
+    const members = [
+      ...this.#survivors,
+      ...(cluster?.membership.peers ?? []).map(({ address }) => address),
+    ]
+    const join: Question = { type: 'join', clusterId: cluster?.from?.clusterId }
+    const isFromLeader = (reply: MemberReply): boolean =>
+      cluster !== undefined && reply.report !== undefined && isSameCluster(cluster, reply)
+    const replies = await contacts.broadcast(
+      [...contacts.named, ...this.#callers.keys(), ...members],
+      (address) => (question === PROBE && members.includes(address) ? join : question),
+      (early) =>
+        membersAmong(early).some(
+          (reply) => isFromLeader(reply) && this.#hasAskedAt(findAddress(self.id, reply), early),
+        ),
+    )
+    return this.#learn(replies)
+  }
+
+  #learn(replies: Replies): Replies {
+    const { settings, contacts } = this.#parts
+    const { named } = contacts
+    const options = [...settings.founders, ...settings.join]
+    const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
+      named.includes(address) ||
+      !hasData(reply) ||
+      (this.#callers.has(address) && isDeployedWith(options, reply)) ||
+      (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
+    const intended = new Map([...replies].filter(isIntended))
+    // The options outweigh whoever else has been heard of.
+    const chosen = membersAmong(new Map([...intended].filter(([at]) => named.includes(at))))
+    const cluster = chooseCluster(chosen.length > 0 ? chosen : membersAmong(intended))
+    for (const [address, reply] of replies) {
+      if (reply.state === 'unreachable') continue
+      const isMember = hasData(reply) && intended.has(address)
+      if (isMember && (cluster === undefined || isSameCluster(cluster, reply)))
+        this.#survivors.add(address)
+      else this.#survivors.delete(address)
+      if (hasData(reply) && !isMember && this.#callers.has(address)) this.#strangers.add(address)
+      else this.#strangers.delete(address)
+      this.#callers.delete(address)
+    }
+    const isDisputed = cluster === undefined && membersAmong(intended).length > 0
+    if (isDisputed) this.#survivors.clear()
+    this.#cluster = cluster ?? (this.#survivors.size > 0 ? this.#cluster : undefined)
+    return intended
+  }
+
+  /** The addresses at which a cluster of this member may live on. */
+  #listAwaited(): readonly string[] {
+    const nowMs = this.#parts.settings.environment.now()
+    for (const [address, untilMs] of this.#callers) {
+      if (untilMs > nowMs) continue
+      this.#callers.delete(address)
+      this.#strangers.delete(address)
+    }
+    const callers = [...this.#callers.keys()].filter((address) => !this.#strangers.has(address))
+    return [...new Set([...this.#survivors, ...callers])]
+  }
+
+  #describeAwaited(replies: Replies): string {
+    const { self, settings } = this.#parts
+    const silent = this.#listAwaited().filter((at) => replies.get(at)?.state === 'unreachable')
+    return silent.length === 0 || [...replies.values()].some(hasData)
+      ? awaitedByEmpty(self, settings.founders, replies)
+      : `${silent.join(' or ')}, where its cluster was seen. If that is gone for good, restart this member`
+  }
+
+  /** An empty directory can be copied, too: the id in it may belong to a process at another address. */
+  #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
+    return listed === undefined || listed === this.#parts.self.address || replies.has(listed)
   }
 }

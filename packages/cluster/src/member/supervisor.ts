@@ -1,73 +1,123 @@
 import {
-  type Membership,
-  type MembershipChange,
   type NodeStatus,
   type Peer,
   RaftError,
   type RaftNode,
   type Waiting,
 } from '@coracle/raft-core'
-import { NO_ADDRESS } from '../options.ts'
-import { awaitedByMember } from '../protocol/founding.ts'
-import { isInTouch, isSettled, nextRepair, requestedChange } from '../protocol/healing.ts'
-import { isRemoved, type Replies, type Reply, type Request } from '../protocol/messages.ts'
-import { type Parts, throwIfRemoved } from './parts.ts'
-import { describePeer, WaitingLog } from './waiting-log.ts'
+import { DEFAULT_VOTERS, NO_ADDRESS } from '../options.ts'
+import { describePeer } from '../protocol/describe.ts'
+import {
+  hasData,
+  isRemoved,
+  type Replies,
+  type Reply,
+  type Report,
+  type Request,
+} from '../protocol/messages.ts'
+import { awaitedByMember } from '../protocol/returning.ts'
+import { PROBE } from './contacts.ts'
+import { type Parts, succeeds } from './parts.ts'
+import { isChanging, Steward } from './steward.ts'
+import { Survey, URGENT_TIMEOUTS } from './survey.ts'
+import { WaitingLog } from './waiting-log.ts'
 
-/** The interval of announcements, in election timeouts. */
-const ANNOUNCE_TIMEOUTS = 2
+/** How long a closing member tries to hand its vote over, in election timeouts. */
+const HAND_OVER_TIMEOUTS = 3
+/** A member says nothing of a wait that is as short as an election. */
+const QUIET_TIMEOUTS = 2
 
-/** Keeps a running node in its cluster, and the cluster whole while the node leads. */
+/** Keeps a running node in its cluster, from its start to its close. */
 export class Supervisor {
+  readonly steward: Steward
+  readonly survey: Survey
   readonly #node: RaftNode
   readonly #parts: Parts
   /** What the start waits for once there is a leader; null after the start. */
   #awaited: string | null = 'the log of the leader'
 
-  constructor(node: RaftNode, parts: Parts) {
+  constructor(node: RaftNode, parts: Parts, checked: Replies) {
     this.#node = node
     this.#parts = parts
+    this.steward = new Steward(node, parts)
+    this.survey = new Survey(node, parts, this.steward, checked)
   }
 
-  /** Resolves when the node has caught up, and is a voter if the cluster needs one. */
-  async start(): Promise<void> {
-    const { self, settings, lifetime } = this.#parts
+  /** Resolves when the node has caught up, and has taken a vote if that makes the cluster safer. */
+  async settle(): Promise<void> {
+    const { self, settings, lifetime, presence } = this.#parts
     if (self.address !== NO_ADDRESS) {
-      lifetime.spawn(this.#heal())
-      lifetime.spawn(this.#announce())
+      lifetime.spawn(this.#follow())
+      lifetime.spawn(this.#patrol())
     }
     while (!(await lifetime.wait(() => succeeds(this.#node.read()))))
       await lifetime.sleep(settings.node.tickMs)
-    this.#awaited = `its promotion to one of ${settings.voters} voters`
-    while (!isSettled(this.#node.status(), settings)) await lifetime.sleep(settings.node.tickMs)
-    this.#awaited = null
+    const backoff = new WaitingLog(self, settings)
+    while ((this.#awaited = await this.#findAwaited()) !== null)
+      await lifetime.sleep(Math.min(backoff.backoffMs, URGENT_TIMEOUTS * settings.electionMs))
+    if (presence.phase === 'starting') presence.phase = 'serving'
+  }
+
+  /** Gives the vote of this member to a learner. A learner only says that it cannot take one. */
+  async resign(): Promise<void> {
+    const { settings, lifetime, presence, links } = this.#parts
+    const { environment, electionMs, node } = settings
+    presence.phase = 'closing'
+    const deadline = environment.now() + HAND_OVER_TIMEOUTS * electionMs
+    while (settings.handOver && environment.now() < deadline) {
+      const { id, membership } = this.#node.status()
+      const { voters, outgoing, learners, peers } = membership
+      if (learners.length === 0 && voters.length <= DEFAULT_VOTERS) return
+      // Often the whole cluster is closing.
+      if (peers.every((peer) => links.silentMs(peer.id) > electionMs)) return
+      const reply = await this.#sendToLeader()
+      // A leader of release 0.2 takes no votes back.
+      if (hasData(reply) && reply.from === undefined) return
+      const report = hasData(reply) ? reply.report : undefined
+      const isVoter = [...voters, ...outgoing].includes(id)
+      if (report === undefined ? !isVoter : report.awaited === undefined) return
+      await lifetime.sleep(node.tickMs)
+    }
+  }
+
+  /** Undefined if there is no leader, if it is of release 0.2, or after an election timeout. */
+  async askLeader(): Promise<Report | undefined> {
+    const reply = await this.#sendToLeader()
+    return hasData(reply) ? reply.report : undefined
   }
 
   async reply(request: Request): Promise<Reply> {
-    await this.#change((status) => requestedChange(request, status, this.#parts.settings))
-    const { membership, membershipIndex, commitIndex, durableIndex } = this.#node.status()
-    // After a crash this member would be empty again, while others acted on its reply.
-    if (durableIndex === 0) return { state: 'starting' }
-    return {
-      state: 'member',
-      membership,
-      membershipIndex,
-      isCommitted: membershipIndex <= commitIndex,
+    const { settings, presence, links } = this.#parts
+    const { clusterId } = presence.sender
+    if (clusterId === undefined || (request.clusterId ?? clusterId) === clusterId) {
+      this.steward.note(request.from)
+      await this.steward.change(request)
     }
+    const { membership, durableIndex } = this.#node.status()
+    // After a crash this member would be empty again, while others acted on its reply.
+    if (durableIndex === 0) return { state: 'starting', from: presence.sender }
+    const heard = membership.peers
+      .map(({ id }) => id)
+      .filter((id) => links.silentMs(id) < settings.electionMs)
+    return { ...presence.reply, heard, report: this.steward.report(request.from?.id) }
   }
 
   /** Resolves when the removal is committed. */
   async remove(peer: Peer, { signal }: Waiting): Promise<void> {
-    const { self, settings, lifetime } = this.#parts
+    const { self, settings, lifetime, contacts } = this.#parts
     const { environment, node, name } = settings
     const deadline = environment.now() + node.requestTimeoutTicks * node.tickMs
     if (this.#node.status().membership.peers.every(({ id }) => id === peer.id))
       throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', 'the last member cannot be removed')
+    const isDone = (replies: Replies): boolean => isRemoved(peer.id, replies)
     do {
       signal?.throwIfAborted()
       const own = await this.reply({ type: 'remove', cluster: name, peer })
-      const replies = await this.#broadcast('remove', peer)
-      if (isRemoved(peer.id, new Map([...replies, [self.address, own]]))) return
+      if (isDone(new Map([[self.address, own]]))) return
+      const members = this.#node.status().membership.peers.map(({ address }) => address)
+      const addresses = [...contacts.named, ...members]
+      if (isDone(await contacts.broadcast(addresses, () => ({ type: 'remove', peer }), isDone)))
+        return
       await lifetime.sleep(node.tickMs)
     } while (environment.now() < deadline)
     throw new RaftError(
@@ -77,64 +127,75 @@ export class Supervisor {
     )
   }
 
-  async #heal(): Promise<never> {
-    const { settings, lifetime } = this.#parts
-    for (;;) {
-      await lifetime.sleep(settings.electionMs / 2)
-      await this.#change((status) => nextRepair(status, settings))
-    }
-  }
-
-  /**
-   * A learner sends nothing unasked. Without announcements, it would not learn that it was removed,
-   * and the leader would not learn that it has moved. A founder that lost its disk learns from them
-   * that its cluster still exists.
-   */
-  async #announce(): Promise<never> {
-    const { self, settings, lifetime } = this.#parts
-    let waiting: WaitingLog | null = new WaitingLog(self, settings)
-    for (;;) {
-      await lifetime.sleep(ANNOUNCE_TIMEOUTS * settings.electionMs)
-      const status = this.#node.status()
-      const { leader, membership } = status
-      const replies: Replies = isInTouch(status, settings)
-        ? new Map()
-        : await this.#broadcast('announce', self)
-      throwIfRemoved(self, replies)
-      const awaited = leader === null ? awaitedByMember(membership, replies) : this.#awaited
-      if (awaited === null) waiting = null
-      else (waiting ??= new WaitingLog(self, settings)).report(awaited)
-    }
-  }
-
-  #broadcast(type: Request['type'], peer: Peer): Promise<Replies> {
-    return this.#parts.contacts.broadcast(type, peer, this.#node.status().membership.peers)
-  }
-
-  /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
-  async #change(plan: (status: NodeStatus) => readonly MembershipChange[]): Promise<void> {
+  async #findAwaited(): Promise<string | null> {
+    const { id, address } = this.#parts.self
     const status = this.#node.status()
-    const changes = status.role === 'leader' ? plan(status) : []
-    if (changes.length === 0) return
-    const expectedIndex = status.membershipIndex
-    if (!(await succeeds(this.#node.changeMembership(changes, { expectedIndex })))) return
-    const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
-    this.#parts.settings.log({ level: 'info', type: 'membership-changed', message })
+    const { voters, peers } = status.membership
+    if (isChanging(status)) return 'the end of a membership change'
+    if (!peers.some((peer) => peer.id === id && peer.address === address))
+      return 'the leader to record its address'
+    if (voters.includes(id)) return null
+    const reply = await this.#sendToLeader()
+    if (!hasData(reply)) return 'a reply of the leader'
+    if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
+    if (reply.from !== undefined)
+      return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
+    // A leader of release 0.2 gives no advice, and promotes one learner at a time.
+    const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
+    return isBesideVoter || voters.length < (this.#parts.settings.voters ?? DEFAULT_VOTERS)
+      ? 'its promotion'
+      : null
   }
-}
 
-/** False after an operational error. One that stops the node is reported by `stopped`. */
-async function succeeds(request: Promise<unknown>): Promise<boolean> {
-  try {
-    await request
-    return true
-  } catch (error) {
-    if (error instanceof RaftError) return false
-    throw error
+  async #sendToLeader(): Promise<Reply | undefined> {
+    const { self, settings, lifetime, contacts, presence } = this.#parts
+    const status = this.#node.status()
+    const id = this.survey.findLeader(status, 1)
+    const leader = id === self.id ? self : status.membership.peers.find((peer) => peer.id === id)
+    if (leader === undefined) return undefined
+    const own: Request = {
+      type: 'probe',
+      cluster: settings.name,
+      from: presence.sender,
+      peer: self,
+    }
+    const reply = leader === self ? this.reply(own) : contacts.send(leader.address, PROBE)
+    return await lifetime.within(settings.electionMs, reply)
   }
-}
 
-function describeChange(change: MembershipChange, { peers }: Membership): string {
-  const changed = 'peer' in change ? [change.peer] : peers.filter(({ id }) => id === change.id)
-  return [change.type, ...changed.map(describePeer)].join(' ')
+  async #follow(): Promise<void> {
+    const { self, links } = this.#parts
+    let wasLeader = false
+    for await (const { role, membership } of this.#node.watch()) {
+      links.spareLearners(self.id, membership)
+      if (role === 'leader' && !wasLeader) this.steward.forget()
+      if (role === 'leader') this.survey.askWhoIsDue()
+      wasLeader = role === 'leader'
+    }
+  }
+
+  async #patrol(): Promise<never> {
+    const { self, settings, lifetime, links } = this.#parts
+    const { environment, electionMs } = settings
+    let waiting: { readonly log: WaitingLog; readonly fromMs: number } | null = null
+    for (;;) {
+      await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
+      links.endExpiredDetours()
+      this.survey.askWhoIsDue()
+      lifetime.spawn(this.steward.change())
+      const awaited = this.#describeAwaited(this.#node.status())
+      if (awaited === null) waiting = null
+      else {
+        const fromMs = environment.now() + QUIET_TIMEOUTS * electionMs
+        waiting ??= { log: new WaitingLog(self, settings), fromMs }
+        if (environment.now() >= waiting.fromMs) waiting.log.report(awaited, this.#parts.data.last)
+      }
+    }
+  }
+
+  #describeAwaited(status: NodeStatus): string | null {
+    return this.survey.findLeader(status, 1) === null
+      ? awaitedByMember(status.membership, this.#parts.data.last, this.survey.replies)
+      : this.#awaited
+  }
 }

@@ -1,5 +1,6 @@
-import type { Peer } from '@coracle/raft-core'
+import type { Peer, Position } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
+import { describePeer } from '../protocol/describe.ts'
 
 /** A normal start takes less than this many election timeouts. */
 const NORMAL_TIMEOUTS = 4
@@ -24,7 +25,7 @@ export class WaitingLog {
     return Math.min(electionMs, node.tickMs + (environment.now() - this.#sinceMs) / 4)
   }
 
-  report(awaited: string): void {
+  report(awaited: string, end?: Position): void {
     const { environment, electionMs, log } = this.#settings
     const atMs = environment.now()
     const level = atMs - this.#sinceMs < NORMAL_TIMEOUTS * electionMs ? 'info' : 'warn'
@@ -35,10 +36,7 @@ export class WaitingLog {
       level,
       type: 'waiting',
       message: `${describePeer(this.#self)} is waiting for ${awaited}`,
+      fields: { ...this.#self, ...(end && { lastTerm: end.term, lastIndex: end.index }) },
     })
   }
-}
-
-export function describePeer({ id, address }: Peer): string {
-  return `${address} (${id})`.trimStart()
 }

@@ -1,7 +1,9 @@
 /** The rules by which a member with an empty storage founds a cluster or enters one. */
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
-import { NO_ADDRESS, type Settings } from '../options.ts'
-import { membersAmong, type Replies, type Reply } from './messages.ts'
+import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
+import { describeUnreachable, listReasons } from './describe.ts'
+import { everyMember, isSameCluster, newestReply } from './identity.ts'
+import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
 
 /** What `startNode` needs for an empty storage. */
 export type Admission = { readonly membership: Membership } | { readonly contacts: readonly Peer[] }
@@ -9,16 +11,20 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 /** The index of the founding membership in the log. */
 const FOUNDING_INDEX = 1
 
-/** In this many election timeouts, a cluster elects a leader and announces it to a silent member. */
-const ANNOUNCED_TIMEOUTS = 4
+/** In this many election timeouts, a member calls on a founder that has fallen silent. */
+const CALLED_TIMEOUTS = 2
+/** In this many, a cluster elects a leader, which then calls on every silent member. */
+export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * How long the first founder listens before it founds. Founders that are a minority of the voters
- * can lose all their disks while the cluster runs on, and know no address at which to ask for it.
+ * How long the first founder listens before it founds. All founders can lose their disks while the
+ * cluster runs on, and then know no address at which to ask for it. If they are a minority of the
+ * voters, the others may not have them in their options.
  */
-export function foundingDelayMs({ address, founders, voters, electionMs }: Settings): number {
-  const isMinority = address !== NO_ADDRESS && 2 * founders.length < voters
-  return isMinority ? ANNOUNCED_TIMEOUTS * electionMs : 0
+export function foundingDelayMs(settings: Settings): number {
+  const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
+  if (address === NO_ADDRESS) return 0
+  return (2 * founders.length < voters ? ANNOUNCED_TIMEOUTS : CALLED_TIMEOUTS) * electionMs
 }
 
 /**
@@ -31,14 +37,36 @@ export function foundingMembership(
   replies: Replies,
 ): Membership | null {
   if (founders[0] !== self.address) return null
-  if ([...replies.values()].some(hasCluster)) return null
+  if ([...replies.values()].some(knowsCluster)) return null
   const peers = [self]
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
+    // Release 0.2 replies to a request that was meant for another address.
+    if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
   return bootstrapMembership(peers)
+}
+
+/**
+ * Whether a member that calls on an empty one was deployed with it. Another cluster calls, too, if
+ * one of its members once had this address.
+ */
+export function isDeployedWith(contacts: readonly string[], caller: MemberReply): boolean {
+  const { contacts: theirs = [], membership } = caller
+  const known = new Set([...theirs, ...everyMember(membership).map(({ address }) => address)])
+  if (contacts.every((address) => known.has(address))) return true
+  return theirs.length > 0 && theirs.every((address) => contacts.includes(address))
+}
+
+/** The cluster to enter: the one to which more than half of these members belong. */
+export function chooseCluster(members: readonly MemberReply[]): MemberReply | undefined {
+  for (const member of members) {
+    const same = members.filter((other) => isSameCluster(member, other))
+    if (2 * same.length > members.length) return newestReply(same)
+  }
+  return undefined
 }
 
 /** The admission of `id`, if a reply lists it as a member; otherwise null. */
@@ -56,48 +84,31 @@ export function admissionOf(id: NodeId, replies: Replies): Admission | null {
 
 /** For whom an empty member waits. */
 export function awaitedByEmpty(self: Peer, founders: readonly string[], replies: Replies): string {
-  if ([...replies.values()].some(hasCluster))
-    return `a leader to add this member${listed(unreachable(replies))}`
+  const unreachable = describeUnreachable(replies)
+  const members = membersAmong(replies)
+  if (members.length > 0 && chooseCluster(members) === undefined)
+    return 'its contacts to belong to one cluster: correct founders and join'
+  if ([...replies.values()].some(knowsCluster))
+    return `a leader to add this member${listReasons(unreachable)}`
   if (!founders.includes(self.address))
-    return `a cluster to join, since ${self.address} is not a founder${listed(unreachable(replies))}`
+    return `a cluster to join, since ${self.address} is not a founder${listReasons(unreachable)}`
   const differing = [...replies].flatMap(([address, reply]) =>
     reply.state === 'empty' && founders.includes(address) && !isSameList(reply.founders, founders)
       ? [`${address} has other founders (${reply.founders.join(', ')})`]
       : [],
   )
-  const obstacles = [...unreachable(replies), ...differing]
-  if (obstacles.length > 0) return `all founders${listed(obstacles)}`
+  const obstacles = [...unreachable, ...differing]
+  if (obstacles.length > 0) return `all founders${listReasons(obstacles)}`
   return founders[0] === self.address
     ? 'any member of an earlier cluster, before it founds one'
     : `${founders[0]} to found the cluster`
-}
-
-/** For whom a member without a leader waits. */
-export function awaitedByMember({ voters, peers }: Membership, replies: Replies): string {
-  if (voters.length === 0) return `the leader to connect to it${listed(unreachable(replies))}`
-  const emptied = peers.flatMap(({ id, address }) => {
-    const reply = replies.get(address)
-    return reply?.state === 'empty' && reply.id !== id ? [`${address} has lost its data`] : []
-  })
-  const obstacles = [...unreachable(replies), ...emptied]
-  if (obstacles.length === 0) return 'the election of a leader'
-  return `a majority of ${voters.length} voters${listed(obstacles)}`
 }
 
 export function isSameList(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((each, at) => each === b[at])
 }
 
-function hasCluster({ state }: Reply): boolean {
-  return state === 'member' || state === 'starting'
-}
-
-function unreachable(replies: Replies): readonly string[] {
-  return [...replies].flatMap(([address, reply]) =>
-    reply.state === 'unreachable' ? [`${address} is unreachable (${reply.why})`] : [],
-  )
-}
-
-function listed(reasons: readonly string[]): string {
-  return reasons.length === 0 ? '' : `: ${reasons.join('; ')}`
+function knowsCluster(reply: Reply): boolean {
+  if (reply.state === 'empty') return reply.isJoining === true
+  return reply.state === 'starting' || hasData(reply)
 }

@@ -1,133 +1,268 @@
-/** The membership changes of a leader, as functions of its status. */
-import type {
-  Membership,
-  MembershipChange,
-  NodeId,
-  NodeStatus,
-  PeerProgress,
-} from '@coracle/raft-core'
-import type { Settings } from '../options.ts'
+/** The membership changes of a leader, as functions of its roster. */
+import type { MembershipChange, NodeId } from '@coracle/raft-core'
+import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
+import type { Roster, Standing } from './roster.ts'
 
-type Policy = Pick<
+export interface Policy extends Pick<
   Settings,
-  'address' | 'voters' | 'replaceAfterMs' | 'removeAfterMs' | 'electionMs' | 'node'
->
+  'founders' | 'replaceAfterMs' | 'removeAfterMs' | 'electionMs' | 'node'
+> {
+  /** For how long the leader has seen exactly two voters. */
+  readonly twoVotersMs: number
+}
 
 /** Steps that take effect together; empty if there is nothing to do. */
-type Changes = readonly MembershipChange[]
+export type Changes = readonly MembershipChange[]
+
+/** While a member waits to start, a voter loses its vote after this many election timeouts of silence. */
+const ROLLOUT_TIMEOUTS = 2
+
+/** In the order of their urgency. */
+const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
+  replaceLostDisk,
+  replaceAbsentVoter,
+  keepMajorityAfterClose,
+  grow,
+  shrink,
+  leaveTwoVoters,
+  returnVoteToPreferred,
+  removeAbsentLearner,
+]
 
 /**
- * The next repair. Silence never reduces the number of voters: in a partition, that would leave the
- * data on ever fewer disks.
+ * The next repair. Silence alone never reduces the number of voters: in a partition, that would leave
+ * the data on ever fewer disks.
  */
-export function nextRepair(status: NodeStatus, policy: Policy): Changes {
-  const voters = status.peers.filter(({ part }) => part === 'voter')
-  const learners = status.peers.filter(({ part }) => part === 'learner')
-  const ready = readyLearners(status, policy)
-  const isSilent = (peer: PeerProgress, ms: number): boolean =>
-    peer.snapshot === null && silentMs(peer, policy) >= ms
-  const successorOf = (peer: PeerProgress, among: readonly NodeId[]): NodeId | undefined =>
-    isSilent(peer, policy.electionMs)
-      ? among.find((id) => sharesAddress(status.membership, id, peer.id))
-      : undefined
-
-  // Another member replies at the address of this voter: its disk was lost.
-  for (const voter of voters) {
-    const successor = successorOf(voter, ready)
-    if (successor !== undefined) return [promote(successor), { type: 'remove', id: voter.id }]
+export function nextRepair(roster: Roster, policy: Policy): Changes {
+  for (const repair of REPAIRS) {
+    const changes = repair(roster, policy)
+    if (changes.length > 0) return changes
   }
-  const responsive = responsiveMembers(status, policy)
-  const isGone = (peer: PeerProgress, ms: number): boolean =>
-    isSilent(peer, ms) || successorOf(peer, responsive) !== undefined
-  // A learner at the address of a voter waits to replace it: two votes there would count as one.
-  const spare = ready.find(
-    (id) => !voters.some((voter) => sharesAddress(status.membership, id, voter.id)),
-  )
-  if (spare !== undefined) {
-    const dead = voters.find((voter) => isGone(voter, policy.replaceAfterMs))
-    // Demoted, not removed, so that it can return with its data.
-    if (dead !== undefined) return [promote(spare), { type: 'demote-voter', id: dead.id }]
-    if (status.membership.voters.length < policy.voters) return [promote(spare)]
-  }
-  const gone = learners.find((learner) => isGone(learner, policy.removeAfterMs))
-  return gone === undefined ? [] : [{ type: 'remove', id: gone.id }]
+  return []
 }
 
 /** The change that a request asks for, if it is still needed and is safe now. */
-export function requestedChange(
-  { type, peer }: Request,
-  status: NodeStatus,
-  policy: Policy,
-): Changes {
-  const known = status.membership.peers.find(({ id }) => id === peer.id)
-  const hasRoom = status.membership.peers.length < MAX_MEMBERS
-  if (known === undefined) return type === 'join' && hasRoom ? [{ type: 'add-learner', peer }] : []
-  if (type === 'remove') return removal(peer.id, status, policy)
-  return known.address === peer.address ? [] : [{ type: 'move', peer }]
+export function requestedChange({ type, peer }: Request, roster: Roster): Changes {
+  const known = roster.find(({ id }) => id === peer.id)
+  if (known === undefined)
+    return type === 'join' && roster.length < MAX_MEMBERS ? [{ type: 'add-learner', peer }] : []
+  if (type === 'remove') return removal(known, roster)
+  // Only a member that has asked at its old address announces a new one.
+  return type === 'announce' && known.address !== peer.address ? [{ type: 'move', peer }] : []
 }
 
 /**
- * Whether the member has its final part and address. Until then the cluster tolerates fewer failures than it
- * seems to, so a rollout must not continue.
+ * What a member must wait for before it completes its start or its close. Until then the cluster
+ * tolerates fewer failures than it could, so a rollout must not continue.
  */
-export function isSettled(status: NodeStatus, policy: Policy): boolean {
-  const { id, membership, membershipIndex, commitIndex } = status
-  const { voters, learners, outgoing, peers } = membership
-  if (membershipIndex > commitIndex || outgoing.length > 0) return false
-  if (!peers.some((peer) => peer.id === id && peer.address === policy.address)) return false
-  if (!learners.includes(id)) return voters.includes(id)
-  return (
-    voters.length >= policy.voters && !voters.some((voter) => sharesAddress(membership, id, voter))
-  )
+export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
+  const member = roster.find((each) => each.id === id)
+  if (member === undefined) return undefined
+  const repairs = nextRepair(roster, policy).map(({ type }) => type)
+  if (member.phase === 'closing') {
+    const isDue = listCandidates(roster).length > 0 || repairs.includes('demote-voter')
+    return member.isVoter && isDue ? 'another member to take its vote' : undefined
+  }
+  if (member.isVoter) return undefined
+  if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
+  if (repairs.includes('promote-learner') || isBesideVoter(member, roster)) return 'its promotion'
+  if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
+  // A voter that ended just before this start still looks responsive.
+  const hasAnswered = ({ isResponsive, silentMs }: Standing): boolean =>
+    isResponsive && silentMs + policy.node.tickMs <= member.phaseMs
+  return listVoters(roster).every(hasAnswered)
+    ? undefined
+    : 'a voter to answer, or to lose its vote'
 }
 
-/** Whether the member votes, knows a leader, and as the leader hears from all others. */
-export function isInTouch(status: NodeStatus, policy: Policy): boolean {
-  const { id, leader, membership, peers } = status
-  if (leader === null || !membership.voters.includes(id)) return false
-  return peers.every((peer) => isResponsive(peer, policy))
+/** Another member replies at the address of a voter. */
+function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
+  for (const voter of listVoters(roster).filter((each) => isSilent(each, electionMs))) {
+    const successor = roster.find((each) => isReady(each) && each.address === voter.address)
+    if (successor !== undefined) return [promote(successor), { type: 'remove', id: voter.id }]
+  }
+  return []
+}
+
+/** The voter is demoted, not removed, so that it can return with its data. */
+function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
+  const spares = listSpares(roster)
+  const rolloutMs = spares.some(({ phase }) => phase === 'starting')
+    ? ROLLOUT_TIMEOUTS * policy.electionMs
+    : Infinity
+  const patienceMs = Math.min(policy.replaceAfterMs, rolloutMs)
+  const voters = listVoters(roster)
+  const absent =
+    voters.find((voter) => isGone(voter, patienceMs, roster, policy)) ?? voters.find(isClosing)
+  const [spare] = spares
+  return absent === undefined || spare === undefined ? [] : [promote(spare), demote(absent)]
+}
+
+/**
+ * After a cluster was scaled down, its departed voters still count. Before a close that would cost
+ * the majority, they lose their votes.
+ */
+function keepMajorityAfterClose(roster: Roster): Changes {
+  const voters = listVoters(roster)
+  const staying = voters.filter((voter) => voter.isResponsive && !isClosing(voter))
+  const [closing] = voters
+    .filter((voter) => voter.isPrompt && isClosing(voter))
+    .sort((a, b) => a.phaseMs - b.phaseMs)
+  if (closing === undefined || 2 * staying.length > voters.length) return []
+  const kept = [...staying, closing]
+  if (kept.length < DEFAULT_VOTERS || 2 * kept.length <= voters.length) return []
+  return voters.filter((voter) => !kept.includes(voter)).map(demote)
+}
+
+/** From one voter to three in one step: with two, the loss of either would stop the cluster. */
+function grow(roster: Roster, policy: Policy): Changes {
+  const { length } = listVoters(roster)
+  const promoted = listSpares(roster).slice(0, Math.max(0, wantedVoters(roster) - length))
+  if (length + promoted.length === 2 && !mayRestAtTwo(roster, policy)) return []
+  return promoted.map(promote)
+}
+
+function shrink(roster: Roster): Changes {
+  const voters = listVoters(roster)
+  if (voters.length <= Math.max(DEFAULT_VOTERS, wantedVoters(roster))) return []
+  const [surplus, ...remaining] = sortByExpendability(voters)
+  return surplus !== undefined && hasMajority(remaining) ? [demote(surplus)] : []
+}
+
+/** One voter with a learner survives the loss of that learner, and the restart of either. */
+function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
+  const [surplus, other, ...more] = sortByExpendability(listVoters(roster))
+  if (surplus === undefined || other === undefined || more.length > 0) return []
+  if (policy.twoVotersMs < policy.replaceAfterMs || mayRestAtTwo(roster, policy)) return []
+  const isQuiet = surplus.isPrompt && other.isPrompt && listCandidates(roster).length === 0
+  return isQuiet ? [demote(surplus)] : []
+}
+
+/** Otherwise votes would drift to the members that are the first to go when a cluster is scaled down. */
+function returnVoteToPreferred(roster: Roster): Changes {
+  const voters = listVoters(roster)
+  const spare = listSpares(roster).find(isPreferred)
+  const holder = sortByExpendability(voters).find(({ sender }) => sender?.isPreferred === false)
+  if (spare === undefined || holder === undefined) return []
+  return voters.every(({ isResponsive }) => isResponsive) ? [promote(spare), demote(holder)] : []
+}
+
+function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
+  const gone = roster.find(
+    (member) => !member.isVoter && isGone(member, policy.removeAfterMs, roster, policy),
+  )
+  return gone === undefined ? [] : [{ type: 'remove', id: gone.id }]
 }
 
 /** A voter leaves only if a majority of the remaining ones replies: they must commit its removal. */
-function removal(id: NodeId, status: NodeStatus, policy: Policy): Changes {
-  const { voters } = status.membership
-  if (!voters.includes(id)) return [{ type: 'remove', id }]
-  const successors = readyLearners(status, policy).slice(0, voters.length > policy.voters ? 0 : 1)
-  const remaining = [...voters.filter((voter) => voter !== id), ...successors]
-  const responsive = responsiveMembers(status, policy).filter((each) => remaining.includes(each))
-  if (2 * responsive.length <= remaining.length) return []
+function removal(member: Standing, roster: Roster): Changes {
+  const { id } = member
+  if (!member.isVoter) return [{ type: 'remove', id }]
+  const others = listVoters(roster).filter((voter) => voter !== member)
+  const successors = roster
+    .filter((each) => isReady(each) && !isBesideVoter(each, others))
+    .slice(0, others.length < wantedVoters(roster) ? 1 : 0)
+  if (!hasMajority([...others, ...successors])) return []
   return [...successors.map(promote), { type: 'remove', id }]
 }
 
-/** The learners that have caught up (thesis 4.2.1). */
-function readyLearners(status: NodeStatus, policy: Policy): readonly NodeId[] {
-  const least = Math.max(status.membershipIndex, status.lastIndex - policy.node.maxPromotionLag)
-  return status.peers
-    .filter(
-      (peer) => peer.part === 'learner' && peer.matchIndex >= least && isResponsive(peer, policy),
+/**
+ * The number of voters is a fact of the cluster. It stays while it lies between the least and the
+ * most that the running members ask for, so options that differ during a rollout change nothing.
+ */
+function wantedVoters(roster: Roster): number {
+  const { length } = listVoters(roster)
+  if (roster.some(isUnheard)) return length
+  const wishes = roster.flatMap((member) =>
+    member.isResponsive && !isClosing(member) ? (member.sender?.voters ?? []) : [],
+  )
+  if (wishes.length === 0) return Math.max(length, DEFAULT_VOTERS)
+  return Math.min(Math.max(length, Math.min(...wishes)), Math.max(...wishes))
+}
+
+/** Two voters were asked for, or the start of a member of release 0.2 would wait for its vote. */
+function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
+  return (
+    founders.length === 2 ||
+    roster.some(
+      ({ isResponsive, sender }) => isResponsive && (sender === null || sender?.voters === 2),
     )
-    .map(({ id }) => id)
+  )
 }
 
-function responsiveMembers(status: NodeStatus, policy: Policy): readonly NodeId[] {
-  return [status, ...status.peers.filter((peer) => isResponsive(peer, policy))].map(({ id }) => id)
+function listVoters(roster: Roster): Roster {
+  return roster.filter(({ isVoter }) => isVoter)
 }
 
-/** A new leader counts silence from its election, so only an acknowledged entry proves a reply. */
-function isResponsive(peer: PeerProgress, policy: Policy): boolean {
-  return peer.matchIndex > 0 && silentMs(peer, policy) < policy.electionMs
+/** The learners that could vote. One at the address of a voter replaces it: two votes there would count as one. */
+function listCandidates(roster: Roster): Roster {
+  return roster.filter(
+    (member) =>
+      !member.isVoter &&
+      member.isResponsive &&
+      !isClosing(member) &&
+      !isBesideVoter(member, roster),
+  )
 }
 
-function silentMs({ silentTicks }: PeerProgress, { node }: Policy): number {
-  return silentTicks * node.tickMs
+/** The learners that can be promoted now, the preferred ones first. */
+function listSpares(roster: Roster): Roster {
+  return listCandidates(roster)
+    .filter(isReady)
+    .sort((a, b) => Number(isPreferred(b)) - Number(isPreferred(a)))
 }
 
-function sharesAddress({ peers }: Membership, ...ids: readonly [NodeId, NodeId]): boolean {
-  const [one, other] = peers.filter(({ id }) => ids.includes(id))
-  return other !== undefined && one?.address === other.address
+/** The silent first, then those that are not preferred; the leader last among its equals. */
+function sortByExpendability(voters: Roster): Roster {
+  const worth = (voter: Standing): number =>
+    4 * Number(voter.isResponsive && !isClosing(voter)) +
+    2 * Number(isPreferred(voter)) +
+    Number(voter.isLeader)
+  return voters.toSorted((a, b) => worth(a) - worth(b))
 }
 
-function promote(id: NodeId): MembershipChange {
+function hasMajority(voters: Roster): boolean {
+  return 2 * voters.filter(({ isResponsive }) => isResponsive).length > voters.length
+}
+
+function isReady(member: Standing): boolean {
+  return !member.isVoter && member.isPrompt && member.isCaughtUp && !isClosing(member)
+}
+
+/** It has been silent for `ms`, or another member replies at its address. */
+function isGone(member: Standing, ms: number, roster: Roster, { electionMs }: Policy): boolean {
+  if (isSilent(member, ms)) return true
+  return (
+    isSilent(member, electionMs) &&
+    roster.some(({ address, isResponsive }) => isResponsive && address === member.address)
+  )
+}
+
+function isSilent({ isReceivingSnapshot, silentMs }: Standing, ms: number): boolean {
+  return !isReceivingSnapshot && silentMs >= ms
+}
+
+function isBesideVoter(learner: Standing, roster: Roster): boolean {
+  return roster.some(({ isVoter, address }) => isVoter && address === learner.address)
+}
+
+function isUnheard({ isResponsive, sender }: Standing): boolean {
+  return isResponsive && sender === undefined
+}
+
+function isClosing({ phase }: Standing): boolean {
+  return phase === 'closing'
+}
+
+function isPreferred({ sender }: Standing): boolean {
+  return sender?.isPreferred === true
+}
+
+function promote({ id }: Standing): MembershipChange {
   return { type: 'promote-learner', id }
+}
+
+function demote({ id }: Standing): MembershipChange {
+  return { type: 'demote-voter', id }
 }

@@ -1,38 +1,99 @@
 /** The requests between members, as JSON. Every reply is the state of its sender. */
 import {
+  type ClusterId,
   type LogIndex,
   MAX_REMOVED,
   type Membership,
   type NodeId,
   type Peer,
 } from '@coracle/raft-core'
-import { count, flag, list, name, oneOf, record, text } from './shape.ts'
+import { count, flag, list, name, oneOf, optional, record, text } from './shape.ts'
+
+/**
+ * - `empty`: it knows no cluster of its own yet.
+ * - `checking`: it has data, and runs no node until its contacts agree with that data.
+ * - `starting`: its node runs, and its start waits for its place in the cluster.
+ */
+export type Phase = 'empty' | 'checking' | 'starting' | 'serving' | 'closing'
+
+/** Who sends a request or a reply. Members of release 0.2 do not say. */
+export interface Sender extends Peer {
+  /** Random for each start. It tells a member from a copy of its directory, which has its id. */
+  readonly process: string
+  /** Unknown until the first leader has committed it. */
+  readonly clusterId: ClusterId | undefined
+  readonly phase: Phase
+  /** The number of voters that its options ask for. */
+  readonly voters: number | undefined
+  readonly isPreferred: boolean
+}
 
 export interface Request {
   /**
+   * - `probe`: only asks for the reply. An empty member learns that there is a cluster.
    * - `join`: the peer has an empty storage, and a leader adds it as a learner.
    * - `found`: the peer founds the cluster if all founders reply that they are still empty.
-   * - `announce`: the peer is a member. A leader corrects its address; an empty member asks it to join.
+   * - `announce`: the peer is a member, and a leader corrects its address.
    * - `remove`: a leader removes the peer.
    */
-  readonly type: 'join' | 'found' | 'announce' | 'remove'
+  readonly type: 'probe' | 'join' | 'found' | 'announce' | 'remove'
+  /** The name of the cluster. */
   readonly cluster: string
+  /** The cluster that it is meant for. Any other one replies, but changes nothing. */
+  readonly clusterId?: ClusterId | undefined
+  /** The address that it is meant for. A name in `join` may lead to any member, and has none. */
+  readonly to?: string | undefined
+  readonly from?: Sender | undefined
   readonly peer: Peer
 }
 
 export type Reply =
-  | { readonly state: 'empty'; readonly id: NodeId; readonly founders: readonly string[] }
+  | EmptyReply
   /** No longer empty, but without a durable membership. */
-  | { readonly state: 'starting' }
+  | { readonly state: 'starting'; readonly from?: Sender | undefined }
   | MemberReply
+  /** The address leads to the process that asked. */
+  | { readonly state: 'self'; readonly from?: undefined }
   /** Takes the place of a reply that did not come. */
-  | { readonly state: 'unreachable'; readonly why: string }
+  | { readonly state: 'unreachable'; readonly why: string; readonly from?: undefined }
+
+export interface EmptyReply {
+  readonly state: 'empty'
+  readonly from?: Sender | undefined
+  readonly id: NodeId
+  readonly founders: readonly string[]
+  /** It has heard of a cluster, and waits to enter it. */
+  readonly isJoining?: boolean | undefined
+}
 
 export interface MemberReply {
-  readonly state: 'member'
+  /** Nobody acts on the membership of a member that is `checking`: it may yet be refused. */
+  readonly state: 'member' | 'checking'
+  readonly from?: Sender | undefined
   readonly membership: Membership
   readonly membershipIndex: LogIndex
   readonly isCommitted: boolean
+  /** The `founders` and `join` of its options. */
+  readonly contacts?: readonly string[] | undefined
+  /** The members whose nodes it has heard within an election timeout. */
+  readonly heard?: readonly NodeId[] | undefined
+  /** Only from the leader. */
+  readonly report?: Report | undefined
+}
+
+/** What only the leader knows. */
+export interface Report {
+  readonly progress: readonly Progress[]
+  /** What the member that asked must wait for, before its start or its close is complete. */
+  readonly awaited: string | undefined
+}
+
+export interface Progress {
+  readonly id: NodeId
+  /** The entries of the leader's log that it has not acknowledged. */
+  readonly lag: number
+  readonly silentMs: number
+  readonly isResponsive: boolean
 }
 
 /** The replies to one request, by address. */
@@ -42,37 +103,88 @@ export type Replies = ReadonlyMap<string, Reply>
 export const MAX_MEMBERS = 1_024
 
 const PEER = record<Peer>({ id: name, address: text })
-const IDS = list(name, MAX_MEMBERS)
+const NAMES = list(name, MAX_MEMBERS)
+
+const SENDER = optional(
+  record<Sender>({
+    id: name,
+    address: text,
+    process: name,
+    clusterId: optional(count),
+    phase: oneOf('empty', 'checking', 'starting', 'serving', 'closing'),
+    voters: optional(count),
+    isPreferred: flag,
+  }),
+)
 
 const REQUEST = record<Request>({
   type: oneOf('join', 'found', 'announce', 'remove'),
   cluster: name,
+  clusterId: optional(count),
+  to: optional(name),
+  from: SENDER,
   peer: record<Peer>({ id: name, address: name }),
 })
 
-const REPLIES = {
-  empty: record({ state: oneOf('empty'), id: name, founders: list(name, MAX_MEMBERS) }),
-  starting: record({ state: oneOf('starting') }),
-  member: record<MemberReply>({
-    state: oneOf('member'),
-    membership: record<Membership>({
-      voters: IDS,
-      outgoing: IDS,
-      learners: IDS,
-      peers: list(PEER, MAX_MEMBERS),
-      removed: list(PEER, MAX_REMOVED),
-    }),
-    membershipIndex: count,
-    isCommitted: flag,
+const MEMBER_REPLY = record<MemberReply>({
+  state: oneOf('member', 'checking'),
+  from: SENDER,
+  membership: record<Membership>({
+    voters: NAMES,
+    outgoing: NAMES,
+    learners: NAMES,
+    peers: list(PEER, MAX_MEMBERS),
+    removed: list(PEER, MAX_REMOVED),
   }),
-}
-const STATE = record({ state: oneOf('empty', 'starting', 'member') })
+  membershipIndex: count,
+  isCommitted: flag,
+  contacts: optional(NAMES),
+  heard: optional(NAMES),
+  report: optional(
+    record<Report>({
+      progress: list(
+        record<Progress>({ id: name, lag: count, silentMs: count, isResponsive: flag }),
+        MAX_MEMBERS,
+      ),
+      awaited: optional(text),
+    }),
+  ),
+})
 
-/** Throws if the request is invalid, or belongs to another cluster. */
-export function parseRequest(json: string, cluster: string): Request {
+const REPLIES = {
+  empty: record<EmptyReply>({
+    state: oneOf('empty'),
+    from: SENDER,
+    id: name,
+    founders: NAMES,
+    isJoining: optional(flag),
+  }),
+  starting: record({ state: oneOf('starting'), from: SENDER }),
+  checking: MEMBER_REPLY,
+  member: MEMBER_REPLY,
+}
+const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
+
+/**
+ * Release 0.2 refuses a type that it does not know. So a probe travels as the announcement of a peer
+ * whose id is that of the process, which no membership has.
+ */
+export function formatRequest(request: Request & { readonly from: Sender }): string {
+  if (request.type !== 'probe') return JSON.stringify(request)
+  const { process: id, address } = request.from
+  return JSON.stringify({ ...request, type: 'announce', peer: { id, address } })
+}
+
+/** Throws if the request is invalid, or is meant for another name of a cluster or another address. */
+export function parseRequest(
+  json: string,
+  receiver: { readonly name: string; readonly address: string },
+): Request {
   const request = REQUEST(JSON.parse(json), 'request')
-  if (request.cluster !== cluster) throw new RangeError(`its cluster is named ${cluster}`)
-  return request
+  const { cluster, to = receiver.address, from, peer } = request
+  if (cluster !== receiver.name) throw new RangeError(`its cluster is named ${receiver.name}`)
+  if (to !== receiver.address) throw new RangeError(`it leads to the member at ${receiver.address}`)
+  return peer.id === from?.process ? { ...request, type: 'probe' } : request
 }
 
 /** Throws if the reply is not that of a member. */
@@ -81,8 +193,13 @@ export function parseReply(json: string): Reply {
   return REPLIES[STATE(reply, 'reply').state](reply, 'reply')
 }
 
+export function hasData(reply: Reply | undefined): reply is MemberReply {
+  return reply?.state === 'member' || reply?.state === 'checking'
+}
+
+/** The replies of the members that run a node. */
 export function membersAmong(replies: Replies): readonly MemberReply[] {
-  return [...replies.values()].filter((reply) => reply.state === 'member')
+  return [...replies.values()].filter(hasData).filter(({ state }) => state === 'member')
 }
 
 /** Whether a reply shows that the removal of `id` is committed. */

@@ -36,6 +36,10 @@ export function oneOf<const Value>(...values: readonly Value[]): Shape<Value> {
   return satisfying(values.join(' or '), (value) => values.includes(value as Value))
 }
 
+export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
+  return (value, path) => (value === undefined ? undefined : shape(value, path))
+}
+
 export function list<Value>(element: Shape<Value>, maxLength: number): Shape<readonly Value[]> {
   return (value, path) => {
     if (!Array.isArray(value) || value.length > maxLength)

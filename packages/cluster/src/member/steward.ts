@@ -1,0 +1,128 @@
+import type { Membership, MembershipChange, NodeId, NodeStatus, RaftNode } from '@coracle/raft-core'
+import { describePeer } from '../protocol/describe.ts'
+import { ANNOUNCED_TIMEOUTS } from '../protocol/founding.ts'
+import {
+  awaitedInRollout,
+  type Changes,
+  nextRepair,
+  type Policy,
+  requestedChange,
+} from '../protocol/healing.ts'
+import type { Phase, Report, Request, Sender } from '../protocol/messages.ts'
+import { type Roster, type Statement, toRoster } from '../protocol/roster.ts'
+import { type Parts, succeeds } from './parts.ts'
+
+/** Keeps what the members say of themselves, and changes the membership while the node leads. */
+export class Steward {
+  readonly #node: RaftNode
+  readonly #parts: Parts
+  readonly #statements = new Map<NodeId, Statement>()
+  #twoVotersSinceMs: number | null = null
+
+  constructor(node: RaftNode, parts: Parts) {
+    this.#node = node
+    this.#parts = parts
+  }
+
+  note(sender: Sender | undefined): void {
+    if (sender === undefined) return
+    const { self, settings, links } = this.#parts
+    const { id, address, process, phase } = sender
+    if (id === self.id && process !== this.#parts.presence.process) return
+    // Before that phase it may be a copy, and after it the membership has its address.
+    if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
+    const { peers } = this.#node.status().membership
+    if (!peers.some((peer) => peer.id === id && peer.address === address)) return
+    const known = this.#statements.get(id)
+    const isSameProcess = known?.sender?.process === process
+    // A process does not return from closing, so any other word of it was overtaken.
+    if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
+    this.#statements.set(id, { sender, sinceMs: settings.environment.now() })
+  }
+
+  /** The members at this address have had their chance to speak. */
+  noteAsked(address: string): void {
+    const sinceMs = this.#parts.settings.environment.now()
+    for (const peer of this.#node.status().membership.peers)
+      if (peer.address === address && !this.#statements.has(peer.id))
+        this.#statements.set(peer.id, { sender: null, sinceMs })
+  }
+
+  /** Undefined if the member has not been asked. */
+  findPhase(id: NodeId): Phase | undefined {
+    const statement = this.#statements.get(id)
+    return statement && (statement.sender?.phase ?? 'serving')
+  }
+
+  /** Only the leader is told of every change, so a new one asks anew. */
+  forget(): void {
+    this.#statements.clear()
+    this.#twoVotersSinceMs = null
+  }
+
+  /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
+  async change(request?: Request): Promise<void> {
+    const status = this.#node.status()
+    if (status.role !== 'leader' || isChanging(status)) return
+    const changes = this.#plan(status, request)
+    if (changes.length === 0) return
+    const expectedIndex = status.membershipIndex
+    if (!(await succeeds(this.#node.changeMembership(changes, { expectedIndex })))) return
+    const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
+    const { voters, learners } = this.#node.status().membership
+    const fields = { voters: voters.length, learners: learners.length }
+    this.#parts.settings.log({ level: 'info', type: 'membership-changed', message, fields })
+  }
+
+  /** Undefined unless the node leads. */
+  report(to?: NodeId): Report | undefined {
+    const status = this.#node.status()
+    if (status.role !== 'leader') return undefined
+    const roster = this.#toRoster(status)
+    const progress = roster.map(({ id, lag, silentMs, isResponsive }) => ({
+      id,
+      lag,
+      silentMs,
+      isResponsive,
+    }))
+    if (to === undefined) return { progress, awaited: undefined }
+    const awaited = isChanging(status)
+      ? 'the end of a membership change'
+      : awaitedInRollout(to, roster, this.#toPolicy(status))
+    return { progress, awaited }
+  }
+
+  #plan(status: NodeStatus, request: Request | undefined): Changes {
+    const roster = this.#toRoster(status)
+    const requested = request === undefined ? [] : requestedChange(request, roster)
+    return requested.length > 0 ? requested : nextRepair(roster, this.#toPolicy(status))
+  }
+
+  #toRoster(status: NodeStatus): Roster {
+    const { settings, presence } = this.#parts
+    this.note(presence.sender)
+    for (const id of this.#statements.keys())
+      if (!status.membership.peers.some((peer) => peer.id === id)) this.#statements.delete(id)
+    return toRoster(status, this.#statements, settings)
+  }
+
+  #toPolicy({ membership }: NodeStatus): Policy {
+    const { settings } = this.#parts
+    const nowMs = settings.environment.now()
+    this.#twoVotersSinceMs =
+      membership.voters.length === 2 ? (this.#twoVotersSinceMs ?? nowMs) : null
+    return { ...settings, twoVotersMs: nowMs - (this.#twoVotersSinceMs ?? nowMs) }
+  }
+}
+
+/** A change is not complete while it is uncommitted or joint, or while a leader without a vote hands over. */
+export function isChanging(status: NodeStatus): boolean {
+  const { id, role, membership, membershipIndex, commitIndex } = status
+  if (membershipIndex > commitIndex || membership.outgoing.length > 0) return true
+  return role === 'leader' && !membership.voters.includes(id)
+}
+
+function describeChange(change: MembershipChange, { peers }: Membership): string {
+  const changed = 'peer' in change ? [change.peer] : peers.filter(({ id }) => id === change.id)
+  return [change.type, ...changed.map(describePeer)].join(' ')
+}

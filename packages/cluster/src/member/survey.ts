@@ -1,0 +1,163 @@
+import type { NodeStatus, RaftNode } from '@coracle/raft-core'
+import {
+  findAddress,
+  isSameCluster,
+  newestReply,
+  repliesOfCluster,
+  throwIfCopy,
+  throwIfRemoved,
+} from '../protocol/identity.ts'
+import { hasData, type MemberReply, type Replies, type Reply } from '../protocol/messages.ts'
+import { PROBE } from './contacts.ts'
+import type { Parts } from './parts.ts'
+import type { Steward } from './steward.ts'
+
+/** The intervals at which an address is asked, in election timeouts. */
+export const URGENT_TIMEOUTS = 0.5
+const TROUBLED_TIMEOUTS = 2
+const IDLE_TIMEOUTS = 30
+
+/**
+ * The questions of a running member. The leader asks all members and contacts, and so does a member
+ * that hears no leader; all others ask nobody. So a member learns that it was removed or copied, the
+ * leader learns who has moved, and founders that lost their disks learn that their cluster exists.
+ */
+export class Survey {
+  /** The latest reply of each address that is asked. */
+  readonly replies: Map<string, Reply>
+  readonly #node: RaftNode
+  readonly #parts: Parts
+  readonly #steward: Steward
+  readonly #askedAtMs = new Map<string, number>()
+  #resolvedAtMs: number
+
+  constructor(node: RaftNode, parts: Parts, steward: Steward, checked: Replies) {
+    this.#node = node
+    this.#parts = parts
+    this.#steward = steward
+    this.replies = new Map(checked)
+    this.#resolvedAtMs = parts.settings.environment.now()
+    for (const [address, reply] of checked) {
+      this.#askedAtMs.set(address, this.#resolvedAtMs)
+      steward.note(reply.from)
+    }
+  }
+
+  /** The contacts of the options at which another cluster runs. */
+  get strangers(): readonly string[] {
+    const { contacts } = this.#parts
+    return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
+  }
+
+  /** The leader, if it is this member or was heard within `timeouts` election timeouts. */
+  findLeader({ id, leader }: NodeStatus, timeouts: number): string | null {
+    const { links, settings } = this.#parts
+    const { electionMs, node } = settings
+    if (leader === null || leader === id) return leader
+    const patienceMs = Math.max(timeouts * electionMs, 2 * node.heartbeatTicks * node.tickMs)
+    return links.silentMs(leader) <= patienceMs ? leader : null
+  }
+
+  /** Sends the requests that are due. It does not wait for them, since one may take its whole timeout. */
+  askWhoIsDue(): void {
+    const { self, settings, contacts, lifetime, presence } = this.#parts
+    const status = this.#node.status()
+    const leader = this.findLeader(status, URGENT_TIMEOUTS)
+    const own = presence.reply
+    const newest = this.#findNewest(own)
+    const listed = findAddress(self.id, newest) ?? self.address
+    const isMoving = listed !== self.address
+    const isAsking = isMoving || leader === null || leader === self.id
+    const members = [...own.membership.peers, ...newest.membership.peers]
+    const addresses = new Set(
+      isAsking ? [...contacts.named, ...members.map((each) => each.address)] : [],
+    )
+    addresses.delete(self.address)
+    for (const address of this.#askedAtMs.keys()) if (!addresses.has(address)) this.#forget(address)
+    if (!isAsking) return
+
+    const nowMs = settings.environment.now()
+    const isDue = (sinceMs: number | undefined, timeouts: number): boolean =>
+      nowMs - (sinceMs ?? -Infinity) >= timeouts * settings.electionMs - settings.node.tickMs / 2
+    const mayBeStale =
+      leader === null || contacts.named.some((at) => this.replies.get(at)?.state === 'unreachable')
+    if (isDue(this.#resolvedAtMs, mayBeStale ? TROUBLED_TIMEOUTS : IDLE_TIMEOUTS)) {
+      this.#resolvedAtMs = nowMs
+      lifetime.spawn(contacts.resolve())
+    }
+    // If another process answered with this id at the listed address, this one would have stopped.
+    const mayMove = isMoving && this.replies.has(listed)
+    for (const address of addresses) {
+      const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
+      if (!isDue(this.#askedAtMs.get(address), timeouts)) continue
+      this.#askedAtMs.set(address, nowMs)
+      const reply = contacts.send(address, mayMove ? { type: 'announce' } : PROBE)
+      lifetime.spawn(reply.then((each) => this.#receive(address, each)))
+    }
+  }
+
+  #chooseInterval(address: string, { role, membership, peers }: NodeStatus): number {
+    const { contacts, settings } = this.#parts
+    const here = membership.peers.filter((peer) => peer.address === address).map(({ id }) => id)
+    const isSilent = peers.some(
+      ({ id, silentTicks }) => here.includes(id) && silentTicks > 2 * settings.node.heartbeatTicks,
+    )
+    const reply = this.replies.get(address)
+    if (!hasData(reply) && reply?.state !== 'self') {
+      // Founders that return empty listen only for a short time.
+      const mayFound =
+        contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
+      return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
+    }
+    if (isSilent) return URGENT_TIMEOUTS
+    if (role !== 'leader') return TROUBLED_TIMEOUTS
+    const phases = here.map((id) => this.#steward.findPhase(id))
+    if (phases.includes(undefined)) return URGENT_TIMEOUTS
+    return phases.every((phase) => phase === 'serving') ? IDLE_TIMEOUTS : TROUBLED_TIMEOUTS
+  }
+
+  #receive(address: string, reply: Reply): void {
+    const { self, settings, contacts, presence } = this.#parts
+    if (!this.#askedAtMs.has(address)) return
+    const wasStranger = this.#isStranger(this.replies.get(address))
+    this.replies.set(address, reply)
+    const latest = new Map([[address, reply]])
+    throwIfRemoved(self, latest)
+    // A copy that is still checking will refuse itself.
+    if (reply.state === 'member')
+      throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
+    this.#steward.note(reply.from)
+    this.#steward.noteAsked(address)
+    if (!wasStranger && this.#isStranger(reply) && contacts.named.includes(address))
+      settings.log({
+        level: 'error',
+        type: 'other-cluster',
+        message: describeStranger(address),
+        fields: { address },
+      })
+  }
+
+  #findNewest(own: MemberReply): MemberReply {
+    return newestReply([...repliesOfCluster(own, this.replies), own]) ?? own
+  }
+
+  /** A copy that has led on its own has the id of this cluster, but another history. */
+  #isStranger(reply: Reply | undefined): boolean {
+    if (reply?.state !== 'member') return false
+    const { self, presence } = this.#parts
+    const isLeadingCopy = reply.from?.id === self.id && reply.report !== undefined
+    return isLeadingCopy || !isSameCluster(presence.reply, reply)
+  }
+
+  #forget(address: string): void {
+    this.#askedAtMs.delete(address)
+    this.replies.delete(address)
+  }
+}
+
+export function describeStranger(address: string): string {
+  return (
+    `${address} is in founders or join, but runs in another cluster: correct the options, ` +
+    'or stop the cluster that should not exist and delete its directories'
+  )
+}

@@ -1,0 +1,18 @@
+/** The parts of messages for operators. */
+import type { Peer } from '@coracle/raft-core'
+import type { Replies } from './messages.ts'
+
+export function describePeer({ id, address }: Peer): string {
+  return `${address} (${id})`.trimStart()
+}
+
+export function describeUnreachable(replies: Replies): readonly string[] {
+  return [...replies].flatMap(([address, reply]) =>
+    reply.state === 'unreachable' ? [`${address} is unreachable (${reply.why})`] : [],
+  )
+}
+
+/** The end of a sentence. */
+export function listReasons(reasons: readonly string[]): string {
+  return reasons.length === 0 ? '' : `: ${reasons.join('; ')}`
+}

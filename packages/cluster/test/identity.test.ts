@@ -1,0 +1,92 @@
+/** The rules for addresses that lead to somebody else. The simulated operator has the common cases. */
+import { bootstrapMembership } from '@coracle/raft-core'
+import { eventually } from '@coracle/tooling-test-support'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, test } from 'vitest'
+import { inProcessNetwork, type LogEvent } from '../src/index.ts'
+import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
+import { awaitedByReturning } from '../src/protocol/returning.ts'
+import { start, waitsFor } from './support.ts'
+
+const founders = ['a', 'b', 'c']
+const DOWN: Reply = { state: 'unreachable', why: 'refused' }
+
+function replyOf(id: string, clusterId: number): MemberReply {
+  const peers = founders.map((address) => ({ id: `${address}${clusterId}`, address }))
+  return {
+    state: 'member',
+    from: { id: `${id}${clusterId}`, address: id, clusterId } as Sender,
+    membership: bootstrapMembership(peers),
+    membershipIndex: 1,
+    isCommitted: true,
+  }
+}
+
+/** What member a of cluster 1 waits for at this address. */
+const awaited = (address: string, replies: Record<string, Reply>) =>
+  awaitedByReturning({
+    self: { id: 'a1', address },
+    own: replyOf('a', 1),
+    founders,
+    contacts: founders.filter((each) => each !== address),
+    replies: new Map(Object.entries(replies)),
+  })
+
+test('one contact of another cluster does not keep a member from its own', () => {
+  expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
+  expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
+  expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
+})
+
+test('a member that has moved and reaches nobody waits, and says why', () => {
+  expect(awaited('a', { b: DOWN, c: DOWN })).toBeNull()
+  expect(awaited('x', { a: DOWN, b: DOWN, c: DOWN })).toMatch(/moved from a.*new addresses/)
+  expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
+})
+
+test('the copy of a member of release 0.2 is refused', () => {
+  expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
+})
+
+test('a request to join that is meant for another cluster adds nobody', async () => {
+  const network = inProcessNetwork(memoryNetwork())
+  const { node, health } = await start({ network, address: 'a', founders: ['a'] })
+  const peer = { id: 'b', address: 'b' }
+  const port = network.attach({ ...peer, timeoutMs: 0, reply: async () => '' })
+  const join = async (clusterId: number | null) => {
+    await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', clusterId, peer }))
+    return node.status().membership.learners
+  }
+  expect(await join(7)).toEqual([])
+  expect(await join(health().clusterId)).toEqual(['b'])
+})
+
+test('a founder that has seen a survivor does not found when it falls silent', async () => {
+  const network = inProcessNetwork(memoryNetwork())
+  const peer = { id: 'c1', address: 'c' }
+  let isSeen = false
+  const reply = async () => {
+    if (isSeen) throw new Error('refused')
+    isSeen = true
+    return JSON.stringify({ ...replyOf('c', 1), from: undefined })
+  }
+  network.attach({ ...peer, timeoutMs: 0, reply })
+  const events: LogEvent[] = []
+  const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c', tickMs: 5 }
+  start({ ...options, log: (event) => events.push(event) }).catch(() => {})
+  // A warning comes later than a founding would.
+  const warning = { level: 'warn', message: expect.stringMatching('where its cluster was seen') }
+  await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
+})
+
+test('two clusters among the contacts are reported, and admit nobody', async () => {
+  const network = inProcessNetwork(memoryNetwork())
+  const events: LogEvent[] = []
+  const log = (event: LogEvent) => events.push(event)
+  const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
+  // Its contacts are not those of a, so it takes the calls of a for those of a stranger.
+  await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
+  await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
+  expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])
+  await waitsFor(/belong to one cluster/, { network, address: 'c', join: ['a', 'b'] })
+})

@@ -1,0 +1,250 @@
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import type { DurableStateMachine, SnapshotMeta } from '@coracle/raft-core'
+import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
+import { eventually, isInstalled, until } from '@coracle/tooling-test-support'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import {
+  type ClusterOptions,
+  formatMetrics,
+  inProcessNetwork,
+  type LogEvent,
+  readBackup,
+  recoverMember,
+  restoreBackup,
+  type RunningMember,
+} from '../src/index.ts'
+import { COMMAND, start } from './support.ts'
+
+const founders = ['a', 'b', 'c']
+
+async function startThree(options: ClusterOptions = {}) {
+  const transports = memoryNetwork()
+  const shared = { network: inProcessNetwork(transports), founders, ...options }
+  const disks = founders.map(() => memoryDisk())
+  const members = await Promise.all(
+    founders.map((address, at) => start({ ...shared, address, storage: disks[at]!.open() })),
+  )
+  return { transports, shared, disks, members }
+}
+
+const findLeader = (members: readonly RunningMember[]) =>
+  eventually(() => {
+    const leader = members.find(({ node }) => node.status().role === 'leader')
+    expect(leader).toBeDefined()
+    return leader!
+  })
+
+async function directory(): Promise<string> {
+  const path = await mkdtemp(join(tmpdir(), 'coracle-cluster-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  return path
+}
+
+/** A counter whose snapshot outlives it in `disk`. */
+function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableStateMachine<number> {
+  let { count } = disk
+  return {
+    apply: (commands) => commands.map(() => (count += 1)),
+    loadSnapshot: async () => disk.meta ?? null,
+    persist: async (meta) => Object.assign(disk, { meta, count }).count,
+    async readSnapshot() {
+      const bytes = Uint8Array.of(disk.count)
+      const chunks = (async function* () {
+        yield bytes
+      })()
+      return disk.meta === undefined ? null : { meta: disk.meta, bytes: 1, chunks }
+    },
+    async writeSnapshot(meta, chunks) {
+      Object.assign(disk, { count: (await buffer(chunks))[0], meta })
+    },
+    async adopt() {
+      count = disk.count
+    },
+  }
+}
+
+test('health tells every member of a dead voter, and elections are logged with fields', async () => {
+  const events: LogEvent[] = []
+  const { members } = await startThree({ log: (event) => events.push(event) })
+  const [a, b, c] = members as [RunningMember, RunningMember, RunningMember]
+  await eventually(async () =>
+    expect(await a.fetchHealth()).toMatchObject({ isReady: true, tolerance: 1, warnings: [] }),
+  )
+  await c.close()
+  expect(c.health().isReady).toBe(false)
+  for (const member of [a, b])
+    await eventually(async () => {
+      await member.node.propose(COMMAND)
+      const { tolerance, warnings, members } = await member.fetchHealth()
+      expect([tolerance, warnings]).toEqual([0, [`the voter c (${c.node.id}) does not answer`]])
+      expect(members.find(({ id }) => id === c.node.id)!.lag).toBeGreaterThan(0)
+    })
+  const { leader, term } = await eventually(async () => (await findLeader([a, b])).health())
+  expect(events.map(({ fields }) => fields)).toContainEqual(
+    expect.objectContaining({ leader, term, isSelf: true }),
+  )
+  await b.close()
+  await eventually(() => expect(a.health()).toMatchObject({ isReady: false, leader: null }))
+})
+
+test.runIf(isInstalled('promtool'))('promtool accepts the metrics', async () => {
+  const network = inProcessNetwork(memoryNetwork())
+  const member = await start({ network, address: 'a"\\\n', founders: ['a"\\\n'] })
+  const input = formatMetrics(member.health())
+  expect(input).toContain('coracle_cluster_ready 1\n')
+  execFileSync('promtool', ['check', 'metrics'], { input })
+})
+
+test('work runs in each term of a leader, and ends with the term or the member', async () => {
+  const { members, transports } = await startThree()
+  const runs: { member: RunningMember<number>; term: number; signal: AbortSignal }[] = []
+  const leading = members.map((member) =>
+    member.lead(async ({ signal, term }) => {
+      runs.push({ member, term, signal })
+      await once(signal, 'abort')
+      throw signal.reason
+    }),
+  )
+  const first = await eventually(() => {
+    expect(runs.at(-1)?.signal.aborted).toBe(false)
+    return runs.at(-1)!
+  })
+  const others = members.filter((member) => member !== first.member)
+  transports.partition(
+    [first.member.node.id],
+    others.map(({ node }) => node.id),
+  )
+  await until('the work has ended', () => first.signal.aborted)
+  await until('it runs on another member', () =>
+    runs.some(({ member, term }) => others.includes(member) && term > first.term),
+  )
+  await Promise.all(members.map((member) => member.close()))
+  await Promise.all(leading)
+  expect(runs.filter(({ signal }) => !signal.aborted)).toEqual([])
+})
+
+test('lead ends as its work does while the member leads, or by its signal', async () => {
+  const { lead } = await start({})
+  await lead(() => {})
+  await expect(lead(() => Promise.reject(new Error('no mail')))).rejects.toThrow('no mail')
+  const stop = new AbortController()
+  const work = vi.fn(({ signal }: { signal: AbortSignal }) => {
+    stop.abort()
+    signal.throwIfAborted()
+  })
+  await lead(work, { signal: stop.signal })
+  expect(work).toHaveBeenCalledOnce()
+})
+
+test('a backup has the acknowledged writes, and founds another cluster', async () => {
+  const { members } = await startThree()
+  const { result } = await eventually(() => members[0]!.node.propose(COMMAND))
+  const backup = await eventually(() => buffer(members[1]!.backup()))
+  const states: Buffer[] = []
+  const info = await readBackup(backup, {
+    async restore(chunks) {
+      states.push(await buffer(chunks))
+    },
+  })
+  expect(states[0]![0]).toBeGreaterThanOrEqual(result)
+  expect(info).toMatchObject({ name: 'coracle', clusterId: members[0]!.health().clusterId })
+
+  const location = await directory()
+  await expect(restoreBackup(backup.subarray(0, -1), { location })).rejects.toThrow('too early')
+  await restoreBackup(backup, { location })
+  await expect(restoreBackup(backup, { location })).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  const restored = await start({ location })
+  expect((await restored.node.propose(COMMAND)).result).toBe(states[0]![0]! + 1)
+  expect(restored.health().clusterId).not.toBe(info.clusterId)
+})
+
+test('a backup with any byte changed, missing or added is refused', async () => {
+  const backup = await buffer((await start({})).backup())
+  await readBackup([...backup].map((byte) => Uint8Array.of(byte)))
+  const damaged = [...backup.keys()].flatMap((at) => [
+    backup.subarray(0, at),
+    backup.map((byte, index) => (index === at ? byte ^ 1 : byte)),
+  ])
+  for (const bytes of [...damaged, Buffer.concat([backup, backup])])
+    await expect(readBackup(bytes, { async restore() {} })).rejects.toThrow(RangeError)
+})
+
+test('a backup that outlives its member gets no checksum', async () => {
+  const member = await start({ location: await directory() })
+  const chunks = member.backup()[Symbol.asyncIterator]()
+  await chunks.next()
+  await member.close()
+  await expect(chunks.next()).rejects.toMatchObject({ code: 'STOPPED' })
+})
+
+test('a durable state machine is backed up, restored and recovered', async () => {
+  const original = await start({ stateMachine: durableCounter({ count: 0 }) })
+  await original.node.propose(COMMAND)
+  const backup = await buffer(original.backup())
+  const read = { count: 0 }
+  await readBackup(backup, durableCounter(read))
+  expect(read.count).toBe(1)
+
+  const [location, state] = [await directory(), { count: 0 }]
+  await restoreBackup(backup, { location })
+  await (await start({ location, stateMachine: durableCounter(state) })).close()
+  await recoverMember({ location, stateMachine: durableCounter(state) })
+  const { node } = await start({ location, stateMachine: durableCounter(state) })
+  expect((await node.propose(COMMAND)).result).toBe(2)
+})
+
+test('without a majority, a member can start, serve local reads and be backed up', async () => {
+  const { members, shared, disks } = await startThree()
+  await Promise.all(members.map((member) => member.close()))
+  for (const disk of disks) disk.crash()
+  const a = await start({
+    ...shared,
+    address: 'a',
+    storage: disks[0]!.open(),
+    waitForMajority: false,
+  })
+  expect(await a.node.read({ consistency: { atLeast: 0 } })).toBeGreaterThan(0)
+  await readBackup(a.backup({ consistency: { atLeast: 0 } }))
+  expect(a.health().isReady).toBe(false)
+  await start({ ...shared, address: 'b', storage: disks[1]!.open() })
+  await until('it is ready', () => a.health().isReady)
+})
+
+test('a start waits for the lock of its directory, if it is told to', async () => {
+  const location = await directory()
+  const first = await start({ location })
+  await expect(start({ location })).rejects.toMatchObject({ code: 'LOCKED' })
+  await expect(start({ location, lockTimeoutMs: 20 })).rejects.toMatchObject({ code: 'LOCKED' })
+  const events: LogEvent[] = []
+  const starting = start({ location, lockTimeoutMs: 600_000, log: (event) => events.push(event) })
+  await until('it waits', () => events.some(({ type }) => type === 'waiting'))
+  await first.close()
+  const second = await starting
+  expect(second.node.id).toBe(first.node.id)
+})
+
+test('a misspelt option is a TypeError', async () => {
+  await expect(start({ founder: ['a'] } as ClusterOptions)).rejects.toThrow(
+    new TypeError('unknown option founder: did you mean founders?'),
+  )
+  await expect(recoverMember({ path: '.' } as object)).rejects.toThrow('unknown option path')
+  await expect(recoverMember({ storage: memoryStorage() })).rejects.toThrow('has no data')
+})
+
+test('a log that throws ends nothing, and is reported once', async () => {
+  const printed = vi.spyOn(console, 'error').mockImplementation(() => {})
+  onTestFinished(() => printed.mockRestore())
+  const { node } = await start({
+    log() {
+      throw new Error('disk full')
+    },
+  })
+  expect((await node.propose(COMMAND)).result).toBe(1)
+  expect(printed.mock.calls).toEqual([['coracle: log has thrown Error: disk full']])
+})
