@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 
-const MACHINES = ['kv', 'simple', 'replica'] as const
+const MACHINES = ['kv', 'simple', 'replica', 'operator'] as const
 export type Machine = (typeof MACHINES)[number]
 
 /** The seeds to run, the parts under test, and the output. */
@@ -15,7 +15,7 @@ export interface Arguments {
   readonly lines: number
   /** Continues after a failing seed. */
   readonly keepGoing: boolean
-  /** The state machine: the server's, the simplest one, or replicas with their own protocols. */
+  /** The state machine: the server's, the simplest one, replicas, or members under an operator. */
   readonly machine: Machine
   /** Runs storage-memory instead of virtual disks. */
   readonly memoryStorage: boolean
@@ -35,6 +35,7 @@ export const USAGE = `Deterministic simulation: a cluster of real nodes with fau
   --workers 2                       number of threads (default: one per core)
   --machine simple                  the simplest state machine (default: kv, the server's)
   --machine replica                 replicas: founding, healing, sessions, timers and upgrades
+  --machine operator                members under an operator: rollouts, moves, copies and restores
   --storage memory                  storage-memory (default: virtual disks)
   --transport memory                transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred
@@ -68,8 +69,11 @@ export function parseArguments(args: readonly string[], cores: number): Argument
     memoryTransport: isMemory('transport', values.transport ?? 'virtual'),
     coverage: values.coverage ?? false,
   }
-  if (shared.machine === 'replica' && (shared.memoryStorage || shared.memoryTransport))
-    throw new TypeError('--machine replica runs on virtual disks and a virtual network only')
+  const hasOwnWorld = shared.machine === 'replica' || shared.machine === 'operator'
+  if (hasOwnWorld && (shared.memoryStorage || shared.memoryTransport))
+    throw new TypeError(
+      `--machine ${shared.machine} runs on virtual disks and a virtual network only`,
+    )
   if (values.seed !== undefined) {
     const isMore = [values.seeds, values.from, values.seconds].some((value) => value !== undefined)
     if (isMore) throw new TypeError('--seed excludes --seeds, --seconds and --from')

@@ -18,6 +18,8 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** The folder of the patches. */
 export const PATCHES: string = join(root, 'apps/sim/mutations')
 
+const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = { R: 'replica', O: 'operator' }
+
 export interface Mutation {
   /** The id of the bug and a short name: `T5.1-figure-8`. */
   readonly name: string
@@ -27,7 +29,7 @@ export interface Mutation {
   readonly origin: string
   /** The test that must kill the mutant; null for the simulation. */
   readonly test: TestPlace | null
-  /** What the simulation runs: replicas if the id begins with R. */
+  /** What the simulation runs: replicas if the id begins with R, the operator with O. */
   readonly machine: Machine
 }
 
@@ -56,7 +58,7 @@ async function readMutation(file: string): Promise<Mutation> {
     throw new TypeError(`${file} must begin with a line for the bug and a line "As in: …"`)
   const [, path, name = null] = /^Test: (\S+)(?: (.+))?$/.exec(which) ?? []
   const test = path === undefined ? null : { file: path, name }
-  const machine = file.startsWith('R') ? 'replica' : 'simple'
+  const machine = MACHINES_BY_PREFIX[file.charAt(0)] ?? 'simple'
   return { name: file.slice(0, -'.patch'.length), description, origin, test, machine }
 }
 
@@ -105,7 +107,7 @@ export async function buildTestedMutant(mutation: Mutation): Promise<TestedMutan
     await copyWorkspace(root, folder)
     await applyPatch(mutation, folder)
     // Tests that start processes need a build of the server, which contains no replica.
-    if (mutation.machine !== 'replica')
+    if (mutation.machine === 'simple')
       await run(process.execPath, [join(folder, 'apps/kv-server/build.js')])
     return { folder, [Symbol.asyncDispose]: dispose }
   } catch (error) {

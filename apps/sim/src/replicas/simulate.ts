@@ -13,18 +13,7 @@ export async function simulateReplicas(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const world = new World(seed, traceLines)
-  let isOver = false
-  world.spawn(run(world, new Fleet(world)).then(() => (isOver = true)))
-  await world.clock.run(() => isOver || world.violation !== null)
-  return {
-    seed,
-    violation: world.violation,
-    fingerprint: world.fingerprint.toString(),
-    plan: world.plan,
-    trace: world.trace.lines,
-    tally: { ...world.tally, virtualMs: world.clock.now },
-    coverage: world.coverage.counts,
-  }
+  return await world.run(run(world, new Fleet(world)), { seed, plan: world.plan })
 }
 
 async function run(world: World, fleet: Fleet): Promise<void> {

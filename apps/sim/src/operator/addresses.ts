@@ -1,0 +1,142 @@
+import type { Endpoint, Network, Port } from '@coracle/cluster'
+import type { NodeId, Transport, TransportHandlers } from '@coracle/raft-core'
+import type { World } from './world.ts'
+
+interface Listener {
+  readonly endpoint: Endpoint
+  handlers: TransportHandlers | null
+  /** Each fails a snapshot that is being sent to this process. */
+  readonly transfers: Set<() => void>
+}
+
+/**
+ * A network that delivers by address, as sockets do. The simulator's own delivers by id, and so can
+ * neither have a copy of a member nor lead to the wrong one.
+ */
+export class Addresses {
+  /** Names that stand for several addresses. */
+  readonly services: Map<string, () => readonly string[]> = new Map()
+  /** Names that lead to another address than their own. */
+  readonly staleNames: Map<string, string> = new Map()
+  /** The requests that members have sent: each would be a TLS handshake. */
+  requests = 0
+  readonly #world: World
+  readonly #listeners = new Map<string, Listener>()
+  readonly #cuts = new Set<string>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  cut(a: string, b: string): void {
+    this.#cuts.add(`${a}>${b}`).add(`${b}>${a}`)
+  }
+
+  heal(): void {
+    this.#cuts.clear()
+    this.staleNames.clear()
+  }
+
+  /** The process at this address has ended. */
+  release(address: string): void {
+    for (const fail of this.#listeners.get(address)?.transfers ?? []) fail()
+    this.#listeners.delete(address)
+  }
+
+  connect(isAlive: () => boolean): Network {
+    return {
+      attach: (endpoint): Port => {
+        const { address } = endpoint
+        const listener: Listener = { endpoint, handlers: null, transfers: new Set() }
+        if (isAlive()) this.#listeners.set(address, listener)
+        return {
+          transport: this.#transport(listener),
+          request: (to, request) => this.#request(listener, to, request),
+          resolve: async (name) => this.services.get(name)?.() ?? [name],
+          [Symbol.asyncDispose]: async () => {
+            if (this.#isListening(listener)) this.release(address)
+          },
+        }
+      },
+    }
+  }
+
+  #transport(own: Listener): Transport {
+    const { clock, random, plan, tally } = this.#world
+    let peers = new Map<NodeId, string>()
+    const arrivalsMs = new Map<NodeId, number>()
+    /** The handshake of a transport refuses a node with another id. */
+    const reach = (id: NodeId): Listener | undefined => {
+      const listener = this.#reach(own, peers.get(id) ?? '')
+      return listener?.endpoint.id === id ? listener : undefined
+    }
+    return {
+      async start(handlers) {
+        own.handlers = handlers
+      },
+      setPeers(all) {
+        peers = new Map(all.map(({ id, address }) => [id, address]))
+      },
+      send: (message) => {
+        const { to } = message
+        if (!this.#isListening(own) || !peers.has(to) || random.chance(plan.loss)) return
+        tally.messages += 1
+        const receiver = reach(to)
+        const atMs = Math.max(clock.now + this.#delay(), arrivalsMs.get(to) ?? 0)
+        arrivalsMs.set(to, atMs + 1e-6)
+        clock.afterSync(atMs - clock.now, () => {
+          if (receiver === undefined) own.handlers?.onUnreachable(to)
+          else if (this.#isListening(receiver)) receiver.handlers?.onMessage(message)
+        })
+      },
+      sendSnapshot: (message, open, { signal }) =>
+        new Promise((resolve, reject) => {
+          const fail = (): void => reject(new Error('the connection has ended'))
+          const receiver = reach(message.to)
+          if (!receiver?.handlers) return fail()
+          receiver.transfers.add(fail)
+          signal.addEventListener('abort', fail)
+          receiver.handlers
+            .onSnapshot(message, (held) =>
+              this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is gone')),
+            )
+            .then(resolve, reject)
+        }),
+      async [Symbol.asyncDispose]() {},
+    }
+  }
+
+  #request(own: Listener, address: string, request: string): Promise<string> {
+    const { clock, plan } = this.#world
+    this.requests += 1
+    return new Promise((resolve, reject) => {
+      const answer = (ms: number, settle: () => void): void =>
+        clock.after(ms, () => this.#isListening(own) && settle())
+      const refuse = (why: string): void => answer(this.#delay(), () => reject(new Error(why)))
+      answer(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
+      clock.after(this.#delay(), () => {
+        const receiver = this.#reach(own, address)
+        if (receiver === undefined) return plan.hasBlackHoles ? undefined : refuse('refused')
+        receiver.endpoint.reply(request).then(
+          (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
+          (error: Error) => refuse(error.message),
+        )
+      })
+    })
+  }
+
+  #reach(from: Listener, name: string): Listener | undefined {
+    const address = this.staleNames.get(name) ?? name
+    const isCut = this.#cuts.size > 0 && this.#cuts.has(`${from.endpoint.address}>${address}`)
+    return isCut || !this.#isListening(from) ? undefined : this.#listeners.get(address)
+  }
+
+  #isListening(listener: Listener): boolean {
+    return this.#listeners.get(listener.endpoint.address) === listener
+  }
+
+  #delay(): number {
+    const { random, plan } = this.#world
+    return 0.1 + random.exponential(plan.meanDelayMs)
+  }
+}

@@ -1,0 +1,77 @@
+/** The ways in which a deployment comes to have its first three members. */
+import { restoreBackup } from '@coracle/cluster'
+import { Deployment } from './deployment.ts'
+import { createEnvironment, type Host } from './host.ts'
+
+export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
+  found,
+
+  /** The second member must not get a vote before there is a third. */
+  async 'grow from one'(deployment) {
+    const { world } = deployment
+    const [first] = deployment.addHosts(1) as [Host]
+    await runAlone(first, deployment)
+    await deployment.startAll([first])
+    await deployment.startAll(deployment.addHosts(1))
+    if (deployment.membership?.voters.length !== 1)
+      world.violated('never two voters', 'the second member has a vote')
+    if (world.random.chance(0.5))
+      await deployment.rollOut(async () => {
+        await first.close()
+        await deployment.startAll([first])
+      })
+    await deployment.startAll(deployment.addHosts(1))
+  },
+
+  /** Each ran alone, or the image has the directory of one that did. The operator follows the refusals. */
+  async 'each ran alone'(deployment) {
+    const { world } = deployment
+    const hosts = addFounders(deployment)
+    const [first, ...others] = hosts as [Host, ...Host[]]
+    const isImage = world.random.chance(0.5)
+    await runAlone(first, deployment)
+    for (const host of others)
+      if (isImage) host.disk = await first.copyDisk()
+      else await runAlone(host, deployment)
+    for (const host of hosts) host.mayBeRefused = true
+    await deployment.launch(hosts)
+    await world.pass(5)
+    if (hosts.some(({ member }) => member !== null))
+      world.violated('one cluster', 'a member that ran alone serves beside the data of another')
+    for (const host of hosts) host.kill()
+    for (const host of others) host.wipe()
+    for (const host of hosts) host.mayBeRefused = false
+    await deployment.startAll(hosts)
+  },
+}
+
+export async function found(deployment: Deployment): Promise<void> {
+  await deployment.startAll(addFounders(deployment))
+}
+
+/** A second deployment from a backup of the first, which runs on. */
+export async function restore(original: Deployment, name: string): Promise<Deployment> {
+  const { world, addresses } = original
+  const restored = new Deployment(name, world, addresses)
+  const host = world.random.pick(addFounders(restored))
+  const { member } = world.random.pick(original.hosts)
+  const environment = createEnvironment(world, () => true)
+  await restoreBackup(member?.backup() ?? [], { storage: host.openDisk(), environment })
+  restored.tickets = original.tickets
+  await restored.startAll(restored.hosts)
+  if (restored.clusterId === original.clusterId)
+    world.violated('a restore is another cluster', 'it has the id of the original')
+  return restored
+}
+
+export async function runAlone(host: Host, { world }: Deployment): Promise<void> {
+  host.start({ address: '' }, () => {})
+  await world.eventually(`${host.address} runs alone`, () => host.member !== null)
+  await host.close()
+}
+
+function addFounders(deployment: Deployment): readonly Host[] {
+  const hosts = deployment.addHosts(3)
+  deployment.founders = hosts.map(({ address }) => address)
+  return hosts
+}

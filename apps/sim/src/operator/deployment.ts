@@ -1,0 +1,164 @@
+import type { ClusterOptions, RunningMember } from '@coracle/cluster'
+import { type Membership, RaftError } from '@coracle/raft-core'
+import type { Addresses } from './addresses.ts'
+import { Host } from './host.ts'
+import { encodeCall } from './tickets.ts'
+import { ELECTION_MS, TICK_MS, type World } from './world.ts'
+
+/** A call that takes longer has failed: the cluster was without a majority. */
+const CALL_TIMEOUTS = 4
+
+/** The hosts that an operator starts with one set of options, and what must hold for them. */
+export class Deployment {
+  readonly name: string
+  readonly world: World
+  readonly addresses: Addresses
+  hosts: Host[] = []
+  /** Without founders, members join by a name that stands for all hosts. */
+  founders: readonly string[] = []
+  /** The number of voters that the cluster should come to rest at. */
+  voters = 3
+  clusterId: number | null = null
+  /** The highest number that was handed out. */
+  tickets = 0
+  #calls = 0
+  #hostCount = 0
+
+  constructor(name: string, world: World, addresses: Addresses) {
+    this.name = name
+    this.world = world
+    this.addresses = addresses
+    addresses.services.set(name, () => this.hosts.map(({ address }) => address))
+  }
+
+  get options(): ClusterOptions {
+    return this.founders.length > 0 ? { founders: this.founders } : { join: this.name }
+  }
+
+  /** The latest that a serving member has. */
+  get membership(): Membership | undefined {
+    const statuses = this.hosts.flatMap(({ member }) => member?.node.status() ?? [])
+    return statuses.sort((a, b) => b.membershipIndex - a.membershipIndex)[0]?.membership
+  }
+
+  drawAddress(): string {
+    this.#hostCount += 1
+    return `${this.name}${String(this.#hostCount).padStart(2, '0')}`
+  }
+
+  /** A host that the deployment does not count as its own. */
+  createHost(address: string = this.drawAddress()): Host {
+    return new Host(address, this.world, this.addresses)
+  }
+
+  addHosts(count: number): readonly Host[] {
+    const added = Array.from({ length: count }, () => this.createHost())
+    this.hosts.push(...added)
+    return added
+  }
+
+  drop(host: Host): void {
+    host.kill()
+    this.hosts = this.hosts.filter((each) => each !== host)
+  }
+
+  start(host: Host, options: ClusterOptions = this.options): void {
+    host.start(options, (member) => this.#checkCluster(host, member))
+  }
+
+  /** Starts the hosts within an election timeout, and resolves when all of them serve. */
+  async startAll(hosts: readonly Host[]): Promise<void> {
+    await this.launch(hosts)
+    await this.world.eventually(`${hosts.map(({ address }) => address).join()} started`, () =>
+      hosts.every(({ member }) => member !== null),
+    )
+  }
+
+  async launch(hosts: readonly Host[]): Promise<void> {
+    const { random } = this.world
+    const spread = random.pick([0, 0.3])
+    for (const host of random.shuffle(hosts)) {
+      this.start(host)
+      await this.world.pass(spread * random.next())
+    }
+  }
+
+  /** Resolves when all hosts are ready, and the right ones vote. */
+  async whole(): Promise<void> {
+    await this.world.eventually(`${this.name} is whole with ${this.voters} voters`, () => {
+      if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
+      const { voters = [], outgoing = [] } = this.membership ?? {}
+      const voting = this.hosts.filter(({ member }) => voters.includes(member?.node.id ?? ''))
+      const preferred = this.hosts.filter(({ address }) => this.founders.includes(address))
+      return (
+        outgoing.length === 0 &&
+        voters.length === this.voters &&
+        voting.length === this.voters &&
+        preferred.every((host) => voting.includes(host))
+      )
+    })
+  }
+
+  /** Takes the next number, at any member, and repeats the call until it has one. */
+  async call({ mustSucceed }: { readonly mustSucceed: boolean }): Promise<void> {
+    const { world } = this
+    const command = encodeCall(256 * this.name.charCodeAt(0) + (this.#calls += 1))
+    const sinceMs = world.clock.now
+    const ticket: { value?: number } = {}
+    let attempt: RunningMember<number> | null = null
+    await world.eventually('a call is answered', () => {
+      if (ticket.value !== undefined) return true
+      if (mustSucceed && world.clock.now - sinceMs > CALL_TIMEOUTS * ELECTION_MS + TICK_MS)
+        world.violated('a rollout fails no call', `a call from ${sinceMs} ms has no answer`)
+      const serving = this.hosts.flatMap(({ member }) => member ?? [])
+      const isPatient = world.random.chance(0.7)
+      if (serving.length === 0 || (isPatient && attempt !== null && serving.includes(attempt)))
+        return false
+      attempt = world.random.pick(serving)
+      world.spawn(
+        attempt.node.propose(command).then(
+          ({ result }) => (ticket.value = result),
+          (error: unknown) => {
+            if (!(error instanceof RaftError)) throw error
+            attempt = null
+          },
+        ),
+      )
+      return false
+    })
+    world.tally.acknowledged += 1
+    if (ticket.value !== (this.tickets += 1))
+      world.violated('exact count', `${this.name} gave ${ticket.value} for ${this.tickets}`)
+  }
+
+  /** Runs a rollout under load. */
+  async rollOut(steps: () => Promise<void>): Promise<void> {
+    const { world } = this
+    const progress = { isOver: false }
+    const load = async (): Promise<void> => {
+      while (!progress.isOver) {
+        await this.call({ mustSucceed: world.plan.loss === 0 })
+        await world.pass(0.5)
+      }
+    }
+    await Promise.all([load(), steps().then(() => (progress.isOver = true))])
+  }
+
+  /** At this moment of a rollout, every voter must be a process that runs. */
+  checkVotersRun(moment: string): void {
+    if (this.world.plan.loss > 0) return
+    const { voters = [], peers = [] } = this.membership ?? {}
+    const absent = peers.find(
+      ({ id }) => voters.includes(id) && !this.hosts.some(({ member }) => member?.node.id === id),
+    )
+    if (absent !== undefined)
+      this.world.violated('a rollout keeps the tolerance', `${absent.address} votes ${moment}`)
+  }
+
+  #checkCluster({ address }: Host, member: RunningMember<number>): void {
+    const { clusterId } = member.health()
+    this.clusterId ??= clusterId
+    if (clusterId !== null && clusterId !== this.clusterId)
+      this.world.violated('one cluster', `${address} serves another cluster than ${this.name}`)
+  }
+}

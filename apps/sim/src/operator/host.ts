@@ -1,0 +1,143 @@
+import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
+import type { Environment, Storage } from '@coracle/raft-core'
+import { virtualEnvironment } from '@coracle/simulator/world'
+import { memoryDisk, type MemoryDisk } from '@coracle/storage-memory'
+import type { Addresses } from './addresses.ts'
+import { Tickets } from './tickets.ts'
+import { ELECTION_MS, TICK_MS, type World } from './world.ts'
+
+/** A machine: an address, a directory, and at most one process. */
+export class Host {
+  address: string
+  disk: MemoryDisk = memoryDisk()
+  /** From the end of its start until it begins to close. */
+  member: RunningMember<number> | null = null
+  /** The code of the error with which its last process ended. */
+  refusal: string | null = null
+  /** The operator has made a mistake here, so a refusal is no violation. */
+  mayBeRefused = false
+  readonly #world: World
+  readonly #addresses: Addresses
+  #process: object | null = null
+
+  constructor(address: string, world: World, addresses: Addresses) {
+    this.address = address
+    this.#world = world
+    this.#addresses = addresses
+  }
+
+  get isRunning(): boolean {
+    return this.#process !== null
+  }
+
+  start(options: ClusterOptions, onServing: (member: RunningMember<number>) => void): void {
+    const world = this.#world
+    const process = {}
+    const isAlive = (): boolean => this.#process === process
+    const { address } = this
+    this.#process = process
+    this.refusal = null
+    world.tally.lives += 1
+    world.record('operator: start', address)
+    const serve = async (): Promise<Error | null> => {
+      const member = await startMember({
+        stateMachine: new Tickets(),
+        storage: this.openDisk(),
+        address,
+        network: this.#addresses.connect(isAlive),
+        environment: createEnvironment(world, isAlive),
+        tickMs: TICK_MS,
+        electionTicks: ELECTION_MS / TICK_MS,
+        requestTimeoutTicks: 12,
+        snapshotEntries: world.plan.snapshotEntries,
+        keepEntries: 2,
+        // Longer than any seed: a rollout must not depend on it.
+        replaceAfterMs: 1_000 * ELECTION_MS,
+        handOver: true,
+        log: ({ type, message }) => world.record(`event: ${type}`, `${address}: ${message}`),
+        ...options,
+      })
+      if (!isAlive()) return null
+      this.member = member
+      world.record('event: serving', `${address} (${member.node.id})`)
+      onServing(member)
+      return await member.stopped
+    }
+    const ended = serve().catch((error: Error) => error)
+    world.spawn(ended.then((cause) => isAlive() && this.#stopped(cause)))
+  }
+
+  async close(): Promise<void> {
+    const { member } = this
+    this.#world.record('operator: close', this.address)
+    this.member = null
+    await member?.close()
+    this.kill()
+  }
+
+  kill(): void {
+    if (this.isRunning) this.#addresses.release(this.address)
+    this.#process = null
+    this.member = null
+    this.disk.crash()
+  }
+
+  wipe(): void {
+    this.kill()
+    this.#world.record('operator: wipe', this.address)
+    this.disk = memoryDisk()
+  }
+
+  /** Only while no process runs. */
+  openDisk(): Storage {
+    this.disk.crash()
+    return this.disk.open()
+  }
+
+  /** An image of the directory, while no process runs. */
+  async copyDisk(): Promise<MemoryDisk> {
+    const source = this.openDisk()
+    const { compacted, lastIndex, hardState, owner } = await source.load()
+    const copy = memoryDisk()
+    await using target = copy.open()
+    await target.load()
+    const snapshot = await source.readSnapshot()
+    if (snapshot !== null) await target.writeSnapshot(snapshot.meta, snapshot.chunks)
+    const entries =
+      lastIndex > compacted.index
+        ? await source.entries(compacted.index + 1, lastIndex + 1, { maxBytes: 1 << 30 })
+        : []
+    await target.append({ reset: compacted, entries, hardState, ...(owner ? { owner } : {}) })
+    return copy
+  }
+
+  #stopped(cause: Error | null): void {
+    this.kill()
+    if (cause === null) return
+    this.refusal = 'code' in cause ? String(cause.code) : cause.name
+    this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
+    if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))
+      this.#world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
+  }
+}
+
+/** Timers keep their interval from the start, as the system's do: some rules rest on timing. */
+export function createEnvironment({ clock, random }: World, isAlive: () => boolean): Environment {
+  const process = { clock, random, isAlive, drift: 1, turnMs: 0.1, stalledUntil: () => 0 }
+  return {
+    ...virtualEnvironment({ ...process, ticked() {} }),
+    every(intervalMs, beat) {
+      let isOver = false
+      const next = (): void =>
+        clock.afterSync(intervalMs, () => {
+          if (isOver || !isAlive()) return
+          beat()
+          next()
+        })
+      next()
+      return () => {
+        isOver = true
+      }
+    },
+  }
+}

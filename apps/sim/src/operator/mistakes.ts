@@ -1,0 +1,169 @@
+/** Mistakes and accidents. Each must end in a refusal or a wait, and the way out must work. */
+import { recoverMember } from '@coracle/cluster'
+import { found, restore, runAlone } from './beginnings.ts'
+import { Deployment } from './deployment.ts'
+import type { Host } from './host.ts'
+import type { Operation } from './rollouts.ts'
+
+export const MISTAKES: Readonly<Record<string, Operation>> = {
+  /** Images of some or all members start while the originals run, with these options or their own. */
+  async 'copy directories'(deployment) {
+    const { world, addresses } = deployment
+    const originals = world.random.shuffle(deployment.hosts).slice(0, world.random.pick([1, 3]))
+    const copies: Host[] = []
+    for (const original of originals) {
+      const copy = deployment.createHost()
+      await original.close()
+      copy.disk = await original.copyDisk()
+      await deployment.startAll([original])
+      copies.push(copy)
+    }
+    const founders = copies.map(({ address }) => address)
+    const isCutOff = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
+    if (isCutOff) {
+      // The original and the leader hear each other; the copy hears all but the original.
+      addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
+      await deployment.whole()
+    }
+    for (const copy of copies) {
+      copy.mayBeRefused = true
+      deployment.start(copy, copies.length > 1 ? { founders } : deployment.options)
+    }
+    if (isCutOff) await world.pass(8)
+    addresses.heal()
+    await awaitRefusals(copies, deployment)
+  },
+
+  /** A copy takes the place of a member that is down, and then the member returns. */
+  async 'return after a copy'(deployment) {
+    const original = deployment.world.random.pick(deployment.hosts)
+    await original.close()
+    deployment.drop(original)
+    const [copy] = deployment.addHosts(1) as [Host]
+    copy.disk = await original.copyDisk()
+    deployment.founders = []
+    await deployment.startAll([copy])
+    await deployment.call({ mustSucceed: false })
+    original.mayBeRefused = true
+    deployment.start(original)
+    await awaitRefusals([original], deployment)
+  },
+
+  async 'add a member that ran alone'(deployment) {
+    const host = deployment.createHost()
+    await runAlone(host, deployment)
+    host.mayBeRefused = true
+    deployment.start(host)
+    await awaitRefusals([host], deployment)
+  },
+
+  /** Their votes have gone to others, so the cluster runs on without them. */
+  async 'founders return empty'(deployment) {
+    const { world, hosts } = deployment
+    if (deployment.founders.length !== 3 || hosts.length !== 3) return false
+    const founders = hosts.slice()
+    const added = deployment.addHosts(3)
+    await deployment.startAll(added)
+    for (const host of founders) await host.close()
+    await deployment.call({ mustSucceed: false })
+    await world.pass(3 * world.random.next())
+    for (const host of founders) host.wipe()
+    await deployment.startAll(founders)
+    await deployment.whole()
+    for (const host of added) {
+      await host.close()
+      deployment.drop(host)
+    }
+    return undefined
+  },
+
+  /** Two founders are empty, and the name of the survivor leads to one of them or to a further pod. */
+  async 'lose a majority, with a stale name'(deployment) {
+    const { world, addresses, hosts } = deployment
+    if (deployment.founders.length !== 3 || hosts.length !== 3) return false
+    const sorted = hosts.toSorted((a, b) => a.address.localeCompare(b.address))
+    const [first, second, survivor] = sorted as [Host, Host, Host]
+    await survivor.member?.node.read()
+    for (const host of hosts) host.kill()
+    for (const host of [first, second]) host.wipe()
+    const further = deployment.createHost()
+    addresses.staleNames.set(survivor.address, world.random.pick([further, second]).address)
+    await deployment.launch([first, second, further])
+    await world.pass(6)
+    further.kill()
+    addresses.heal()
+    await recoverMember({ storage: survivor.openDisk() })
+    deployment.start(survivor)
+    return undefined
+  },
+
+  /** The others still have their majority. */
+  async 'recover by mistake'(deployment) {
+    const { world } = deployment
+    if (world.plan.loss > 0) return false
+    const host = world.random.pick(deployment.hosts)
+    await host.close()
+    await deployment.call({ mustSucceed: false })
+    await recoverMember({ storage: host.openDisk() })
+    deployment.start(host)
+    await world.pass(6)
+    if (host.member !== null) world.violated('one cluster', 'a recovered member serves beside it')
+    host.wipe()
+    await deployment.startAll([host])
+    return undefined
+  },
+
+  /** Each of two clusters with one secret gets an address that the other still lists. */
+  async 'swap addresses with another cluster'(deployment) {
+    const { world, addresses } = deployment
+    const other = new Deployment(drawName(deployment), world, addresses)
+    await found(other)
+    const pair = world.random.shuffle([deployment, other])
+    const vacated: string[] = []
+    for (const each of pair) {
+      const host = world.random.pick(each.hosts)
+      await host.close()
+      each.drop(host)
+      each.founders = []
+      vacated.unshift(host.address)
+    }
+    for (const [at, each] of pair.entries()) {
+      const host = each.createHost(vacated[at])
+      each.hosts.push(host)
+      // For a while, only the other cluster reaches it.
+      for (const { address } of each.hosts) addresses.cut(address, host.address)
+      each.start(host)
+      await world.pass(3)
+      addresses.heal()
+      await each.whole()
+    }
+    await other.call({ mustSucceed: false })
+    for (const host of other.hosts) other.drop(host)
+  },
+
+  /** The restored cluster serves beside the original, which refuses its members. */
+  async 'restore a backup'(deployment) {
+    if (deployment.world.plan.loss > 0) return false
+    const restored = await restore(deployment, drawName(deployment))
+    await restored.whole()
+    await restored.call({ mustSucceed: false })
+    const stray = deployment.world.random.pick(restored.hosts)
+    for (const host of restored.hosts) restored.drop(host)
+    stray.mayBeRefused = true
+    deployment.start(stray)
+    await awaitRefusals([stray], deployment)
+    return undefined
+  },
+}
+
+async function awaitRefusals(hosts: readonly Host[], { world }: Deployment): Promise<void> {
+  await world.eventually(`${hosts.map(({ address }) => address).join()} got a refusal`, () => {
+    const serving = hosts.find(({ member }) => member !== null)
+    if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
+    return hosts.every(({ refusal }) => refusal !== null)
+  })
+}
+
+function drawName({ addresses }: Deployment): string {
+  return String.fromCharCode('a'.charCodeAt(0) + addresses.services.size)
+}

@@ -1,0 +1,138 @@
+/** What the manual tells an operator to do. No call may fail, and no member may be refused. */
+import type { Deployment } from './deployment.ts'
+import type { Host } from './host.ts'
+
+/** False if it does not apply to the deployment as it is. */
+export type Operation = (deployment: Deployment) => Promise<false | void>
+
+export const ROLLOUTS: Readonly<Record<string, Operation>> = {
+  async restart(deployment) {
+    await deployment.rollOut(() => restartEach(deployment))
+  },
+
+  async 'replace disks'(deployment) {
+    await deployment.rollOut(async () => {
+      for (const host of pickTwo(deployment)) {
+        await host.close()
+        host.wipe()
+        await deployment.startAll([host])
+        deployment.checkVotersRun(`after the start of ${host.address}`)
+      }
+    })
+  },
+
+  async 'replace machines, stopping first'(deployment) {
+    const { world } = deployment
+    deployment.founders = []
+    for (const host of pickTwo(deployment)) {
+      // A leader that is killed costs an election, which no rollout can avoid.
+      const isKilled = host.member?.node.status().role !== 'leader' && world.random.chance(0.3)
+      await deployment.rollOut(async () => {
+        if (!isKilled) await host.close()
+        deployment.drop(host)
+        await deployment.startAll(deployment.addHosts(1))
+        if (!isKilled || deployment.hosts.length === deployment.voters)
+          deployment.checkVotersRun(`after the start of the successor of ${host.address}`)
+      })
+    }
+  },
+
+  async 'replace machines, starting first'(deployment) {
+    deployment.founders = []
+    await deployment.rollOut(async () => {
+      for (const host of pickTwo(deployment)) {
+        await deployment.startAll(deployment.addHosts(1))
+        await host.close()
+        deployment.drop(host)
+        deployment.checkVotersRun(`after the close of ${host.address}`)
+      }
+    })
+  },
+
+  /** As a chart does that makes `founders` from the number of pods: the new ones first. */
+  async 'scale with founders'(deployment) {
+    const { founders, hosts, world } = deployment
+    if (founders.length !== 3 || hosts.length !== 3) return false
+    await deployment.rollOut(async () => {
+      const added = deployment.addHosts(2)
+      deployment.founders = hosts.map(({ address }) => address)
+      await deployment.startAll(added)
+      await restartEach(deployment, hosts.slice(0, 3))
+      deployment.voters = 5
+      await deployment.whole()
+      deployment.founders = founders
+      deployment.voters = 3
+      const isRolledFirst = world.random.chance(0.3)
+      if (isRolledFirst) await restartEach(deployment)
+      for (const host of added) {
+        await host.close()
+        deployment.drop(host)
+      }
+      if (!isRolledFirst) await restartEach(deployment)
+    })
+    return undefined
+  },
+
+  async 'scale with learners'(deployment) {
+    const { world, addresses } = deployment
+    await deployment.rollOut(async () => {
+      const added = deployment.addHosts(2)
+      await deployment.startAll(added)
+      await restartEach(deployment, pickTwo(deployment))
+      await deployment.whole()
+      if (deployment.membership?.peers.length === deployment.hosts.length) {
+        await world.pass(3)
+        const before = addresses.requests
+        await world.pass(3)
+        const sent = addresses.requests - before
+        if (
+          world.plan.loss === 0 &&
+          addresses.services.size === 1 &&
+          sent > deployment.hosts.length
+        )
+          world.violated('idle cost is linear', `an idle cluster has sent ${sent} requests`)
+      }
+      for (const host of added) {
+        await host.close()
+        deployment.drop(host)
+      }
+    })
+  },
+
+  async 'move one'(deployment) {
+    const host = deployment.world.random.pick(deployment.hosts)
+    await deployment.rollOut(async () => {
+      await host.close()
+      host.address = deployment.drawAddress()
+      deployment.founders = []
+      await deployment.startAll([host])
+    })
+  },
+
+  /** Some of the new addresses may be old ones of other members. */
+  async 'move all'(deployment) {
+    const { hosts, world, founders } = deployment
+    for (const host of hosts) host.kill()
+    const old = hosts.map(({ address }) => address)
+    const fresh = hosts.map(() => deployment.drawAddress())
+    const pool = world.random.shuffle(world.random.chance(0.5) ? fresh : [...fresh, ...old])
+    for (const [at, host] of hosts.entries()) host.address = pool[at] ?? ''
+    deployment.founders = founders.length > 0 ? hosts.map(({ address }) => address) : []
+    await deployment.startAll(hosts)
+  },
+}
+
+async function restartEach(
+  deployment: Deployment,
+  hosts: readonly Host[] = deployment.world.random.shuffle(deployment.hosts),
+): Promise<void> {
+  for (const host of hosts) {
+    await host.close()
+    await deployment.world.pass(deployment.world.random.pick([0, 0, 0, 1, 5]))
+    await deployment.startAll([host])
+  }
+}
+
+function pickTwo({ world, hosts }: Deployment): readonly Host[] {
+  return world.random.shuffle(hosts).slice(0, 2)
+}

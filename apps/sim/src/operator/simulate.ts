@@ -1,0 +1,40 @@
+import type { Report } from '../report.ts'
+import { Addresses } from './addresses.ts'
+import { BEGINNINGS } from './beginnings.ts'
+import { Deployment } from './deployment.ts'
+import { MISTAKES } from './mistakes.ts'
+import { ROLLOUTS } from './rollouts.ts'
+import { World } from './world.ts'
+
+const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISTAKES })
+
+/** Runs real members through what operators do to them: rollouts, moves, copies and restores. */
+export function simulateOperator(options: {
+  readonly seed: number
+  readonly traceLines: number
+}): Promise<Report> {
+  const { seed, traceLines } = options
+  const world = new World(seed, traceLines)
+  return world.run(operate(world), { seed, plan: world.plan })
+}
+
+async function operate(world: World): Promise<void> {
+  const deployment = new Deployment('a', world, new Addresses(world))
+  const check = async (name: string): Promise<void> => {
+    await deployment.whole()
+    await deployment.call({ mustSucceed: false })
+    world.record(`scenario: ${name}`, 'is complete')
+  }
+  const [beginning, begin] = world.random.pick(Object.entries(BEGINNINGS))
+  await begin(deployment)
+  await check(beginning)
+  // Seeds are short, so that there can be many.
+  const count = world.random.pick([1, 1, 2])
+  for (let done = 0; done < count;) {
+    const [name, operation] = world.random.pick(OPERATIONS)
+    world.trace.add(`next: ${name}`)
+    if ((await operation(deployment)) === false) continue
+    await check(name)
+    done += 1
+  }
+}

@@ -1,0 +1,36 @@
+import { createRandom, type Random } from '@coracle/simulator/world'
+import { RecordedWorld } from '../world.ts'
+
+export const TICK_MS = 20
+export const ELECTION_MS = 80
+
+export interface Plan {
+  readonly meanDelayMs: number
+  /** Of Raft's messages. With any loss, a rollout may meet an election, and is not held to its promises. */
+  readonly loss: number
+  /** An address without a process lets requests time out, as a machine that is gone does. */
+  readonly hasBlackHoles: boolean
+  readonly snapshotEntries: number
+}
+
+export class World extends RecordedWorld {
+  readonly random: Random
+  readonly plan: Plan
+
+  constructor(seed: number, traceLines: number) {
+    super(traceLines, { tickMs: TICK_MS, electionMs: ELECTION_MS })
+    const random = createRandom(`operator ${seed}`)
+    this.random = random
+    this.plan = {
+      meanDelayMs: random.pick([0.2, 1, 2]),
+      loss: random.chance(0.2) ? 0.03 : 0,
+      hasBlackHoles: random.chance(0.3),
+      snapshotEntries: random.pick([0, 6]),
+    }
+  }
+
+  /** Lets this many election timeouts pass. */
+  pass(timeouts: number): Promise<void> {
+    return this.clock.sleep(timeouts * ELECTION_MS)
+  }
+}

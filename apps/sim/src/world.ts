@@ -1,0 +1,69 @@
+import type { Violation } from '@coracle/simulator'
+import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
+import type { Report } from './report.ts'
+
+/** Without faults, everything must happen within this many election timeouts. */
+const LIVENESS_TIMEOUTS = 100
+
+/** The clock of one seed, and what its parts record. */
+export class RecordedWorld {
+  readonly clock: VirtualClock = new VirtualClock()
+  readonly fingerprint: Fingerprint = new Fingerprint()
+  readonly coverage: Coverage = new Coverage()
+  readonly tally: Report['tally'] = {
+    virtualMs: 0,
+    messages: 0,
+    lives: 0,
+    acknowledged: 0,
+    reads: 0,
+  }
+  readonly trace: Trace
+  violation: Violation | null = null
+  readonly #timing: { readonly tickMs: number; readonly electionMs: number }
+
+  constructor(
+    traceLines: number,
+    timing: { readonly tickMs: number; readonly electionMs: number },
+  ) {
+    this.trace = new Trace(this.clock, traceLines)
+    this.#timing = timing
+  }
+
+  record(kind: string, detail: string): void {
+    this.coverage.add(kind)
+    this.fingerprint.add(`${this.clock.now} ${kind} ${detail}`)
+    this.trace.add(`${kind}: ${detail}`)
+  }
+
+  violated(property: string, why: string): void {
+    this.violation ??= { property, why }
+  }
+
+  spawn(work: Promise<unknown>): void {
+    work.catch((error: unknown) => this.violated('no unexpected error', String(error)))
+  }
+
+  /** Waits for a condition that must come true. */
+  async eventually(what: string, isTrue: () => boolean): Promise<void> {
+    const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
+    while (!isTrue()) {
+      if (this.clock.now >= deadline) this.violated('liveness', `it never happened that ${what}`)
+      await this.clock.sleep(this.#timing.tickMs)
+    }
+  }
+
+  /** Runs the clock until `work` has ended, or a property is violated. */
+  async run(work: Promise<unknown>, of: Pick<Report, 'seed' | 'plan'>): Promise<Report> {
+    let isOver = false
+    this.spawn(work.then(() => (isOver = true)))
+    await this.clock.run(() => isOver || this.violation !== null)
+    return {
+      ...of,
+      violation: this.violation,
+      fingerprint: this.fingerprint.toString(),
+      trace: this.trace.lines,
+      tally: { ...this.tally, virtualMs: this.clock.now },
+      coverage: this.coverage.counts,
+    }
+  }
+}

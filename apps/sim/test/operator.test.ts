@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest'
+import { simulateOperator } from '../src/operator/simulate.ts'
+
+test('a cluster survives its operator', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation } = await simulateOperator({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
+  }
+}, 180_000)
+
+test('a seed replays', async () => {
+  const run = () => simulateOperator({ seed: 2, traceLines: 100 })
+  expect(await run()).toEqual(await run())
+})
