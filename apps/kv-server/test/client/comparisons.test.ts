@@ -12,7 +12,9 @@ test('a member that is cut off does not answer a transaction that only compares'
 
   await cluster.partition([follower])
   await leader.client.delete('lock')
-  await expect(follower.client.txn(held, { timeoutMs: 100 })).rejects.toMatchObject({
+  // As in the time before the member notices that it has no leader.
+  const unaware = { timeoutMs: 100, metadata: { hasleader: 'false' } }
+  await expect(follower.client.txn(held, unaware)).rejects.toMatchObject({
     code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
     outcome: 'not-applied',
   })

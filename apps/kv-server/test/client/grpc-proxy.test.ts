@@ -37,20 +37,24 @@ describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
     })
   })
 
-  test('watches that the proxy has joined outlive its restart', async () => {
+  test('a watch that the proxy has joined to another outlives its restart', async () => {
     const startRevision = (await etcd.put('other', '')).revision + 1
-    const watches = [1, 2, 3].map(() =>
-      etcd.watchBatches('k', { startRevision })[Symbol.asyncIterator](),
-    )
-    for (const watch of watches) await watch.next()
+    const create = async (key: string) => {
+      const watch = etcd.watchBatches(key, { startRevision })[Symbol.asyncIterator]()
+      await watch.next()
+      return watch
+    }
+    await create('k')
+    const joined = await create('k')
     await proxy.restart()
-    const batches = watches.map((watch) => watch.next())
-    // Only once the watches have resumed may the revision move on: that would hide the fault.
     await etcd.get('k')
-    for await (const _ of etcd.watchBatches('k', { startRevision })) break
-    await etcd.get('k')
+    const batch = joined.next()
+    // These are created behind it. A write before it has resumed would hide a wrong revision.
+    const others = create('a')
+      .then(() => create('b'))
+      .then(() => create('c'))
+    await Promise.race([batch, others])
     await server.client.put('k', 'new')
-    for (const batch of batches)
-      expect((await batch).value).toMatchObject({ events: [{ pair: { text: 'new' } }] })
+    expect((await batch).value).toMatchObject({ events: [{ pair: { text: 'new' } }] })
   })
 })
