@@ -716,6 +716,9 @@ importers:
       '@coracle/transport-tcp':
         specifier: workspace:*
         version: link:../transport-tcp
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/simulator:
     dependencies:

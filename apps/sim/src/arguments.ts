@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 
-const MACHINES = ['kv', 'simple', 'replica', 'operator'] as const
+const MACHINES = ['kv', 'simple', 'replica', 'operator', 'mistakes'] as const
 export type Machine = (typeof MACHINES)[number]
 
 /** The seeds to run, the parts under test, and the output. */
@@ -36,6 +36,7 @@ export const USAGE = `Deterministic simulation: a cluster of real nodes with fau
   --machine simple                  the simplest state machine (default: kv, the server's)
   --machine replica                 replicas: founding, healing, sessions, timers and upgrades
   --machine operator                members under an operator: rollouts, moves, copies and restores
+  --machine mistakes                replicas whose developer deploys a mistake, and then mends it
   --storage memory                  storage-memory (default: virtual disks)
   --transport memory                transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred
@@ -69,7 +70,7 @@ export function parseArguments(args: readonly string[], cores: number): Argument
     memoryTransport: isMemory('transport', values.transport ?? 'virtual'),
     coverage: values.coverage ?? false,
   }
-  const hasOwnWorld = shared.machine === 'replica' || shared.machine === 'operator'
+  const hasOwnWorld = shared.machine !== 'kv' && shared.machine !== 'simple'
   if (hasOwnWorld && (shared.memoryStorage || shared.memoryTransport))
     throw new TypeError(
       `--machine ${shared.machine} runs on virtual disks and a virtual network only`,

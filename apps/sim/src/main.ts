@@ -58,7 +58,7 @@ interface Outcome {
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)
   const deadline = performance.now() + seconds * 1000
-  const coverage = new CoverageTable(['replica', 'operator'].includes(how.machine) ? [] : FAULTS)
+  const coverage = new CoverageTable(['kv', 'simple'].includes(how.machine) ? FAULTS : [])
   const broken: Report[] = []
   const prints: string[] = []
   let seed = from

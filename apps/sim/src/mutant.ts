@@ -18,7 +18,11 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** The folder of the patches. */
 export const PATCHES: string = join(root, 'apps/sim/mutations')
 
-const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = { R: 'replica', O: 'operator' }
+const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
+  R: 'replica',
+  O: 'operator',
+  M: 'mistakes',
+}
 
 export interface Mutation {
   /** The id of the bug and a short name: `T5.1-figure-8`. */
@@ -29,7 +33,7 @@ export interface Mutation {
   readonly origin: string
   /** The test that must kill the mutant; null for the simulation. */
   readonly test: TestPlace | null
-  /** What the simulation runs: replicas if the id begins with R, the operator with O. */
+  /** What the simulation runs: replicas if the id begins with R, the operator with O, mistakes with M. */
   readonly machine: Machine
 }
 

@@ -5,6 +5,7 @@ import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { kvWorkload } from './kv-workload.ts'
 import { simulateOperator } from './operator/simulate.ts'
+import { simulateMistakes } from './replicas/mistakes.ts'
 import { simulateReplicas } from './replicas/simulate.ts'
 import type { Report } from './report.ts'
 import type { Setting } from './threads.ts'
@@ -22,6 +23,7 @@ const how = {
 
 function run(seed: number): Promise<Report> {
   if (machine === 'operator') return simulateOperator({ seed, traceLines })
+  if (machine === 'mistakes') return simulateMistakes({ seed, traceLines })
   if (machine === 'replica') return simulateReplicas({ seed, traceLines })
   return simulate(machine === 'kv' ? { seed, ...how, workload: kvWorkload() } : { seed, ...how })
 }

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { MISTAKES } from '../src/replicas/bank.ts'
+import { simulateMistakes } from '../src/replicas/mistakes.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 
 test('replicas keep their properties in every scenario', async () => {
@@ -20,3 +22,12 @@ test('a seed replays', async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })
+
+test('replicas come through every mistake of their developer', async () => {
+  const left = new Set<unknown>(MISTAKES)
+  for (let seed = 1; left.size > 0; seed++) {
+    const { violation, plan } = await simulateMistakes({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine mistakes --seed ${seed}`).toBeNull()
+    left.delete(Reflect.get(plan, 'mistake'))
+  }
+}, 180_000)

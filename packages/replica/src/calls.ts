@@ -3,6 +3,7 @@ import { checkSignal } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
 import type { AnyMachine } from './machine.ts'
+import { parseInput } from './schema.ts'
 import type { Call } from './state/entries.ts'
 
 export interface CallOptions {
@@ -11,6 +12,8 @@ export interface CallOptions {
    * `idempotencyMs`. 1 to 255 characters.
    */
   readonly idempotencyKey?: string | undefined
+  /** The call makes the state smaller, so it is accepted also beyond `maxStateBytes`. */
+  readonly shrinks?: boolean | undefined
   /** Ends the wait with the signal's reason. The command may still be applied, at most once. */
   readonly signal?: AbortSignal | undefined
 }
@@ -28,22 +31,35 @@ export type Calls<Own> = {
 }
 
 const MAX_KEY_LENGTH = 255
+const OPTIONS = ['idempotencyKey', 'shrinks', 'signal']
 
 /** The calls copy their argument at once. They reject, and never throw. */
 export function callsOf<Own>(
-  { commands }: AnyMachine,
-  submit: (call: Call, signal: AbortSignal | undefined) => Promise<unknown>,
+  { commands, inputs = {} }: AnyMachine,
+  submit: (call: Call, options: CallOptions | undefined) => Promise<unknown>,
 ): Calls<Own> {
   const calls = Object.entries(commands).map(([name, command]) => {
     const root = `${name}: argument`
+    const schema = Object.hasOwn(inputs, name) ? inputs[name] : undefined
+    const send = (argument: unknown, options: CallOptions | undefined): Promise<unknown> => {
+      const packed = pack(argument, root)
+      const key = options?.idempotencyKey
+      return submit(key === undefined ? [name, packed] : [name, packed, key], options)
+    }
     const call = (argument: unknown, options?: CallOptions): Promise<unknown> => {
       try {
-        if (command.length < 2 && isObject(argument) && 'idempotencyKey' in argument)
-          throw new TypeError(`options follow the argument: ${name}(undefined, { idempotencyKey })`)
+        const misplaced =
+          command.length < 2 && isObject(argument)
+            ? ['idempotencyKey', 'shrinks'].find((option) => option in argument)
+            : undefined
+        if (misplaced !== undefined)
+          throw new TypeError(`options follow the argument: ${name}(undefined, { ${misplaced} })`)
         if (options !== undefined) checkOptions(name, options)
-        const packed = pack(argument, root)
-        const key = options?.idempotencyKey
-        return submit(key === undefined ? [name, packed] : [name, packed, key], options?.signal)
+        if (schema === undefined) return send(argument, options)
+        return parseInput(schema, { argument, root }, (input) => {
+          options?.signal?.throwIfAborted()
+          return send(input, options)
+        })
       } catch (error) {
         return Promise.reject(error)
       }
@@ -54,11 +70,8 @@ export function callsOf<Own>(
 }
 
 function checkOptions(name: string, options: CallOptions): void {
-  if (
-    !isObject(options) ||
-    Object.keys(options).some((key) => key !== 'idempotencyKey' && key !== 'signal')
-  )
-    throw new TypeError(`${name} takes one argument, and then { idempotencyKey, signal }`)
+  if (!isObject(options) || Object.keys(options).some((key) => !OPTIONS.includes(key)))
+    throw new TypeError(`${name} takes one argument, and then { ${OPTIONS.join(', ')} }`)
   const { idempotencyKey: key, signal } = options
   if (key !== undefined && (typeof key !== 'string' || key === '' || key.length > MAX_KEY_LENGTH))
     throw new TypeError(`idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`)

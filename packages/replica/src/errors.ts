@@ -5,11 +5,11 @@
  * |---|---|---|
  * | `COMMAND_THREW` | up to the `throw` | `message` and `cause` are those of the command's error |
  * | `UNAVAILABLE` | no | no leader, a limit is reached, or the replica has stopped: retry later or elsewhere |
- * | `UPGRADE_PENDING` | no | retry when all members run the version that has the command |
+ * | `UPGRADE_PENDING` | no | retry when all members have the command |
  * | `KEY_REUSED` | no | the idempotency key belongs to another command or argument |
  * | `OUTCOME_UNKNOWN` | perhaps, at most once | retry with the same idempotency key |
- * | `DIVERGED` | not applicable | the state differs from the majority's: the message says how to repair it |
- * | `VERSION_MISSING` | not applicable | start code that has the version in the message |
+ * | `DIVERGED` | not applicable | a replay gives other outcomes, or the state differs with `onDivergence: 'stop'`: the message says what to do |
+ * | `VERSION_MISSING` | not applicable | start code that has the version, the command or the working migration that the message names |
  */
 export type ReplicaErrorCode =
   | 'COMMAND_THREW'

@@ -6,6 +6,7 @@
 export type { CallOptions, Calls } from './calls.ts'
 export { ReplicaError, type ReplicaErrorCode } from './errors.ts'
 export {
+  type Checked,
   type Commands,
   type Context,
   defineMachine,
@@ -14,7 +15,15 @@ export {
   type Upgrade,
 } from './machine.ts'
 export type { ReplicaLimits, ReplicaOptions } from './options.ts'
-export type { Alarm } from './replica/alarms.ts'
-export type { MemberStatus, Replica, ReplicaStatus } from './replica/replica.ts'
+export type { Alarm } from './local/alarms.ts'
+export type {
+  CommandsIn,
+  LocalStatus,
+  MemberStatus,
+  Replica,
+  ReplicaStatus,
+  StateIn,
+} from './replica/replica.ts'
 export { startReplica } from './replica/start-replica.ts'
+export type { Schema, SchemaResult } from './schema.ts'
 export { type TestOptions, testReplicas, type TestReplicas } from './testing/test-replicas.ts'

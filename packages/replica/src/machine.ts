@@ -1,5 +1,6 @@
 /** The definition of a machine: its state, its commands and its versions. */
 import { ReplicaError } from './errors.ts'
+import { isSchema, type Schema } from './schema.ts'
 
 /** All that a command may use besides its argument. It is the same on every replica. */
 export interface Context<State> {
@@ -33,9 +34,14 @@ export type Commands<State> = Record<string, (context: Context<State>, argument:
 export interface Machine<State extends object = object, Own = unknown> {
   /** A whole number from 1. Raise it whenever a command behaves differently. Default 1. */
   readonly version?: number
-  /** The state of a new cluster. */
+  /** The state of a new cluster. A field that a release adds here is added to the running state. */
   readonly initial: () => State
   readonly commands: Own
+  /**
+   * By command, a schema for its argument. A call is checked before it enters the log, and the
+   * command gets the output of the schema.
+   */
+  readonly inputs?: object
   /** Runs like a command when a timer expires. */
   onTimer?(context: Context<NoInfer<State>>, name: string): void
 }
@@ -51,8 +57,27 @@ export interface Upgrade<Previous extends object, State> {
   readonly migrate?: ((state: Previous) => State) | undefined
 }
 
+/** What the compiler demands of commands: none is async, and each takes what its schema gives. */
+export type Checked<Own> = {
+  readonly commands: {
+    readonly [Name in keyof Own]: Own[Name] extends (...all: never) => infer Result
+      ? 0 extends 1 & Result
+        ? unknown
+        : [Extract<Result, PromiseLike<unknown>>] extends [never]
+          ? unknown
+          : 'a command must be synchronous'
+      : unknown
+  }
+  readonly inputs?: {
+    readonly [Name in keyof Own]?: Own[Name] extends (context: never, input: infer Input) => unknown
+      ? Schema<[Input] extends [never] ? unknown : Input>
+      : never
+  }
+}
+
 /** A machine as the library sees it. */
-export type AnyMachine = Machine<object, Commands<object>> & Upgrade<object, object>
+export type AnyMachine = Machine<object, Commands<object>> &
+  Upgrade<object, object> & { readonly inputs?: Readonly<Record<string, Schema | undefined>> }
 
 /**
  * Checks a machine and infers its types. Throws a TypeError or a RangeError that says what is
@@ -71,6 +96,7 @@ export function defineMachine<
 >(
   machine: Machine<State, Own & Commands<State>> &
     Upgrade<Previous, NoInfer<State>> &
+    NoInfer<Checked<Own>> &
     NoInfer<[Previous] extends [State] ? unknown : { readonly migrate: unknown }>,
 ): Machine<State, Own> {
   check(machine as unknown as AnyMachine)
@@ -92,6 +118,10 @@ export class Versions {
     this.newest = versionOf(machine)
   }
 
+  get all(): ReadonlyMap<number, AnyMachine> {
+    return this.#machines
+  }
+
   /** Throws `VERSION_MISSING`, which stops a replica: other code would reach another state. */
   get(version: number): AnyMachine {
     const machine = this.#machines.get(version)
@@ -104,7 +134,15 @@ export class Versions {
   }
 }
 
-const FIELDS = new Set(['version', 'initial', 'commands', 'onTimer', 'previous', 'migrate'])
+const FIELDS = new Set([
+  'version',
+  'initial',
+  'commands',
+  'inputs',
+  'onTimer',
+  'previous',
+  'migrate',
+])
 
 function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
   if (typeof machine?.commands !== 'object')
@@ -117,6 +155,11 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
     checkFunction(`command ${name}`, command)
     if (command.length > 2)
       throw new TypeError(`command ${name} has several arguments: pass one object`)
+  }
+  for (const [name, schema] of Object.entries(machine.inputs ?? {})) {
+    if (!Object.hasOwn(commands, name)) throw new TypeError(`inputs.${name} has no command`)
+    if (schema !== undefined && !isSchema(schema))
+      throw new TypeError(`inputs.${name} must be a Standard Schema, such as one of zod or valibot`)
   }
   if (machine.onTimer !== undefined) checkFunction('onTimer', Reflect.get(machine, 'onTimer'))
   const version = versionOf(machine)

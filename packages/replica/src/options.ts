@@ -21,19 +21,34 @@ export interface ReplicaLimits {
   readonly maxIdempotencyBytes: number
   /** The interval at which replicas compare a state that changes. Default 1 min. */
   readonly checkIntervalMs: number
-  /** An encoded state of this size raises the alarm `state-large`. Default 4 MiB, half the limit. */
+  /** An encoded state of this size raises the alarm `state-large`. Default: half of `maxStateBytes`. */
   readonly warnStateBytes: number
+  /**
+   * While the encoded state has this size, calls are rejected, except those with `shrinks`. Default
+   * 64 MiB.
+   */
+  readonly maxStateBytes?: number
+  /**
+   * A call with a larger encoded result is applied, but rejects. A result that is a Map or a Set may
+   * take a thirty-second of this. Default 1 MiB.
+   */
+  readonly maxResultBytes?: number
 }
 
 export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
-  /** What a replica does if its state differs from the majority's. Default `stop`. */
+  /**
+   * By default, a replica whose state differs takes the one that the cluster agrees on. With `stop`
+   * it stops if a majority has another state. With `alarm` it keeps its own, and also accepts a
+   * replay that gives other outcomes.
+   */
   readonly onDivergence?: 'stop' | 'alarm'
   /** The source of `now`, in milliseconds since 1970. Default: the system's. */
   readonly wallClock?: () => number
 }
 
-export interface Settings extends ReplicaLimits {
-  readonly onDivergence: 'stop' | 'alarm'
+export interface Settings extends Required<ReplicaLimits> {
+  readonly onDivergence: 'heal' | 'stop' | 'alarm'
+  readonly location: string | undefined
   readonly node: NodeOptions
   readonly electionMs: number
   readonly environment: Environment
@@ -41,16 +56,18 @@ export interface Settings extends ReplicaLimits {
   readonly stamp: () => Stamp
 }
 
-export const DEFAULT_LIMITS: ReplicaLimits = {
+export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
   timeoutMs: 30_000,
   maxPendingCalls: 100_000,
   idempotencyMs: 300_000,
   maxIdempotencyBytes: 8 << 20,
   checkIntervalMs: 60_000,
-  warnStateBytes: 4 << 20,
+  warnStateBytes: 32 << 20,
+  maxStateBytes: 64 << 20,
+  maxResultBytes: 1 << 20,
 }
 
-/** A start repeats every check since the last snapshot, and each encodes the state. */
+/** Bounds what a start must replay after a crash under load. */
 const CHECKS_PER_SNAPSHOT = 10
 
 /** Separates the options of the member. Throws a RangeError that names an invalid option. */
@@ -59,12 +76,14 @@ export function resolveSettings(options: ReplicaOptions): {
   readonly cluster: ClusterOptions
 } {
   // eslint-disable-next-line no-restricted-globals -- the default of an injected clock
-  const { onDivergence = 'stop', wallClock = Date.now, ...others } = options
+  const { onDivergence, wallClock = Date.now, ...others } = options
   const { environment = systemEnvironment(), log = consoleLog } = options
   checkFunction('wallClock', wallClock)
-  if (onDivergence !== 'stop' && onDivergence !== 'alarm')
-    throw new RangeError("onDivergence must be 'stop' or 'alarm'")
-  const limits = resolveNumbers(options, DEFAULT_LIMITS)
+  if (onDivergence !== undefined && onDivergence !== 'stop' && onDivergence !== 'alarm')
+    throw new RangeError("onDivergence must be 'stop' or 'alarm', or be left out to heal")
+  const { maxStateBytes } = resolveNumbers(options, DEFAULT_LIMITS)
+  const warnStateBytes = Math.ceil(maxStateBytes / 2)
+  const limits = resolveNumbers(options, { ...DEFAULT_LIMITS, warnStateBytes })
   const cluster: ClusterOptions = {
     snapshotAgeMs: CHECKS_PER_SNAPSHOT * limits.checkIntervalMs,
     ...Object.fromEntries(Object.entries(others).filter(([name]) => !(name in limits))),
@@ -76,7 +95,16 @@ export function resolveSettings(options: ReplicaOptions): {
     seed: Math.floor(environment.random() * 2 ** 53),
   })
   return {
-    settings: { ...limits, onDivergence, node, electionMs, environment, log, stamp },
+    settings: {
+      ...limits,
+      onDivergence: onDivergence ?? 'heal',
+      location: options.location,
+      node,
+      electionMs,
+      environment,
+      log,
+      stamp,
+    },
     cluster,
   }
 }

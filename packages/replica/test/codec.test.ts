@@ -1,9 +1,11 @@
 import { runInNewContext } from 'node:vm'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decode } from '../src/codec/decode.ts'
-import { encode } from '../src/codec/encode.ts'
+import { clone } from '../src/codec/clone.ts'
+import { decode, decodeInSlices } from '../src/codec/decode.ts'
+import { encode, encodeInSlices, TooLarge } from '../src/codec/encode.ts'
 import { copy } from '../src/codec/packed.ts'
+import { finish, type Work } from '../src/codec/work.ts'
 
 const hex = (value: unknown) => Buffer.from(encode(value, 'value')).toString('hex')
 const [first, second] = [{}, new Set()]
@@ -55,6 +57,7 @@ test('any value survives', () => {
   fc.assert(
     fc.property(values, (value) => {
       expect(copy(value, 'value')).toEqual(value)
+      expect(hex(finish(clone(value)))).toBe(hex(value))
     }),
     { seed: 1, numRuns: 300 },
   )
@@ -88,9 +91,40 @@ test.each<[string, unknown]>([
   ['value.values()[0] is an instance of Index', new Set([new (class Index extends Map {})()])],
   ['value.a is a proxy of a Map', { a: new Proxy(new Map([[1, 2]]), {}) }],
   ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
-  ['value is an object without a prototype', Object.create(null)],
+  ['value is an object with another prototype', Object.assign({}, JSON.parse('{"__proto__":{}}'))],
   ['value is an object with a symbol as key', { [Symbol()]: 1 }],
 ])('%s', (message, value) => {
   expect(() => hex(value)).toThrow(TypeError)
   expect(() => hex(value)).toThrow(message)
+})
+
+test('an object that inherits nothing becomes a plain one, unless it is to be kept', () => {
+  const [query, params] = [Object.create(null), Object.create(Object.create(null))]
+  for (const bare of [query, params]) {
+    bare.id = '7'
+    expect(copy(bare, 'value')).toStrictEqual({ id: '7' })
+    expect(Object.getPrototypeOf(decode(encode(bare, 'value', { bare: 'kept' })))).toBeNull()
+  }
+})
+
+test('a large value is encoded and decoded in slices, and keeps what it shares', () => {
+  const inSlices = <Value>(work: Work<Value>): Value => {
+    for (let slices = 0; slices < 10; slices++) expect(work.next().done).toBe(false)
+    return finish(work)
+  }
+  const records = Array.from({ length: 70_000 }, (_, id) => ({ id }))
+  const { chunks } = inSlices(encodeInSlices([records, records[0], records.at(-1)], 'value', {}))
+  const [list, head, tail] = inSlices(decodeInSlices(chunks)) as [object[], object, object]
+  expect([list.length, list[0] === head, list.at(-1) === tail]).toEqual([70_000, true, true])
+})
+
+test('an encoding with a limit reads no more than that', () => {
+  let reads = 0
+  const value = Array.from({ length: 90 }, () => ({
+    get text() {
+      return String(++reads).padEnd(50)
+    },
+  }))
+  expect(() => encode(value, 'value', { maxBytes: 100 })).toThrow(TooLarge)
+  expect(reads).toBe(2)
 })

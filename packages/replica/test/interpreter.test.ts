@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
+import { finish } from '../src/codec/work.ts'
 import { defineMachine, Versions } from '../src/machine.ts'
 import type { Call, Entry } from '../src/state/entries.ts'
 import { Interpreter } from '../src/state/interpreter.ts'
+import { sumOutcomes } from '../src/state/outcome.ts'
+import { describeRelease } from '../src/state/release.ts'
 
 const v1 = defineMachine({
   initial: () => ({ count: 0 }),
@@ -30,9 +33,16 @@ const UPGRADE: Entry = { type: 'upgrade', version: 2 }
 
 /** Applies the entries from index 2 on, after member a has registered session 1. */
 function replay(...entries: Entry[]) {
-  const interpreter = new Interpreter(new Versions(v2), (_, message) => expect.fail(message))
-  interpreter.apply(register('a', 0, 1), 1)
-  return { interpreter, results: entries.map((entry, at) => interpreter.apply(entry, at + 2)) }
+  const interpreter = new Interpreter(new Versions(v2), {
+    ran() {},
+    fired() {},
+    notMigrated: ({ message }) => expect.fail(message),
+  })
+  finish(interpreter.apply(register('a', 0, 1), 1))
+  return {
+    interpreter,
+    results: entries.map((entry, at) => finish(interpreter.apply(entry, at + 2))),
+  }
 }
 
 test('a session keeps only the outcomes that are awaited', () => {
@@ -130,13 +140,56 @@ test('a tick looks only at the keys that expire, and at the next', () => {
     while (seen < entries.length) yield entries[seen++]!
     return undefined
   }
-  interpreter.apply(tick(6, 5), 7)
+  finish(interpreter.apply(tick(6, 5), 7))
   expect([calls.size, seen, interpreter.nextTickInMs]).toEqual([100, 2, 5])
 })
 
 test('the same entries give the same snapshot in every release', () => {
   const { interpreter } = replay(batch(0, 0), batch(1, 1, ['roll', null, 'k']))
-  expect(Buffer.from(interpreter.snapshot()).toString('base64')).toMatchInlineSnapshot(
+  expect(
+    Buffer.concat(finish(interpreter.snapshot()).chunks).toString('base64'),
+  ).toMatchInlineSnapshot(
     `"q2Zmb3JtYXQBZ3ZlcnNpb24BZXN0YXRloWVjb3VudAFmdGltZXJzo2dwZW5kaW5n2QEDoGdydW5uaW5n2QEDoGplYXJsaWVzdE1z+3/wAAAAAAAAaHNlc3Npb25z2QEDoQGnYmlkAWZtZW1iZXJhYWd2ZXJzaW9uAW1pZGVtcG90ZW5jeU1zCnNtYXhJZGVtcG90ZW5jeUJ5dGVzAWVmbG9vcgFob3V0Y29tZXPZAQOhAYH7P+xEFQcvY7lka2V5c6NlY2FsbHPZAQOhYWuCcDZyVzRza01CNWRQZGZ0bEf7P+xEFQcvY7lmZXhwaXJ5o2dwZW5kaW5n2QEDoWFromVpbmRleANnZGVsYXlNcwpncnVubmluZ9kBA6BqZWFybGllc3RNc/t/8AAAAAAAAGVieXRlcxg1Z2Nsb2NrTXMAamNvbXBhcmlzb26jZWluZGV4AGZ2b3RlcnOAZ2RpZ2VzdHPZAQOgaXRpY2tJbmRleABsdXBncmFkZUluZGV4AGtjaGFuZ2VJbmRleAM="`,
   )
+})
+
+const release = describeRelease(new Versions(v1), { maxResultBytes: 100 })
+const reformat = (...sessions: number[]): Entry => ({
+  type: 'reformat',
+  releases: new Map(sessions.map((id) => [id, release])),
+})
+
+test('format 2 begins only with the sessions that were seen, and admits no older process', () => {
+  const { results } = replay(register('b', 0, 1), reformat(1), reformat(1, 2), register('c', 0, 1))
+  expect(results).toEqual([true, false, true, false])
+})
+
+test('a call is refused while the code of any member lacks its command', () => {
+  const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
+  const { results } = replay(
+    reformat(1),
+    { ...register('b', 0, 1), release: older } as Entry,
+    batch(0, 0),
+    { ...register('b', 3, 1), release } as Entry,
+    batch(1, 1),
+  )
+  expect([results[2], results[4]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
+})
+
+test('a check has one result: that of a majority, or the first ruling', () => {
+  const check: Entry = { type: 'check', voters: ['a'] }
+  const report = (index: number): Entry => ({
+    type: 'report',
+    check: index,
+    member: 'a',
+    digest: 'x',
+  })
+  const ruling = (index: number): Entry => ({ type: 'ruling', check: index, digest: 'y' })
+  expect(replay(check, report(2), ruling(2)).results).toEqual([true, true, false])
+  expect(replay(check, ruling(2), report(2)).results).toEqual([true, true, false])
+})
+
+test('the same outcomes have the same checksum in every release', () => {
+  const outcomes = [1.5, 'a', Uint8Array.of(0x80), { code: 'COMMAND_THREW', message: '' } as const]
+  expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`2428140923`)
 })

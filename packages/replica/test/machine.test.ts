@@ -1,5 +1,12 @@
 import { expect, expectTypeOf, test } from 'vitest'
-import { type Context, defineMachine, testReplicas } from '../src/index.ts'
+import { z } from 'zod'
+import {
+  type Context,
+  defineMachine,
+  type Replica,
+  type startReplica,
+  testReplicas,
+} from '../src/index.ts'
 
 const jobs = defineMachine({
   initial: () => ({ running: new Set<string>(), expired: [] as [string, number][] }),
@@ -145,10 +152,69 @@ test('the caller gets the fields of a thrown error', async () => {
 test.each<[string, object]>([
   ['command a must be a synchronous function', { commands: { async a() {} } }],
   ['several arguments', { commands: { a: (_: unknown, b: number, c: number) => b + c } }],
+  ['inputs.stop has no command', { inputs: { stop: z.string() } }],
+  ['inputs.roll must be a Standard Schema', { inputs: { roll: {} } }],
   ['no field ontimer', { ontimer() {} }],
   ['version must be 2', { previous: jobs, migrate() {} }],
   ['migrate must be', { version: 2, previous: jobs, migrate: 1 }],
   ['must return an object', { initial: () => 0 }],
 ])('an invalid machine is refused: %s', (message, fields) => {
   expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)
+})
+
+test('an error keeps its plain fields, also those that it hides', async () => {
+  const run = running(() => z.object({ seat: z.number() }).parse({ seat: 'a' }))
+  await expect(run()).rejects.toMatchObject({
+    cause: { name: 'ZodError', issues: [{ path: ['seat'], expected: 'number' }] },
+  })
+})
+
+test('a result has a limit, which is lower for a collection', async () => {
+  const fill = (bytes: number) => running(({ state }) => state.box.set('a', 'x'.repeat(bytes)))()
+  expect(await fill(30_000)).toBeInstanceOf(Map)
+  await expect(fill(33_000)).rejects.toThrow('run was applied, but its result has more than 32768')
+  expect(await running(() => 'x'.repeat(1_000_000))()).toHaveLength(1_000_000)
+  await expect(running(() => 'é'.repeat(600_000))()).rejects.toThrow('raise maxResultBytes')
+})
+
+test('an argument is checked by its schema, and the command gets the output', async () => {
+  const order = z.object({ name: z.string().trim() })
+  const { commands, read } = testReplicas(
+    defineMachine({
+      initial: () => ({ names: [] as string[] }),
+      inputs: { add: order, later: z.string().refine(async (name) => name !== '') },
+      commands: {
+        add: ({ state }, { name }: z.infer<typeof order>) => state.names.push(name),
+        later: ({ state }, name: string) => state.names.push(name),
+      },
+    }),
+  )
+  await Promise.all([commands.add({ name: ' ada ' }), commands.later('bob')])
+  await expect(commands.add({ name: 1 } as never)).rejects.toMatchObject({
+    message: expect.stringContaining('add: argument.name is invalid'),
+    issues: [{ path: ['name'] }],
+  })
+  await expect(commands.later('')).rejects.toThrow('later: argument is invalid')
+  expect(await read(({ names }) => names)).toEqual(['ada', 'bob'])
+})
+
+test('the compiler refuses an async command and a schema of another type', () => {
+  const initial = () => ({})
+  // @ts-expect-error -- a command must be synchronous
+  expect(() => defineMachine({ initial, commands: { a: async () => 1 } })).toThrow('synchronous')
+  // @ts-expect-error -- the schema gives a string
+  defineMachine({ initial, inputs: { a: z.string() }, commands: { a: (_, by: number) => by } })
+  defineMachine({ initial, commands: { a: () => JSON.parse('1'), b: () => expect.fail() } })
+})
+
+test('a replica is named by its machine, or by its state and commands', () => {
+  type State = ReturnType<typeof jobs.initial>
+  type Started = Awaited<ReturnType<typeof startReplica<State, typeof jobs.commands>>>
+  const named = (replica: Started): Replica<typeof jobs> => replica
+  const count = (replica: Replica<typeof jobs>) => replica.read(({ running }) => running.size)
+  const generic = <Any, Own>(replica: Replica<Any, Own>, selector: (state: Any) => string) =>
+    replica.read(selector)
+  expectTypeOf(named).returns.toHaveProperty('commands').toHaveProperty('finish')
+  expectTypeOf(count).returns.resolves.toEqualTypeOf<number>()
+  expectTypeOf(generic).returns.resolves.toEqualTypeOf<string>()
 })

@@ -3,12 +3,14 @@ import { setImmediate as settled } from 'node:timers/promises'
 import { type NodeStatus, type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
+import { type LocalResult, LocalState } from '../src/local/local-state.ts'
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
 import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
-import { LocalState } from '../src/replica/local-state.ts'
 import { Maintenance } from '../src/replica/maintenance.ts'
+import { Tasks } from '../src/replica/tasks.ts'
+import { Upgrades } from '../src/replica/upgrades.ts'
 import type { Entry } from '../src/state/entries.ts'
-import type { Result } from '../src/state/interpreter.ts'
+import { describeRelease } from '../src/state/release.ts'
 import { counter } from './support.ts'
 
 const START: Entry = {
@@ -27,35 +29,41 @@ function leaderOf(machine: Machine) {
   let index = 0
   const { settings } = resolveSettings({
     environment: { ...systemEnvironment(), now: () => nowMs },
+    snapshotAgeMs: 0,
     log() {},
   })
-  const local = new LocalState(new Versions(machine), settings)
+  const versions = new Versions(machine)
+  const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const propose = async (data: Uint8Array) => {
-    const [result] = local.apply([{ data, index: ++index, term: 1 }])
-    return { index, result }
+    const command = { data, index: ++index, term: 1 }
+    return { ...command, result: (await local.apply([command]))[0] }
   }
-  const node = { id: 'a', propose } as unknown as RaftNode<Result>
+  let status: NodeStatus
+  const node = { id: 'a', propose, status: () => status } as unknown as RaftNode<LocalResult>
   const failures: Error[] = []
-  const fail = (error: Error): void => void failures.push(error)
-  const maintenance = new Maintenance({ node, local, settings, fail })
+  const tasks = new Tasks(settings, (error) => void failures.push(error))
+  const parts = { node, local, settings, tasks }
+  const [maintenance, upgrades] = [new Maintenance(parts), new Upgrades(parts)]
   const append = (entry: Entry) => propose(encode(entry, 'entry'))
   const register = (member: string, version: number, replaces = 0) =>
     append({ type: 'register', member, version, replaces, ...DEFAULT_LIMITS })
-  const tick = async (ms: number, voters = ['a']): Promise<void> => {
+  const tick = async (ms: number, voters = ['a'], leader: string | null = 'a'): Promise<void> => {
     nowMs += ms
-    maintenance.run({
-      role: 'leader',
+    status = {
+      role: leader === 'a' ? 'leader' : 'follower',
+      leader,
       membership: { voters, peers: voters.map((id) => ({ id, address: id })) },
       appliedIndex: index,
       commitIndex: index,
       membershipIndex: 0,
       firstIndex: index,
-    } as unknown as NodeStatus)
+    } as unknown as NodeStatus
+    maintenance.run(status)
+    upgrades.run(status)
     await settled()
     expect(failures).toEqual([])
   }
-  const sleep = (ms: number): void => void (nowMs += ms)
-  return { local, sleep, replicated: local.interpreter.replicated, append, register, tick }
+  return { local, replicated: local.interpreter.replicated, append, register, tick }
 }
 
 test('a long timer is not late because short ones tick the clock', async () => {
@@ -76,28 +84,46 @@ test('a long timer is not late because short ones tick the clock', async () => {
   )
   await register('a', 1)
   await append(START)
-  for (let ticks = 0; ticks < 1_000; ticks++) await tick(100.75)
+  await tick(0)
+  for (let ticks = 0; ticks < 999; ticks++) await tick(100.75)
   expect(replicated.state).toEqual({ isOver: false })
   await tick(100.75)
   expect(replicated.state).toEqual({ isOver: true })
 })
 
-test('the time before a snapshot is restored does not count again', async () => {
-  const { local, sleep, register, append, tick } = leaderOf(
+/** A leader whose timer of 3 s has begun to run. */
+async function leaderWithTimer() {
+  const leader = leaderOf(
     defineMachine({
       initial: () => ({}),
-      commands: { start: ({ timers }) => timers.set('a', 1_000) },
+      commands: { start: ({ timers }) => timers.set('a', 3_000) },
       onTimer() {},
     }),
   )
-  await register('a', 1)
-  await append(START)
-  await tick(100)
-  sleep(5_000)
-  local.canSnapshot()
+  await leader.register('a', 1)
+  await leader.append(START)
+  await leader.tick(100)
+  const isRunning = (): boolean => leader.local.interpreter.replicated.timers.running.has('a')
+  return { ...leader, isRunning }
+}
+
+test('the time before a snapshot is restored does not count again', async () => {
+  const { local, tick, isRunning } = await leaderWithTimer()
+  for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], 'b')
+  await local.prepareSnapshot()
   await local.restore(local.snapshot())
   await tick(100)
-  expect(local.interpreter.replicated.timers.running.has('a')).toBe(true)
+  expect(isRunning()).toBe(true)
+})
+
+test('time stands still without a leader, and in a suspended process', async () => {
+  const { tick, isRunning } = await leaderWithTimer()
+  for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], null)
+  await tick(100)
+  await tick(60_000)
+  expect(isRunning()).toBe(true)
+  for (let ticks = 0; ticks < 20; ticks++) await tick(100)
+  expect(isRunning()).toBe(false)
 })
 
 const next = defineMachine({ ...counter, version: 2, previous: counter })

@@ -1,16 +1,8 @@
-import { inProcessNetwork } from '@coracle/cluster'
-import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
-import { memoryNetwork } from '@coracle/transport-memory'
+import { memoryStorage } from '@coracle/storage-memory'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import {
-  defineMachine,
-  type Machine,
-  type Replica,
-  type ReplicaOptions,
-  startReplica,
-} from '../src/index.ts'
-import { counter, directory, start } from './support.ts'
+import { defineMachine, type ReplicaOptions, startReplica } from '../src/index.ts'
+import { alarmOf, clusterOf, counter, directory, start } from './support.ts'
 
 const box = defineMachine({
   initial: () => ({ value: null as unknown }),
@@ -34,38 +26,6 @@ const upgrade = defineMachine({
   previous: counter,
   migrate: ({ count }) => ({ total: BigInt(count) }),
 })
-
-/** Returns a function that starts or restarts a founder. */
-function clusterOf(founders: string[], shared: ReplicaOptions = {}) {
-  const network = inProcessNetwork(memoryNetwork())
-  const hosts = new Map(
-    founders.map((address) => [address, { disk: memoryDisk(), close: async () => {} }]),
-  )
-  return async <State extends object, Own>(
-    address: string,
-    machine: Machine<State, Own>,
-    options: ReplicaOptions = {},
-  ) => {
-    const host = hosts.get(address)!
-    await host.close()
-    host.disk.crash()
-    const replica = await start(machine, {
-      network,
-      founders,
-      address,
-      storage: host.disk.open(),
-      checkIntervalMs: 1,
-      snapshotAgeMs: 0,
-      ...shared,
-      ...options,
-    })
-    host.close = replica.close
-    return replica
-  }
-}
-
-const alarmOf = (replica: Pick<Replica<unknown, unknown>, 'status'>, type: string) =>
-  eventually(() => replica.status().alarms.find((alarm) => alarm.type === type)!.message)
 
 test('one replica needs only a location, and close lets pending calls finish', async () => {
   const location = await directory()
@@ -184,46 +144,54 @@ test('a migration that fails changes nothing, and can be corrected', async () =>
   const run = clusterOf(['a'], { electionTicks: 2 })
   await (await run('a', counter)).commands.add(1)
   await expect(run('a', total)).rejects.toThrow('keep it as `previous`')
-  const broken = await run(
-    'a',
-    defineMachine({
-      ...total,
-      previous: counter,
-      migrate: (state) => ({ total: BigInt((state.count += 0.5)) }),
-    }),
-  )
-  expect(await alarmOf(broken, 'migration-failed')).toContain('version 1 keeps running')
-  expect(await broken.commands.add(1)).toBe(2)
-  const { commands } = await run('a', upgrade)
-  expect(await eventually(() => commands.double())).toBe(4n)
+  const broken = defineMachine({
+    ...total,
+    previous: counter,
+    migrate: (state) => ({ total: BigInt((state.count += 0.5)) }),
+  })
+  await expect(run('a', broken)).rejects.toThrow('cannot be migrated from version 1 to 2')
+  const { commands, status } = await run('a', upgrade)
+  expect(status().version).toBe(2)
+  expect(await commands.double()).toBe(2n)
+  run.crash('a')
+  expect(await (await run('a', total)).commands.double()).toBe(4n)
 })
 
-test('a replica whose code has changed under the same version stops, unless told otherwise', async () => {
+test('a migration that begins to fail during the rollout leaves the old version running', async () => {
+  const run = clusterOf(['a', 'b'])
+  await Promise.all([run('a', counter), run('b', counter)])
+  const a = await run('a', upgrade)
+  await a.commands.add(0.5)
+  await expect(run('b', upgrade)).rejects.toMatchObject({ code: 'VERSION_MISSING' })
+  const b = await run('b', counter)
+  expect(await b.commands.add(0.5)).toBe(1)
+  expect((await run('b', upgrade)).status().version).toBe(2)
+})
+
+test('a replica whose code has changed stops or only raises an alarm, if told so', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   const [a] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
-  await a!.commands.add(1)
   const changed = defineMachine({
     ...counter,
     commands: { add: ({ state }, by: number) => (state.count -= by) },
   })
-  const cause = await run('c', changed).then(
-    ({ stopped }) => stopped,
-    (error: unknown) => error,
-  )
-  expect(cause).toMatchObject({ code: 'DIVERGED' })
-  expect(await alarmOf(await run('c', changed, { onDivergence: 'alarm' }), 'diverged')).toContain(
-    'differs',
-  )
+  const { stopped } = await run('c', changed, { onDivergence: 'stop' })
+  await a!.commands.add(1)
+  expect(await stopped).toMatchObject({ code: 'DIVERGED' })
+  const kept = await run('c', changed, { onDivergence: 'alarm' })
+  expect(await alarmOf(kept, 'diverged')).toContain('differs')
+  expect(await kept.read(({ count }) => count)).toBe(-1)
   expect(await a!.commands.add(1)).toBe(2)
 })
 
-test('replicas that differ without a majority raise an alarm, and run on', async () => {
+test("replicas that differ without a majority take the leader's state, and raise an alarm", async () => {
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()
-  for (const replica of replicas) await alarmOf(replica, 'diverged')
-  await replicas[1].commands.set(0)
+  await eventually(() => expect(run.logged('diverged').join()).toContain('the leader has chosen'))
   await eventually(() => expect(replicas.flatMap((replica) => replica.status().alarms)).toEqual([]))
+  const [first, second] = await Promise.all(replicas.map(({ read }) => read(({ value }) => value)))
+  expect(first).toBe(second)
 })
 
 test('a signal that is null or invalid leaves the other calls of its turn their own results', async () => {

@@ -1,6 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { inProcessNetwork, type LogEvent } from '@coracle/cluster'
+import { memoryDisk } from '@coracle/storage-memory'
+import { eventually } from '@coracle/tooling-test-support'
+import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
 import {
   type Context,
@@ -35,4 +39,63 @@ export async function directory(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'coracle-replica-'))
   onTestFinished(() => rm(path, { recursive: true }))
   return path
+}
+
+export interface Cluster {
+  /** Starts a founder, after closing it if it runs. */
+  <State extends object, Own>(
+    address: string,
+    machine: Machine<State, Own>,
+    options?: ReplicaOptions,
+  ): Promise<Replica<State, Own>>
+  /** Nothing that the founder does from now on reaches its disk. */
+  crash(address: string): void
+  /** The messages of all founders with this type. */
+  logged(type: string): readonly string[]
+}
+
+export function clusterOf(founders: string[], shared: ReplicaOptions = {}): Cluster {
+  const network = inProcessNetwork(memoryNetwork())
+  const hosts = new Map(
+    founders.map((address) => [address, { disk: memoryDisk(), close: async () => {} }]),
+  )
+  const events: LogEvent[] = []
+  const run = async <State extends object, Own>(
+    address: string,
+    machine: Machine<State, Own>,
+    options: ReplicaOptions = {},
+  ) => {
+    const host = hosts.get(address)!
+    await host.close()
+    host.disk.crash()
+    const replica = await start(machine, {
+      network,
+      founders,
+      address,
+      storage: host.disk.open(),
+      checkIntervalMs: 1,
+      snapshotAgeMs: 0,
+      log: (event) => events.push(event),
+      ...shared,
+      ...options,
+    })
+    host.close = replica.close
+    return replica
+  }
+  return Object.assign(run, {
+    crash(address: string) {
+      const host = hosts.get(address)!
+      host.disk.crash()
+      const closed = host.close().catch(() => {})
+      host.close = () => closed
+    },
+    logged: (type: string) => events.filter((each) => each.type === type).map((e) => e.message),
+  })
+}
+
+export function alarmOf(
+  replica: Pick<Replica<unknown, unknown>, 'status'>,
+  type: string,
+): Promise<string> {
+  return eventually(() => replica.status().alarms.find((alarm) => alarm.type === type)!.message)
 }

@@ -1,7 +1,7 @@
 import { ReplicaError } from '@coracle/replica'
 import type { Fleet } from './fleet.ts'
 import type { Host } from './host.ts'
-import type { LedgerReplica, Operation } from './ledger.ts'
+import type { Ledger, LedgerReplica, Operation } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
@@ -10,7 +10,8 @@ export class Clients {
   /** Calls and reads that begin now must succeed. */
   expectsSuccess = false
   readonly #world: World
-  readonly #fleet: Fleet
+  readonly #fleet: Fleet<LedgerReplica>
+  readonly #ledger: Ledger
   /** The operations whose error said that they were not applied. */
   readonly #refused: number[] = []
   /** The operations with an idempotency key, which may be repeated at any time. */
@@ -20,16 +21,17 @@ export class Clients {
   #acknowledged = 0
   #isStopped = false
 
-  constructor(world: World, fleet: Fleet) {
+  constructor(world: World, fleet: Fleet<LedgerReplica>, ledger: Ledger) {
     this.#world = world
     this.#fleet = fleet
+    this.#ledger = ledger
     world.spawn(this.#run())
   }
 
   /** Ends the load, and checks that all replicas reach the final state. */
   async finish(): Promise<void> {
     const world = this.#world
-    const { hosts, ledger } = this.#fleet
+    const { hosts } = this.#fleet
     this.#isStopped = true
     let unfinished = hosts.length
     for (const host of hosts) world.spawn(this.#follow(host).then(() => (unfinished -= 1)))
@@ -37,13 +39,13 @@ export class Clients {
       'all replicas have every operation, and every timer has fired',
       () => unfinished === 0,
     )
-    const applied = this.#refused.find((id) => ledger.history.includes(id))
+    const applied = this.#refused.find((id) => this.#ledger.history.includes(id))
     if (applied !== undefined)
       world.violated('call outcome', `operation ${applied} was refused, but applied`)
   }
 
   /** Resolves when the host has the final state. A removal may still be under way: then its successor must. */
-  async #follow(host: Host): Promise<void> {
+  async #follow(host: Host<LedgerReplica>): Promise<void> {
     const { replica } = host
     const progress = replica?.watch(({ ids, timers }) => ({
       applied: ids.length,
@@ -93,7 +95,7 @@ export class Clients {
     if (typeof position !== 'number') return
     world.tally.acknowledged += 1
     this.#acknowledged = Math.max(this.#acknowledged, position + 1)
-    if (this.#fleet.ledger.history[position] !== id)
+    if (this.#ledger.history[position] !== id)
       world.violated('call outcome', `operation ${id} resolved with ${position}, where it is not`)
   }
 

@@ -1,21 +1,28 @@
 import { RaftError } from '@coracle/raft-core'
 import type { Fleet } from './fleet.ts'
-import type { Host } from './host.ts'
+import type { AnyReplica, Host } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
 /** Injects faults that the cluster must survive, and then ends them. */
-export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
+export async function injectFaults<Running extends AnyReplica>(
+  world: World,
+  fleet: Fleet<Running>,
+  {
+    untilMs,
+    strikes,
+  }: { readonly untilMs: number; readonly strikes?: (host: Host<Running>) => void },
+): Promise<void> {
   const { clock, random, plan, network } = world
   const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
   /** The cluster survives the loss of one member at a time: the next waits for its successor. */
-  let lost: { readonly host: Host; readonly id: string } | null = null
-  const mayLose = (host: Host): boolean => {
+  let lost: { readonly host: Host<Running>; readonly id: string } | null = null
+  const mayLose = (host: Host<Running>): boolean => {
     if (lost !== null && (lost.host.replica === null || lost.host.id === lost.id)) return false
     lost = { host, id: host.id }
     return true
   }
-  const faults: Readonly<Record<string, (host: Host) => void>> = {
+  const faults: Readonly<Record<string, (host: Host<Running>) => void>> = {
     restart(host) {
       // A close that would cost the majority takes the votes of absent members.
       fleet.minVoters = Math.min(fleet.minVoters, 3)
@@ -48,11 +55,11 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
       if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
   }
-  while (clock.now < plan.faultsMs) {
+  while (clock.now < untilMs) {
     await clock.sleep(random.exponential(plan.meanFaultMs))
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
-    if (plan.upgrades) host.release = random.chance(0.8) ? 'v2' : 'v1'
+    strikes?.(host)
     // A removal with an unknown outcome may still happen, and would disturb the other scenarios.
     if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
     if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
@@ -66,14 +73,17 @@ export async function injectFaults(world: World, fleet: Fleet): Promise<void> {
     host.start()
   }
   // The other scenarios begin when all stalls have ended, and all held messages have arrived.
-  if (plan.scenario !== 'recovery')
+  if (plan.scenario !== 'recovery' && plan.scenario !== 'mistake')
     await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
 }
 
 /** Founders crash or lose their disks just after a reply, which arrives much later. */
-export async function disturbFounding(world: World, fleet: Fleet): Promise<void> {
+export async function disturbFounding<Running extends AnyReplica>(
+  world: World,
+  fleet: Fleet<Running>,
+): Promise<void> {
   const { clock, random, plan, network } = world
-  const loseDisk = (host: Host): void => {
+  const loseDisk = (host: Host<Running>): void => {
     world.record('fault: disk lost', host.address)
     // Its connections end. Raft's own messages must not outlive a majority of the disks.
     for (const { id } of fleet.hosts) network.cut(host.id, id)

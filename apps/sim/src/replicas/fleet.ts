@@ -1,36 +1,34 @@
 import type { Entry } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 import type { VirtualDisk } from '@coracle/simulator/world'
-import { Host } from './host.ts'
-import { Ledger } from './ledger.ts'
+import { type AnyReplica, Host, type Program } from './host.ts'
 import { Requests } from './requests.ts'
 import type { World } from './world.ts'
 
 /** All hosts, and the properties of the memberships on their disks. */
-export class Fleet {
-  readonly ledger: Ledger
+export class Fleet<Running extends AnyReplica> {
   readonly requests: Requests
-  hosts: readonly Host[]
+  hosts: readonly Host<Running>[]
   /** Only a member that leaves or closes may reduce the number of voters. */
   minVoters: number
   readonly #world: World
   /** The voters in the first entry of each disk. */
   readonly #foundings = new Map<VirtualDisk, string>()
 
-  constructor(world: World) {
+  constructor(world: World, program: Program<Running>) {
     const { founders, joiners } = world.plan
     this.#world = world
-    this.ledger = new Ledger(world)
     this.requests = new Requests(world)
     this.minVoters = founders.length
-    const { ledger, requests } = this
-    const persisted = (host: Host, entry: Entry): void => this.#checkMembership(host, entry)
+    const { requests } = this
+    const persisted = (host: Host<Running>, entry: Entry): void =>
+      this.#checkMembership(host, entry)
     this.hosts = [...founders, ...joiners].map(
-      (address) => new Host(address, { world, ledger, requests, persisted }),
+      (address) => new Host(address, { world, program, requests, persisted }),
     )
   }
 
-  get leader(): Host | undefined {
+  get leader(): Host<Running> | undefined {
     return this.hosts.find(({ replica }) => replica?.status().role === 'leader')
   }
 
@@ -48,7 +46,7 @@ export class Fleet {
     )
   }
 
-  #checkMembership(host: Host, { index, data }: Entry): void {
+  #checkMembership(host: Host<Running>, { index, data }: Entry): void {
     const { voters } = decodeMembership(data)
     if (voters.length < this.minVoters)
       this.#world.violated('voters never shrink', `entry ${index} has ${voters.length} voters`)

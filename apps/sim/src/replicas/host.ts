@@ -1,58 +1,74 @@
 import type { Network } from '@coracle/cluster'
 import type { Entry, NodeId } from '@coracle/raft-core'
-import { startReplica } from '@coracle/replica'
+import { type Machine, type Replica, type ReplicaOptions, startReplica } from '@coracle/replica'
 import { VirtualDisk, virtualEnvironment } from '@coracle/simulator/world'
-import type { Ledger, LedgerReplica, Release } from './ledger.ts'
+import { ELECTION_MS } from './plan.ts'
 import type { Requests } from './requests.ts'
 import type { World } from './world.ts'
 
-interface Parts {
+/** A replica of any machine. */
+export type AnyReplica = Pick<Replica<unknown, unknown>, 'status' | 'close' | 'leave'>
+
+/** What the hosts run, and what happens when it ends. */
+export interface Program<Running extends AnyReplica> {
+  /** The code and the further options of a host's next start. */
+  launch(host: Host<Running>): {
+    readonly name: string
+    readonly machine: Machine
+    readonly options?: ReplicaOptions
+  }
+  /** Learns of an end with this error code, and returns whether it was to be expected. */
+  stopped(host: Host<Running>, code: string, wasReady: boolean): boolean
+}
+
+interface Parts<Running extends AnyReplica> {
   readonly world: World
   readonly requests: Requests
-  readonly ledger: Ledger
-  readonly persisted: (host: Host, membership: Entry) => void
+  readonly program: Program<Running>
+  readonly persisted: (host: Host<Running>, membership: Entry) => void
 }
 
 /** One process: from a start to a crash or shutdown. */
-interface Life {
-  replica: LedgerReplica | null
+interface Life<Running> {
+  replica: Running | null
+  wasReady: boolean
   stalledUntil: number
 }
 
-/** A machine at a fixed address, and what its operator does when the replica stops. */
-export class Host {
+/** A machine at a fixed address, whose supervisor starts the replica again when it stops. */
+export class Host<Running extends AnyReplica = AnyReplica> {
   readonly address: string
   disk: VirtualDisk
   /** The id on the disk, or '' before it is known. */
   id: NodeId = ''
-  /** The code of the next start. */
-  release: Release = 'v1'
-  /** Its commands compute another state, so it must stop. */
-  hasDiverged = false
-  readonly #parts: Parts
-  #life: Life | null = null
+  /** The supervisor starts nothing. */
+  isHeld = false
+  readonly #parts: Parts<Running>
+  #life: Life<Running> | null = null
 
-  constructor(address: string, parts: Parts) {
+  constructor(address: string, parts: Parts<Running>) {
     this.address = address
     this.#parts = parts
     this.disk = this.#emptyDisk(parts.world.plan.disk)
   }
 
   /** The replica, from the end of its start until it begins to close. */
-  get replica(): LedgerReplica | null {
+  get replica(): Running | null {
     return this.#life?.replica ?? null
   }
 
+  get isDown(): boolean {
+    return this.#life === null
+  }
+
   start(): void {
-    if (this.#life !== null) return
+    if (this.#life !== null || this.isHeld) return
     const { world } = this.#parts
-    const life: Life = { replica: null, stalledUntil: 0 }
-    const { release } = this
+    const life: Life<Running> = { replica: null, wasReady: false, stalledUntil: 0 }
     this.#life = life
     world.tally.lives += 1
-    world.record('event: start', `${this.address} with ${release}`)
     const ended = this.#run(life).catch((error: Error) => error)
-    world.spawn(ended.then((cause) => this.#stopped(life, release, cause)))
+    world.spawn(ended.then((cause) => this.#stopped(life, cause)))
   }
 
   /** Power loss. */
@@ -66,7 +82,6 @@ export class Host {
   loseDisk(): void {
     this.crash()
     this.id = ''
-    this.hasDiverged = false
     this.disk = this.#emptyDisk(this.disk.conditions)
   }
 
@@ -82,15 +97,17 @@ export class Host {
     if (this.#life !== null) this.#life.stalledUntil = this.#parts.world.clock.now + ms
   }
 
-  async #run(life: Life): Promise<Error | null> {
-    const { world, ledger, persisted } = this.#parts
+  async #run(life: Life<Running>): Promise<Error | null> {
+    const { world, program, persisted } = this.#parts
     const { plan, clock, random } = world
     const { address } = this
     const process = { isAlive: () => this.#life === life, stalledUntil: () => life.stalledUntil }
     const skewMs = random.whole(-1e6, 1e6)
-    const machine = ledger.machine(this.release, () => this.hasDiverged)
+    const { name, machine, options } = program.launch(this)
+    world.record('event: start', `${address} with ${name}`)
     const replica = await startReplica(machine, {
       ...plan.options,
+      ...options,
       address,
       ...(plan.founders.includes(address)
         ? { founders: random.shuffle(plan.founders) }
@@ -114,24 +131,23 @@ export class Host {
       wallClock: () => clock.now + skewMs,
       log: ({ type, message }) => world.record(`event: ${type}`, `${address}: ${message}`),
     })
-    life.replica = replica
+    life.replica = replica as AnyReplica as Running
+    life.wasReady = true
     world.record('event: ready', `${address} (${this.id})`)
     return await replica.stopped
   }
 
-  #stopped(life: Life, release: Release, cause: Error | null): void {
+  #stopped(life: Life<Running>, cause: Error | null): void {
     if (this.#life !== life) return
-    const { world } = this.#parts
+    const { world, program } = this.#parts
     const code = cause !== null && 'code' in cause ? String(cause.code) : 'closed'
-    world.record(`ending: replica ${code}`, this.address)
+    world.record(`ending: replica ${code}`, `${this.address} ${cause?.message ?? ''}`)
     this.crash()
-    if (code === 'REMOVED' || (code === 'DIVERGED' && this.hasDiverged)) this.loseDisk()
-    // Old code may be refused at its start, but never after it has announced its version.
-    else if (code === 'VERSION_MISSING' && release === 'v1' && life.replica === null)
-      this.release = 'v2'
-    else if (cause !== null)
+    if (code === 'REMOVED') this.loseDisk()
+    else if (cause !== null && !program.stopped(this, code, life.wasReady))
       world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
-    this.start()
+    if (life.wasReady) this.start()
+    else world.clock.after(2 * ELECTION_MS, () => this.start())
   }
 
   #network(process: {

@@ -1,5 +1,6 @@
 /** The machine under test. It reports what it applies, so that the properties see every replica. */
 import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
+import type { Host, Program } from './host.ts'
 import type { World } from './world.ts'
 
 interface State {
@@ -24,18 +25,39 @@ export type LedgerReplica = Replica<State, Commands>
 
 export type Release = 'v1' | 'v2' | 'v2 without v1'
 
-export class Ledger {
+export class Ledger implements Program<LedgerReplica> {
+  /** The code of each host's next start, by address. Default: v1. */
+  readonly releases: Map<string, Release> = new Map()
+  /** The addresses whose commands compute another state, so that they must stop. */
+  readonly faulty: Set<string> = new Set()
   /** The id of the operation at each position, as the first replica applied it. */
   readonly history: number[] = []
   readonly #world: World
+  readonly #running = new Map<string, Release>()
   readonly #appliedAtMs = new Map<number, number>()
 
   constructor(world: World) {
     this.#world = world
   }
 
+  launch({ address }: Host<LedgerReplica>): { readonly name: string; readonly machine: Machine } {
+    const name = this.releases.get(address) ?? 'v1'
+    this.#running.set(address, name)
+    return { name, machine: this.#machine(name, () => this.faulty.has(address)) }
+  }
+
+  stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
+    const { address } = host
+    if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
+    // Old code may be refused at its start, but never after it has announced its version.
+    else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)
+      this.releases.set(address, 'v2')
+    else return false
+    return true
+  }
+
   /** While `isFaulty`, the machine computes another state than the others. */
-  machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
+  #machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
     const [v1, v2] = [this.#version(1, isFaulty), this.#version(2, isFaulty)]
     const migrate = (state: State): State => ({ ...state, version: state.version + 1 })
     return { v1, v2: defineMachine({ ...v2, previous: v1, migrate }), 'v2 without v1': v2 }[release]

@@ -8,9 +8,16 @@ export const ELECTION_MS = 80
 export interface Plan {
   /**
    * - `founding`: founders lose any number of disks while they found, so only safety is required.
+   * - `mistake`: a developer deploys one during the faults, and then mends it.
    * - The others: faults under load and a recovery, followed by this.
    */
-  readonly scenario: 'founding' | 'rolling restart' | 'divergence' | 'dead voter' | 'recovery'
+  readonly scenario:
+    | 'founding'
+    | 'rolling restart'
+    | 'divergence'
+    | 'dead voter'
+    | 'recovery'
+    | 'mistake'
   readonly founders: readonly string[]
   readonly joiners: readonly string[]
   /** Members restart with the second version of the machine, and sometimes with the first again. */
@@ -67,6 +74,34 @@ export function drawPlan(random: Random): Plan {
       removeAfterMs: 8 * ELECTION_MS,
       timeoutMs: (scenario === 'rolling restart' ? 20 : random.pick([3, 10])) * ELECTION_MS,
       checkIntervalMs: 5 * ELECTION_MS,
+      handOver: true,
+      ...(scenario === 'divergence' && { onDivergence: 'stop' }),
+    },
+  }
+}
+
+/** Short runs of few members, without the replacement of silent ones: the code is under test. */
+export function drawPlanOfMistakes(random: Random): Plan {
+  const { network, disk, meanFaultMs } = drawPlan(random)
+  return {
+    scenario: 'mistake',
+    founders: random.chance(0.25) ? ['a'] : ['a', 'b', 'c'],
+    joiners: [],
+    upgrades: false,
+    faultsMs: random.whole(1, 4) * ELECTION_MS,
+    meanFaultMs,
+    network: { ...network, holdMs: ELECTION_MS },
+    disk,
+    options: {
+      tickMs: TICK_MS,
+      heartbeatTicks: 2,
+      electionTicks: ELECTION_MS / TICK_MS + 1,
+      requestTimeoutTicks: 12,
+      snapshotEntries: random.pick([0, 0, 15]),
+      snapshotAgeMs: random.pick([0, 3_600_000]),
+      keepEntries: random.pick([0, 1_000]),
+      timeoutMs: 6 * ELECTION_MS,
+      checkIntervalMs: 10 * ELECTION_MS,
       handOver: true,
     },
   }

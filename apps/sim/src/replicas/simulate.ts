@@ -2,7 +2,8 @@ import type { Report } from '../report.ts'
 import { Clients } from './clients.ts'
 import { disturbFounding, injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
-import type { Release } from './ledger.ts'
+import type { Host } from './host.ts'
+import { Ledger, type LedgerReplica, type Release } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
@@ -13,57 +14,69 @@ export async function simulateReplicas(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const world = new World(seed, traceLines)
-  return await world.run(run(world, new Fleet(world)), { seed, plan: world.plan })
+  return await world.run(run(world), { seed, plan: world.plan })
 }
 
-async function run(world: World, fleet: Fleet): Promise<void> {
+interface Scene {
+  readonly world: World
+  readonly fleet: Fleet<LedgerReplica>
+  readonly ledger: Ledger
+}
+
+async function run(world: World): Promise<void> {
   const { plan, clock, random } = world
+  const ledger = new Ledger(world)
+  const fleet = new Fleet(world, ledger)
+  const scene = { world, fleet, ledger }
   for (const host of fleet.hosts) clock.after(random.next() * ELECTION_MS, () => host.start())
   if (plan.scenario === 'founding') return await disturbFounding(world, fleet)
-  const clients = new Clients(world, fleet)
-  await injectFaults(world, fleet)
+  const clients = new Clients(world, fleet, ledger)
+  const strikes = ({ address }: Host<LedgerReplica>): void => {
+    if (plan.upgrades) ledger.releases.set(address, random.chance(0.8) ? 'v2' : 'v1')
+  }
+  await injectFaults(world, fleet, { untilMs: plan.faultsMs, strikes })
   await fleet.whole()
   world.record(`scenario: ${plan.scenario}`, 'begins')
-  if (plan.scenario === 'dead voter') killVoter(fleet)
-  if (plan.scenario === 'divergence') await corruptState(world, fleet)
+  if (plan.scenario === 'dead voter') killVoter(scene)
+  if (plan.scenario === 'divergence') await corruptState(scene)
   if (plan.scenario === 'rolling restart') {
     clients.expectsSuccess = true
-    await rollOut(plan.upgrades ? 'v2' : 'v1', fleet)
-    if (plan.upgrades) await dropPrevious(world, fleet)
+    await rollOut(plan.upgrades ? 'v2' : 'v1', scene)
+    if (plan.upgrades) await dropPrevious(scene)
   }
   await fleet.whole()
   await clients.finish()
 }
 
-function killVoter(fleet: Fleet): void {
+function killVoter({ fleet }: Scene): void {
   const { leader } = fleet
   leader?.crash()
   fleet.hosts = fleet.hosts.filter((host) => host !== leader)
 }
 
 /** On a follower: a leader could pass its state on in a snapshot. */
-async function corruptState(world: World, fleet: Fleet): Promise<void> {
+async function corruptState({ world, fleet, ledger }: Scene): Promise<void> {
   const host = world.random.pick(fleet.hosts.filter((each) => each !== fleet.leader))
-  host.hasDiverged = true
-  await world.eventually('the diverged replica stops', () => !host.hasDiverged)
+  ledger.faulty.add(host.address)
+  await world.eventually('the diverged replica stops', () => ledger.faulty.size === 0)
 }
 
-async function rollOut(release: Release, fleet: Fleet): Promise<void> {
+async function rollOut(release: Release, { fleet, ledger }: Scene): Promise<void> {
   for (const host of fleet.hosts) {
-    host.release = release
+    ledger.releases.set(host.address, release)
     host.restart()
     await fleet.whole()
   }
 }
 
 /** After an upgrade, a newcomer must not need the previous version. */
-async function dropPrevious(world: World, fleet: Fleet): Promise<void> {
+async function dropPrevious({ world, fleet, ledger }: Scene): Promise<void> {
   await world.eventually('the cluster is upgraded', () =>
     fleet.hosts.every(({ replica }) => replica?.status().version === 2),
   )
   await world.clock.sleep(10 * ELECTION_MS)
   const host = world.random.pick(fleet.hosts)
   host.loseDisk()
-  host.release = 'v2 without v1'
+  ledger.releases.set(host.address, 'v2 without v1')
   host.start()
 }

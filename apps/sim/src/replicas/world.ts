@@ -8,10 +8,10 @@ export class World extends RecordedWorld {
   readonly plan: Plan
   readonly network: VirtualNetwork
 
-  constructor(seed: number, traceLines: number) {
+  constructor(seed: number, traceLines: number, draw: (random: Random) => Plan = drawPlan) {
     super(traceLines, { tickMs: TICK_MS, electionMs: ELECTION_MS })
     this.random = createRandom(`replicas ${seed}`)
-    this.plan = drawPlan(this.random.derive('plan'))
+    this.plan = draw(this.random.derive('plan'))
     this.network = new VirtualNetwork({
       clock: this.clock,
       random: this.random.derive('network'),

@@ -13,15 +13,32 @@ export function childrenOf(container: object): readonly unknown[] {
   return children
 }
 
-/** The step from a container to one of its children, for a path such as `state.seats.get("a1")`. */
-export function stepTo(container: object, children: readonly unknown[], at: number): string {
+/**
+ * The step from a container to its child `at`, for a path such as `state.seats.get("a1")`. `key` is
+ * that of the child, in an object or a Map.
+ */
+export function stepTo(container: object, at: number, key: unknown): string {
   if (Array.isArray(container)) return `[${at}]`
   if (types.isSet(container)) return `.values()[${at}]`
   if (at % 2 === 0) return `.keys()[${at / 2}]`
-  const key = children[at - 1]
-  if (types.isMap(container))
-    return isObject(key) ? `.values()[${(at - 1) / 2}]` : `.get(${literal(key)})`
-  return /^[a-z_$][\w$]*$/i.test(key as string) ? `.${key as string}` : `[${literal(key)}]`
+  if (!types.isMap(container)) return stepToProperty(key as string)
+  return isObject(key) ? `.values()[${(at - 1) / 2}]` : `.get(${literal(key)})`
+}
+
+export function stepToProperty(key: string): string {
+  return /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${literal(key)}]`
+}
+
+/** An assignment to the key `__proto__` would set the prototype. */
+export function setOwn(target: object, key: string, value: unknown): void {
+  if (key === '__proto__')
+    Object.defineProperty(target, key, {
+      value,
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    })
+  else (target as Record<string, unknown>)[key] = value
 }
 
 export function isObject(value: unknown): value is object {

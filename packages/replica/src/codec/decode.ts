@@ -1,5 +1,7 @@
 import { type Token, Tokenizer, Type } from 'cborg'
+import { setOwn } from './children.ts'
 import { TAGS } from './tags.ts'
+import type { Work } from './work.ts'
 
 /** A container whose children are being decoded. */
 interface Frame {
@@ -9,28 +11,54 @@ interface Frame {
   key: unknown
 }
 
+const SLICE_VALUES = 8_192
+const SLICE_BYTES = 1 << 20
+
 /** The inverse of `encode`. The value shares no memory with `bytes`. */
 export function decode(bytes: Uint8Array): unknown {
-  return new Decoder(bytes).decode()
+  const decoder = new Decoder(bytes)
+  while (decoder.continue());
+  return decoder.root
+}
+
+/** Like `decode`, for the bytes of these chunks. */
+export function* decodeInSlices(chunks: readonly Uint8Array[]): Work<unknown> {
+  const bytes = Buffer.allocUnsafe(chunks.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const chunk of chunks) {
+    bytes.set(chunk, at)
+    if (at % SLICE_BYTES >= SLICE_BYTES - chunk.length) yield
+    at += chunk.length
+  }
+  const decoder = new Decoder(bytes)
+  while (decoder.continue()) yield
+  return decoder.root
 }
 
 class Decoder {
+  /** Complete when nothing is left to continue. */
+  readonly root: unknown
   readonly #tokens: Tokenizer
   readonly #frames: Frame[] = []
   readonly #shared: unknown[] = []
 
   constructor(bytes: Uint8Array) {
     this.#tokens = new Tokenizer(bytes)
+    this.root = this.#value()
   }
 
-  decode(): unknown {
+  /** Decodes one slice. Returns whether anything is left. */
+  continue(): boolean {
     const frames = this.#frames
-    const root = this.#value()
-    for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1))
+    const end = this.#tokens.pos() + SLICE_BYTES
+    let count = 0
+    for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
+      if (++count > SLICE_VALUES || this.#tokens.pos() > end) return true
       if (frame.missing === 0) frames.pop()
       else addChild(frame, this.#value())
+    }
     if (!this.#tokens.done()) throw new RangeError('unexpected bytes after a CBOR value')
-    return root
+    return false
   }
 
   /** A container is returned empty, so that its children can refer to it. */
@@ -62,6 +90,8 @@ class Decoder {
         return this.#shared[value]
       case TAGS.map:
         return this.#enter(new Map(), 2 * value)
+      case TAGS.bare:
+        return this.#enter(Object.create(null), 2 * value)
       case TAGS.set:
         return this.#enter(new Set(), value)
       case TAGS.uint8Array:
@@ -94,15 +124,7 @@ function addChild(frame: Frame, value: unknown): void {
   else if (container instanceof Set) container.add(value)
   else if (frame.missing % 2 === 1) frame.key = value
   else if (container instanceof Map) container.set(key, value)
-  // An assignment would set the prototype.
-  else if (key === '__proto__')
-    Object.defineProperty(container, key, {
-      value,
-      writable: true,
-      enumerable: true,
-      configurable: true,
-    })
-  else (container as Record<string, unknown>)[key as string] = value
+  else setOwn(container, key as string, value)
 }
 
 function magnitudeOf(bytes: Uint8Array): bigint {

@@ -1,6 +1,27 @@
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
+import type { Work } from './work.ts'
+
+const SLICE_BYTES = 1 << 20
 
 /** The first 96 bits of the SHA-256, in base64. */
-export function digestOf(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest().toString('base64', 0, 12)
+export function digestOf(bytes: Uint8Array | string): string {
+  return shorten(createHash('sha256').update(bytes))
+}
+
+/** Like `digestOf`, for the bytes of these chunks. */
+export function* digestInSlices(chunks: readonly Uint8Array[]): Work<string> {
+  const hash = createHash('sha256')
+  let bytes = 0
+  for (const chunk of chunks) {
+    hash.update(chunk)
+    bytes += chunk.length
+    if (bytes < SLICE_BYTES) continue
+    bytes = 0
+    yield
+  }
+  return shorten(hash)
+}
+
+function shorten(hash: Hash): string {
+  return hash.digest().toString('base64', 0, 12)
 }

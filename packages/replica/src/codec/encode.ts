@@ -1,41 +1,73 @@
 /**
- * Values as CBOR. cborg writes the bytes; this file chooses the tokens, since a restored state must
- * behave exactly like the original: with its order, its shared references, -0 and 1n.
+ * Values as CBOR. A restored state must behave exactly like the original: with its order, its shared
+ * references, -0 and 1n.
  */
-import { types } from 'node:util'
-import { encode as encodeCbor, type EncodeOptions, Token, Type } from 'cborg'
-import { childrenOf, stepTo } from './children.ts'
+import { stepTo } from './children.ts'
+import { classify, describeForeign, type Kind } from './kinds.ts'
+import { Seen } from './seen.ts'
 import { TAGS } from './tags.ts'
+import { finish, type Work } from './work.ts'
+import { MAJOR, Writer } from './writer.ts'
 
-/** A container whose children are being encoded. */
+export interface EncodeOptions {
+  /** The encoding ends with a {@link TooLarge} as soon as it exceeds this. */
+  readonly maxBytes?: number
+  /** What becomes of an object that inherits nothing. Default `plain`, an ordinary object. */
+  readonly bare?: 'plain' | 'kept' | 'refused'
+  /** The object to encode in the place of another. */
+  readonly resolve?: (value: object) => object
+}
+
+export interface Encoded {
+  readonly chunks: readonly Uint8Array[]
+  readonly bytes: number
+  /** Some object was frozen or sealed, which its decoded copy will not be. */
+  readonly hasFrozen: boolean
+}
+
+export class TooLarge extends RangeError {}
+
+/** A container whose children are being encoded; keys and values count separately. */
 interface Frame {
   readonly container: object
-  readonly children: readonly unknown[]
+  readonly length: number
+  /** Those of an object. */
+  readonly keys: readonly string[] | null
+  /** Those of a Map or a Set. */
+  readonly entries: Iterator<readonly [unknown, unknown], undefined> | null
+  readonly isMap: boolean
+  entry: readonly [unknown, unknown] | undefined
   next: number
 }
 
-const OPTIONS: EncodeOptions = {
-  float64: true,
-  typeEncoders: { Array: (tokens: Token[]) => tokens },
-}
-/** Few enough for the tokens to die young: keeping all would cost more than the encoding. */
-const TOKENS_PER_CHUNK = 1_024
-/** The names of this realm's classes, by prototype. */
-const BUILT_INS = new Map<unknown, string>(
-  // eslint-disable-next-line no-restricted-globals -- the class, not the clock
-  [Object, Array, Map, Set, Date, Uint8Array, Buffer].map((type) => [type.prototype, type.name]),
-)
+const SLICE_VALUES = 16_384
+const SLICE_BYTES = 1 << 20
 const LONE_SURROGATE = /\p{Surrogate}/u
+const SIMPLE = { false: 20, true: 21, null: 22, undefined: 23 } as const
 
 /**
  * Equal values give equal bytes. Throws a TypeError for a value that the format cannot keep, with
  * its path below `root`.
  */
-export function encode(value: unknown, root: string): Uint8Array {
+export function encode(value: unknown, root: string, options: EncodeOptions = {}): Uint8Array {
+  const { chunks } = finish(encodeInSlices(value, root, options))
+  return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
+}
+
+/** Like `encode`. The value must not change until the work is done. */
+export function* encodeInSlices(
+  value: unknown,
+  root: string,
+  options: EncodeOptions,
+): Work<Encoded> {
   const shared = new Set<object>()
-  const bytes = new Encoder(root, shared).encode(value)
-  // A shared object is marked where it occurs first, which only a second pass knows.
-  return shared.size === 0 ? bytes : new Encoder(root, shared).encode(value)
+  for (let isLast = false; ; isLast = true) {
+    const encoder = new Encoder(root, shared, options)
+    encoder.value(value)
+    while (encoder.continue()) yield
+    // A shared object is marked where it occurs first, which only a second pass knows.
+    if (isLast || shared.size === 0) return encoder.encoded
+  }
 }
 
 /** Not recursive: whether a deep value overflows the stack would differ between replicas. */
@@ -43,135 +75,163 @@ class Encoder {
   readonly #root: string
   /** The objects that occur more than once, as far as they are known. */
   readonly #shared: Set<object>
-  readonly #seen = new Set<object>()
+  readonly #options: EncodeOptions
+  readonly #seen = new Seen()
   readonly #numbers = new Map<object, number>()
   readonly #frames: Frame[] = []
-  readonly #chunks: Uint8Array[] = []
-  #tokens: Token[] = []
-  /** A token keeps its bytes, and the keys of objects recur. */
-  readonly #strings = new Map<string, Token>()
+  readonly #writer = new Writer()
+  #hasFrozen = false
 
-  constructor(root: string, shared: Set<object>) {
+  constructor(root: string, shared: Set<object>, options: EncodeOptions) {
     this.#root = root
     this.#shared = shared
+    this.#options = options
   }
 
-  encode(value: unknown): Uint8Array {
+  get encoded(): Encoded {
+    this.#checkRoom(0)
+    return { chunks: this.#writer.chunks, bytes: this.#writer.length, hasFrozen: this.#hasFrozen }
+  }
+
+  /** Encodes one slice of the open containers. Returns whether anything is left. */
+  continue(): boolean {
     const frames = this.#frames
-    this.#value(value)
-    for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
-      if (this.#tokens.length >= TOKENS_PER_CHUNK) this.#flush()
-      const at = frame.next++
-      if (at === frame.children.length) frames.pop()
-      else if (at in frame.children) this.#value(frame.children[at])
-      else this.#refuse('a hole in an array')
+    const end = this.#writer.length + SLICE_BYTES
+    for (let count = 0; count < SLICE_VALUES && this.#writer.length < end; count++) {
+      const frame = frames[frames.length - 1]
+      if (frame === undefined) return false
+      if (frame.next === frame.length) frames.pop()
+      else this.value(this.#nextChild(frame))
     }
-    const last = encodeCbor(this.#tokens, OPTIONS)
-    return this.#chunks.length === 0 ? last : Buffer.concat([...this.#chunks, last])
+    return true
   }
 
-  #flush(): void {
-    this.#chunks.push(encodeCbor(this.#tokens, OPTIONS))
-    this.#tokens = []
-    this.#strings.clear()
-  }
-
-  #value(value: unknown): void {
+  /** Of a container it writes the head, and leaves the children to `continue`. */
+  value(value: unknown): void {
+    const writer = this.#writer
+    this.#checkRoom(0)
     switch (typeof value) {
       case 'string':
         return this.#string(value)
       case 'number':
         return this.#number(value)
       case 'bigint':
-        if (value >= 0n) return this.#tagged(TAGS.bigint, Type.bytes, bytesOf(value))
-        return this.#tagged(TAGS.negativeBigint, Type.bytes, bytesOf(-1n - value))
+        if (value >= 0n) return this.#bytes(TAGS.bigint, toBytes(value))
+        return this.#bytes(TAGS.negativeBigint, toBytes(-1n - value))
       case 'boolean':
-        return this.#add(value ? Type.true : Type.false, value)
+        return writer.head(MAJOR.simple, value ? SIMPLE.true : SIMPLE.false)
       case 'undefined':
-        return this.#add(Type.undefined, value)
+        return writer.head(MAJOR.simple, SIMPLE.undefined)
       case 'object':
-        return value === null ? this.#add(Type.null, value) : this.#object(value)
+        if (value === null) return writer.head(MAJOR.simple, SIMPLE.null)
+        return this.#object(this.#options.resolve?.(value) ?? value)
       case 'function':
       case 'symbol':
         return this.#refuse(`a ${typeof value}`)
     }
   }
 
-  #string(value: string): void {
-    let token = this.#strings.get(value)
-    if (token === undefined) {
-      if (LONE_SURROGATE.test(value))
-        return this.#tagged(TAGS.utf16, Type.bytes, Buffer.from(value, 'utf16le'))
-      token = new Token(Type.string, value)
-      this.#strings.set(value, token)
+  #nextChild(frame: Frame): unknown {
+    const { container, keys, entries, isMap } = frame
+    const at = frame.next++
+    if (keys !== null) {
+      const key = keys[at >> 1] as string
+      return at % 2 === 0 ? key : (container as Record<string, unknown>)[key]
     }
-    this.#tokens.push(token)
+    if (entries === null)
+      return at in container ? (container as unknown[])[at] : this.#refuse('a hole in an array')
+    if (isMap && at % 2 === 1) return frame.entry?.[1]
+    frame.entry = entries.next().value
+    return frame.entry?.[0]
+  }
+
+  #string(value: string): void {
+    if (this.#writer.trySimpleText(value)) return
+    this.#checkRoom(value.length)
+    const bytes = Buffer.byteLength(value)
+    if (bytes > value.length && LONE_SURROGATE.test(value))
+      this.#bytes(TAGS.utf16, Buffer.from(value, 'utf16le'))
+    else this.#writer.text(value, bytes)
   }
 
   #number(value: number): void {
-    if (Number.isSafeInteger(value) && !Object.is(value, -0))
-      this.#add(value < 0 ? Type.negint : Type.uint, value)
-    // The bits of a computed NaN depend on the processor.
-    else this.#add(Type.float, Number.isNaN(value) ? Number.NaN : value)
+    if (!Number.isSafeInteger(value) || Object.is(value, -0))
+      // The bits of a computed NaN depend on the processor.
+      this.#writer.float(Number.isNaN(value) ? Number.NaN : value)
+    else if (value < 0) this.#writer.head(MAJOR.negative, -1 - value)
+    else this.#writer.head(MAJOR.unsigned, value)
+  }
+
+  #bytes(tag: number | null, value: Uint8Array): void {
+    this.#checkRoom(value.length)
+    if (tag !== null) this.#writer.head(MAJOR.tag, tag)
+    this.#writer.bytes(value)
   }
 
   #object(value: object): void {
-    if (this.#seen.has(value)) {
+    const writer = this.#writer
+    const kind = classify(value) ?? this.#refuse(describeForeign(value))
+    const keys = kind === 'Object' || kind === 'bare' ? Object.keys(value) : null
+    if (!this.#seen.add(value, keys)) {
       this.#shared.add(value)
-      return this.#tagged(TAGS.reference, Type.uint, this.#numbers.get(value) ?? 0)
+      writer.head(MAJOR.tag, TAGS.reference)
+      return writer.head(MAJOR.unsigned, this.#numbers.get(value) ?? 0)
     }
-    this.#seen.add(value)
-    if (this.#shared.has(value)) {
+    if (this.#shared.size > 0 && this.#shared.has(value)) {
       this.#numbers.set(value, this.#numbers.size)
-      this.#add(Type.tag, TAGS.shared)
+      writer.head(MAJOR.tag, TAGS.shared)
     }
-    const type = builtInOf(value)
-    // Only objects and arrays show their content through a proxy.
-    if (type !== 'Object' && type !== 'Array' && types.isProxy(value))
-      this.#refuse(`a proxy of a ${type || 'class instance'}`)
-    switch (type) {
-      case 'Object':
-        if (Object.getOwnPropertySymbols(value).length > 0)
-          this.#refuse('an object with a symbol as key')
-        return this.#add(Type.map, this.#enter(value) / 2)
-      case 'Array':
-        return this.#add(Type.array, this.#enter(value))
-      case 'Map':
-        return this.#tagged(TAGS.map, Type.map, this.#enter(value) / 2)
-      case 'Set':
-        return this.#tagged(TAGS.set, Type.array, this.#enter(value))
-      case 'Buffer':
-        return this.#add(Type.bytes, value)
-      case 'Uint8Array':
-        return this.#tagged(TAGS.uint8Array, Type.bytes, value)
-      case 'Date':
-        this.#add(Type.tag, TAGS.date)
-        return this.#number(Number(value) / 1_000)
-      default:
-        if (Object.getPrototypeOf(value) === null) this.#refuse('an object without a prototype')
-        return this.#refuse(`an instance of ${value.constructor?.name || 'a class'}`)
+    this.#hasFrozen ||= !Object.isExtensible(value)
+    if (keys === null) this.#builtIn(value, kind)
+    else this.#record(value, keys, kind === 'bare' ? this.#options.bare : 'plain')
+  }
+
+  #record(value: object, keys: readonly string[], bare: EncodeOptions['bare']): void {
+    if (bare === 'refused') this.#refuse('an object without a prototype')
+    if (bare === 'kept') this.#writer.head(MAJOR.tag, TAGS.bare)
+    if (Object.getOwnPropertySymbols(value).length > 0)
+      this.#refuse('an object with a symbol as key')
+    this.#enter(value, MAJOR.map, keys.length, keys, null)
+  }
+
+  #builtIn(value: object, kind: Kind): void {
+    if (kind === 'Array')
+      return this.#enter(value, MAJOR.array, (value as unknown[]).length, null, null)
+    if (kind === 'Buffer') return this.#bytes(null, value as Buffer)
+    if (kind === 'Uint8Array') return this.#bytes(TAGS.uint8Array, value as Uint8Array)
+    if (kind === 'Date') {
+      this.#writer.head(MAJOR.tag, TAGS.date)
+      return this.#number(Number(value) / 1_000)
     }
+    const collection = value as Map<unknown, unknown> | Set<unknown>
+    const major = kind === 'Map' ? MAJOR.map : MAJOR.array
+    this.#writer.head(MAJOR.tag, kind === 'Map' ? TAGS.map : TAGS.set)
+    this.#enter(value, major, collection.size, null, collection.entries())
   }
 
-  /** Returns the number of children. */
-  #enter(container: object): number {
-    const children = childrenOf(container)
-    this.#frames.push({ container, children, next: 0 })
-    return children.length
+  #enter(
+    container: object,
+    major: number,
+    size: number,
+    keys: Frame['keys'],
+    entries: Frame['entries'],
+  ): void {
+    const isMap = major === MAJOR.map
+    const length = isMap ? 2 * size : size
+    this.#checkRoom(length)
+    this.#writer.head(major, size)
+    this.#frames.push({ container, length, keys, entries, isMap, entry: undefined, next: 0 })
   }
 
-  #tagged(tag: number, type: Type, value: unknown): void {
-    this.#add(Type.tag, tag)
-    this.#add(type, value)
-  }
-
-  #add(type: Type, value: unknown): void {
-    this.#tokens.push(new Token(type, value))
+  #checkRoom(bytes: number): void {
+    const { maxBytes } = this.#options
+    if (maxBytes !== undefined && this.#writer.length + bytes > maxBytes)
+      throw new TooLarge(`${this.#root} has more than ${maxBytes} bytes`)
   }
 
   #refuse(what: string): never {
-    const steps = this.#frames.map(({ container, children, next }) =>
-      stepTo(container, children, next - 1),
+    const steps = this.#frames.map(({ container, keys, entry, next }) =>
+      stepTo(container, next - 1, keys?.[(next - 1) >> 1] ?? entry?.[0]),
     )
     throw new TypeError(
       `${this.#root}${steps.join('')} is ${what}, which cannot be replicated: use primitives, ` +
@@ -180,16 +240,7 @@ class Encoder {
   }
 }
 
-/** The name of the value's class if that is built in, also in another realm such as Jest's; or ''. */
-function builtInOf(value: object): string {
-  const prototype = Object.getPrototypeOf(value) as object | null
-  const name = BUILT_INS.get(prototype)
-  if (name !== undefined) return name
-  const type = prototype?.constructor
-  return type?.prototype === prototype && String(type).includes('[native code]') ? type.name : ''
-}
-
-function bytesOf(magnitude: bigint): Uint8Array {
+function toBytes(magnitude: bigint): Uint8Array {
   const digits = magnitude.toString(16)
   return Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, 'hex')
 }

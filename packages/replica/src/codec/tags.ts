@@ -15,4 +15,6 @@ export const TAGS = {
   set: 258,
   /** A map without a tag is a plain object. */
   map: 259,
+  /** An object that inherits nothing; from format 2 on. The number is not registered. */
+  bare: 53_001,
 } as const

@@ -1,151 +1,95 @@
-import { type Applied, type NodeStatus, RaftError, type RaftNode } from '@coracle/raft-core'
-import { encode } from '../codec/encode.ts'
-import type { Settings } from '../options.ts'
-import type { Entry } from '../state/entries.ts'
-import type { Result } from '../state/interpreter.ts'
-import { sessionOf } from '../state/sessions.ts'
-import type { LocalState } from './local-state.ts'
+import type { NodeStatus } from '@coracle/raft-core'
+import { isContested } from '../state/comparison.ts'
+import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /** While a deadline is running, a restart of all members delays it by at most this and the downtime. */
 const MAX_TICK_MS = 10_000
-/** The least pause between tasks that encode the state, in election timeouts. */
-const PAUSE_TIMEOUTS = 5
+/** The pause between the snapshots of a resting state, in times that one takes. */
+const REST_FACTOR = 100
 
-/**
- * The entries that no caller asks for. Each task is derived from the state at every tick of the
- * node, so one that fails or is lost with its leader is simply due again.
- */
+/** Keeps the clock running, the sessions current, and the log short. */
 export class Maintenance {
-  readonly #node: RaftNode<Result>
-  readonly #local: LocalState
-  readonly #settings: Settings
-  readonly #fail: (error: Error) => void
-  /** When each task may start again; infinite while it runs. */
-  readonly #blockedUntilMs = new Map<string, number>()
-  #checkedAtMs: number
-  #upgradeSinceMs: number | null = null
+  readonly #parts: Parts
+  #lastChange = { revision: 0, atMs: 0 }
 
-  constructor(parts: {
-    readonly node: RaftNode<Result>
-    readonly local: LocalState
-    readonly settings: Settings
-    readonly fail: (error: Error) => void
-  }) {
-    this.#node = parts.node
-    this.#local = parts.local
-    this.#settings = parts.settings
-    this.#fail = parts.fail
-    this.#checkedAtMs = this.#nowMs
+  constructor(parts: Parts) {
+    this.#parts = parts
   }
 
   run(status: NodeStatus): void {
-    this.#report()
-    this.#compact(status)
-    this.#upgrade(status)
+    const { local, tasks } = this.#parts
+    local.uptime.tick({ hasLeader: status.leader !== null })
+    if (local.size.isMeasurementDue)
+      tasks.start('measure', 0, async () => await local.slices.run(local.measure()))
+    if (local.isTrusted) {
+      this.#compact(status)
+      this.#snapshot(status)
+    }
     if (status.role !== 'leader') return
     this.#tick(status)
-    this.#check(status)
     this.#unregister(status)
   }
 
   #tick({ appliedIndex }: NodeStatus): void {
-    const local = this.#local
+    const { local, settings, tasks } = this.#parts
     const { nextTickInMs, replicated } = local.interpreter
-    const measuredAtMs = this.#nowMs
+    const measuredAtMs = local.uptime.now()
     // Not rounded: a long timer would be late by the remainders of all ticks.
     const elapsedMs = measuredAtMs - local.tickedAtMs
     if (nextTickInMs === Infinity || elapsedMs < Math.min(nextTickInMs, MAX_TICK_MS)) return
-    this.#start('tick', 0, async () => {
+    tasks.start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
-      const { index } = await this.#propose({ type: 'tick', ...tick, ...this.#settings.stamp() })
+      const { index } = await propose(this.#parts, { type: 'tick', ...tick, ...settings.stamp() })
       // Otherwise the clock would lose the time of every commit.
       if (index === local.interpreter.replicated.tickIndex) local.tickedAtMs = measuredAtMs
     })
   }
 
-  /** A process that has just started is checked soon: it may run other code. */
-  #check({ membership: { voters } }: NodeStatus): void {
-    const { comparison, changeIndex, sessions } = this.#local.interpreter.replicated
-    const isDue =
-      changeIndex > comparison.index &&
-      this.#nowMs - this.#checkedAtMs >= this.#settings.checkIntervalMs
-    if (!isDue && Math.max(...sessions.keys()) < comparison.index) return
-    this.#start('check', PAUSE_TIMEOUTS, async () => {
-      await this.#propose({ type: 'check', voters })
-      this.#checkedAtMs = this.#nowMs
-    })
-  }
-
-  #report(): void {
-    const { own, interpreter } = this.#local
-    const { voters, digests } = interpreter.replicated.comparison
-    const member = this.#node.id
-    if (own !== null && voters.includes(member) && !digests.has(member))
-      this.#start('report', 0, () => this.#propose({ type: 'report', member, ...own }))
-  }
-
   #unregister({ membership, membershipIndex, commitIndex }: NodeStatus): void {
+    const { local, tasks } = this.#parts
     if (membershipIndex > commitIndex) return
-    for (const { member } of this.#local.interpreter.replicated.sessions.values())
+    for (const { member } of local.interpreter.replicated.sessions.values())
       if (!membership.peers.some(({ id }) => id === member))
-        this.#start('unregister', 0, () => this.#propose({ type: 'unregister', member }))
+        tasks.start('unregister', 0, () => propose(this.#parts, { type: 'unregister', member }))
   }
 
-  /** All members must have the next version, not a majority: the others could not apply the log. */
-  #upgrade({ role, membership: { peers } }: NodeStatus): void {
-    const { interpreter, alarms } = this.#local
-    const { sessions, version } = interpreter.replicated
-    const behind = peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
-    if (behind.length > 0 && behind.length < peers.length) {
-      this.#upgradeSinceMs ??= this.#nowMs
-      if (this.#nowMs - this.#upgradeSinceMs < this.#settings.checkIntervalMs) return
-      const names = behind.map(({ id, address }) => `${address} (${id})`).join(', ')
-      return alarms.raise('upgrade-waiting', `version ${version + 1} is waiting for ${names}`)
-    }
-    this.#upgradeSinceMs = null
-    alarms.clear('upgrade-waiting')
-    if (role !== 'leader' || behind.length > 0 || !interpreter.canUpgrade) return
-    // A leader that is removing itself (§6) was not counted, and may lack the version.
-    if (!peers.some(({ id }) => id === this.#node.id)) return
-    this.#start('upgrade', PAUSE_TIMEOUTS, async () => {
-      // A dry run keeps a failing migration out of the log, so that it can be corrected.
-      if (interpreter.tryMigration() !== null)
-        await this.#propose({ type: 'upgrade', version: version + 1 })
-    })
+  /** Leaves a crash nothing to replay after a divergence, or once the state has come to rest. */
+  #snapshot({ snapshotIndex }: NodeStatus): void {
+    const { local, settings, tasks } = this.#parts
+    const { environment, electionMs, node } = settings
+    const { revision, replicated } = local.interpreter
+    const { comparison, changeIndex } = replicated
+    const nowMs = environment.now()
+    if (revision !== this.#lastChange.revision) this.#lastChange = { revision, atMs: nowMs }
+    const isResting = node.snapshotAgeMs > 0 && nowMs - this.#lastChange.atMs >= electionMs / 2
+    const save = (): Promise<void> => saveState(this.#parts)
+    if (local.standing.isUnsaved || (isContested(comparison) && snapshotIndex < comparison.index))
+      tasks.start('save', electionMs, save)
+    else if (isResting && snapshotIndex < changeIndex)
+      tasks.start('rest', electionMs + REST_FACTOR * local.size.encodingMs, save)
   }
 
   /** Code without `previous` cannot apply the entries before an upgrade, so no log may keep them. */
   #compact({ firstIndex }: NodeStatus): void {
-    if (firstIndex > this.#local.interpreter.replicated.upgradeIndex) return
-    this.#start('compact', PAUSE_TIMEOUTS, async () => {
-      await this.#node.reconfigure({ keepEntries: 0 })
+    const { node, local, settings, tasks } = this.#parts
+    if (firstIndex > local.interpreter.replicated.upgradeIndex) return
+    tasks.start('compact', PAUSE_TIMEOUTS * settings.electionMs, async () => {
+      await node.reconfigure({ keepEntries: 0 })
       try {
         // Only a new snapshot compacts the log, and it needs a new entry.
-        await this.#propose({ type: 'no-op' })
-        await this.#node.snapshot()
+        await propose(this.#parts, { type: 'no-op' })
+        await node.snapshot()
       } finally {
-        await this.#node.reconfigure({ keepEntries: this.#settings.node.keepEntries })
+        await node.reconfigure({ keepEntries: settings.node.keepEntries })
       }
     })
   }
+}
 
-  #start(name: string, pauseTimeouts: number, task: () => Promise<unknown>): void {
-    if (this.#nowMs < (this.#blockedUntilMs.get(name) ?? -Infinity)) return
-    this.#blockedUntilMs.set(name, Infinity)
-    task()
-      .finally(() =>
-        this.#blockedUntilMs.set(name, this.#nowMs + pauseTimeouts * this.#settings.electionMs),
-      )
-      .catch((error: Error) => {
-        if (!(error instanceof RaftError)) this.#fail(error)
-      })
-  }
-
-  #propose(entry: Entry): Promise<Applied<Result>> {
-    return this.#node.propose(encode(entry, 'entry'))
-  }
-
-  get #nowMs(): number {
-    return this.#settings.environment.now()
-  }
+/** Takes a snapshot. Rejects with a `RaftError` if the state is in doubt, or cannot be encoded. */
+export async function saveState({ node, local }: Parts): Promise<void> {
+  const { standing } = local
+  const { healings } = standing
+  await node.snapshot()
+  if (standing.healings === healings) standing.isUnsaved = false
 }

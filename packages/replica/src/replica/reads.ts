@@ -1,6 +1,6 @@
-import { RaftError, type RaftNode, type ReadOptions } from '@coracle/raft-core'
+import { RaftError, type ReadOptions } from '@coracle/raft-core'
 import { ReplicaError } from '../errors.ts'
-import type { Settings } from '../options.ts'
+import { describeTimeout, type Parts } from './tasks.ts'
 
 interface Read {
   readonly options: ReadOptions
@@ -14,13 +14,11 @@ interface Read {
 
 /** The reads that wait for the node. They are retried until their deadline, as calls are. */
 export class Reads {
-  readonly #node: RaftNode
-  readonly #settings: Settings
+  readonly #parts: Parts
   readonly #pending = new Set<Read>()
 
-  constructor(node: RaftNode, settings: Settings) {
-    this.#node = node
-    this.#settings = settings
+  constructor(parts: Parts) {
+    this.#parts = parts
   }
 
   get isIdle(): boolean {
@@ -29,7 +27,7 @@ export class Reads {
 
   /** Resolves when the local state is as recent as the options ask. */
   wait(options: ReadOptions): Promise<void> {
-    const { environment, timeoutMs } = this.#settings
+    const { environment, timeoutMs } = this.#parts.settings
     const deadlineMs = environment.now() + timeoutMs
     return new Promise((resolve, reject) => {
       const read = { options, deadlineMs, resolve, reject, isRequested: false, lastError: null }
@@ -40,11 +38,10 @@ export class Reads {
 
   /** Gives up reads after their deadline, and repeats those that have failed. */
   retry(): void {
-    const { environment, timeoutMs } = this.#settings
-    const nowMs = environment.now()
+    const nowMs = this.#parts.settings.environment.now()
     for (const read of this.#pending)
-      if (nowMs >= read.deadlineMs) this.#giveUp(read, `no majority replied within ${timeoutMs} ms`)
-      else if (!read.isRequested) this.#request(read)
+      if (nowMs >= read.deadlineMs) this.#giveUp(read, describeTimeout(this.#parts))
+      else if (!read.isRequested && this.#parts.local.isTrusted) this.#request(read)
   }
 
   stop(error: Error): void {
@@ -52,10 +49,10 @@ export class Reads {
   }
 
   #request(read: Read): void {
-    const { maxPendingReads } = this.#settings.node
+    const { maxPendingReads } = this.#parts.settings.node
     read.isRequested = true
-    this.#node.read(read.options).then(
-      () => this.#resolve(read),
+    this.#parts.node.read(read.options).then(
+      () => this.#resolveIfTrusted(read),
       (error: unknown) => {
         if (!(error instanceof RaftError)) return this.#reject(read, error)
         read.isRequested = false
@@ -71,7 +68,9 @@ export class Reads {
     this.#reject(read, new ReplicaError('UNAVAILABLE', why, options))
   }
 
-  #resolve(read: Read): void {
+  #resolveIfTrusted(read: Read): void {
+    read.isRequested = false
+    if (!this.#parts.local.isTrusted) return
     this.#pending.delete(read)
     read.resolve()
   }

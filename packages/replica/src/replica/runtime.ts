@@ -1,47 +1,58 @@
 import type { Member } from '@coracle/cluster'
-import { type LogIndex, RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
-import { encode } from '../codec/encode.ts'
-import { copy, isSame, pack, type Packed, unpack } from '../codec/packed.ts'
+import { RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import type { CallOptions } from '../calls.ts'
+import { isSame, type Packed, unpack } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
+import type { LocalResult, LocalState } from '../local/local-state.ts'
+import { Notifier } from '../local/notifier.ts'
+import type { Versions } from '../machine.ts'
 import type { Settings } from '../options.ts'
-import type { Call, Register } from '../state/entries.ts'
-import type { Result } from '../state/interpreter.ts'
-import { sessionOf } from '../state/sessions.ts'
-import type { LocalState } from './local-state.ts'
-import { Maintenance } from './maintenance.ts'
-import { Notifier } from './notifier.ts'
+import { Selections, type Selector } from '../select/selections.ts'
+import type { Call } from '../state/entries.ts'
+import { refuseUnknown, resultOf } from '../state/outcome.ts'
+import { listLacking, sessionOf } from '../state/sessions.ts'
+import { Checks } from './checks.ts'
+import { Maintenance, saveState } from './maintenance.ts'
+import { Opening, unlessOperational } from './opening.ts'
 import { Reads } from './reads.ts'
-import type { ReplicaStatus } from './replica.ts'
+import type { LocalStatus } from './replica.ts'
 import { Session } from './session.ts'
+import { type Parts, Tasks } from './tasks.ts'
+import { Upgrades } from './upgrades.ts'
 
 /** How long a closing replica waits for its calls and reads, in election timeouts. */
 const DRAIN_TIMEOUTS = 5
 
 /** A running replica, from the registration of its session to its end. */
-export class Runtime<State> {
+export class Runtime {
   readonly stopped: Promise<Error | null>
-  readonly #member: Member<Result>
+  readonly #member: Member<LocalResult>
   readonly #local: LocalState
   readonly #settings: Settings
+  readonly #parts: Parts
   readonly #maintenance: Maintenance
+  readonly #checks: Checks
+  readonly #upgrades: Upgrades
   readonly #reads: Reads
+  readonly #selections: Selections
   readonly #ticks = new Notifier()
   #session: Session | null = null
+  #isOpen = false
   #isClosing = false
   #isStopped = false
   #failure: Error | null = null
 
-  constructor(member: Member<Result>, local: LocalState, settings: Settings) {
+  constructor(member: Member<LocalResult>, local: LocalState, settings: Settings) {
     this.#member = member
     this.#local = local
     this.#settings = settings
-    this.#reads = new Reads(member.node, settings)
-    this.#maintenance = new Maintenance({
-      node: member.node,
-      local,
-      settings,
-      fail: (error) => this.#fail(error),
-    })
+    const tasks = new Tasks(settings, (error) => this.#fail(error))
+    this.#parts = { node: member.node, local, settings, tasks }
+    this.#maintenance = new Maintenance(this.#parts)
+    this.#checks = new Checks(this.#parts)
+    this.#upgrades = new Upgrades(this.#parts)
+    this.#reads = new Reads(this.#parts)
+    this.#selections = new Selections(local.interpreter, settings.environment)
     const stopTicking = settings.environment.every(settings.node.tickMs, () => this.#tick())
     this.stopped = member.stopped.then((cause) => {
       stopTicking()
@@ -49,71 +60,87 @@ export class Runtime<State> {
     })
   }
 
-  /** Opens the session of this process, and announces its version. */
-  async register(version: number, waiting: Waiting): Promise<void> {
-    const { node } = this.#member
-    const { idempotencyMs, maxIdempotencyBytes } = this.#settings
-    while (this.#session === null) {
-      const { index, result } = await this.#retry(waiting, () => {
-        const replaces = sessionOf(this.#local.interpreter.replicated.sessions, node.id)?.id ?? 0
-        const entry: Register = {
-          type: 'register',
-          member: node.id,
-          replaces,
-          version,
-          idempotencyMs,
-          maxIdempotencyBytes,
-        }
-        return node.propose(encode(entry, 'entry'), waiting)
-      })
-      if (result === true) this.#session = new Session(index, node, this.#settings)
+  /** Resolves when the replica can serve. */
+  async open(versions: Versions, waiting: Waiting): Promise<void> {
+    const next = async (what: 'tick' | 'change'): Promise<void> => {
+      if (this.#isStopped) throw this.#refusal()
+      await (what === 'tick' ? this.#ticks : this.#local.changes).next(waiting.signal)
     }
+    const helpers = { versions, checks: this.#checks, upgrades: this.#upgrades, next }
+    const opening = new Opening({ ...this.#parts, ...helpers })
+    this.#session = new Session(await opening.register(waiting), this.#parts)
+    await opening.settle()
+    this.#isOpen = true
   }
 
-  submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
+  submit(call: Call, options: CallOptions | undefined): Promise<unknown> {
     if (this.#isClosing || this.#session === null) throw this.#refusal()
-    return this.#session.submit(call, signal)
+    const [name, , key] = call
+    const { size, interpreter } = this.#local
+    const { format, version, sessions, keys } = interpreter.replicated
+    if (key === undefined || !keys.calls.has(key)) {
+      if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
+      // From format 2 on, the log decides this.
+      const lacking = format === 1 ? listLacking(sessions, version, name) : []
+      if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
+    }
+    return this.#session.submit(call, options?.signal)
   }
 
-  async read<Value>(selector: (state: State) => Value, options: ReadOptions): Promise<Value> {
+  async read<Value>(selector: Selector, options: ReadOptions): Promise<Value> {
     if (this.#isClosing) throw this.#refusal()
     await this.#reads.wait(options)
-    return copy(selector(this.#local.interpreter.view() as State), 'selection')
+    return unpack(this.#selections.select(selector)) as Value
   }
 
-  async *watch<Value>(
-    selector: (state: State) => Value,
-    { signal }: Waiting,
-  ): AsyncGenerator<Value> {
-    const { interpreter, changes } = this.#local
-    let seenIndex: LogIndex | null = null
-    let seen: Packed
+  async *watch<Value>(selector: Selector, { signal }: Waiting): AsyncGenerator<Value> {
+    const local = this.#local
+    const selections = this.#selections
+    let last = null as { readonly revision: number; readonly selection: Packed } | null
     while (!this.#isStopped) {
       signal?.throwIfAborted()
-      const { changeIndex } = interpreter.replicated
-      if (changeIndex === seenIndex) {
-        await changes.next(signal)
+      const { revision } = local.interpreter
+      if (revision === last?.revision || !local.isTrusted) {
+        await local.changes.next(signal)
         continue
       }
-      const selection = pack(selector(interpreter.view() as State), 'selection')
-      const isNew = seenIndex === null || !isSame(seen, selection)
-      seenIndex = changeIndex
-      seen = selection
+      // The first value is like a read: its caller asks for it now.
+      const pause = last === null ? null : selections.pause
+      if (pause !== null) {
+        await pause
+        continue
+      }
+      const selection: Packed =
+        last === null ? selections.select(selector) : selections.selectOnce(selector)
+      const isNew = last === null || !isSame(last.selection, selection)
+      last = { revision, selection }
       if (isNew) yield unpack(selection) as Value
     }
     if (this.#failure !== null) throw this.#refusal()
   }
 
-  status(): ReplicaStatus {
-    const { id, role, leader, membership } = this.#member.node.status()
-    const { interpreter, stateBytes, alarms } = this.#local
+  status(): LocalStatus {
+    const { id, role, leader, membership, appliedIndex } = this.#member.node.status()
+    const { interpreter, size, alarms } = this.#local
     const { version, sessions } = interpreter.replicated
     const members = membership.peers.map((peer) => ({
       ...peer,
       isVoter: membership.voters.includes(peer.id),
       version: sessionOf(sessions, peer.id)?.version ?? null,
     }))
-    return { id, role, leader, members, version, stateBytes, alarms: alarms.raised }
+    const stateBytes = size.bytes
+    return { id, role, leader, members, version, stateBytes, appliedIndex, alarms: alarms.raised }
+  }
+
+  /** Leaves the next start nothing to replay, so that it can have other code. */
+  close(): Promise<void> {
+    return this.shutDown(async () => {
+      try {
+        if (this.#isOpen && !this.#isStopped) await this.#saveChanges()
+      } finally {
+        await this.#member.close()
+      }
+    })
   }
 
   /** Drains calls and reads, then ends the member. If that fails, the replica serves again. */
@@ -130,30 +157,36 @@ export class Runtime<State> {
     }
   }
 
+  async #saveChanges(): Promise<void> {
+    const local = this.#local
+    local.isClosing = true
+    const { changeIndex } = local.interpreter.replicated
+    if (changeIndex <= this.#member.node.status().snapshotIndex) return
+    // A command may have mended it since the last attempt.
+    const isInvalid =
+      local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
+      (await local.slices.run(local.measure())) === null
+    // Without a snapshot, the receipts are what lets mended code replay the log.
+    const saving = isInvalid ? this.#session?.sendReceipts() : saveState(this.#parts)
+    await saving?.catch(unlessOperational)
+  }
+
   get #isBusy(): boolean {
     return !this.#isStopped && (!this.#reads.isIdle || this.#session?.isIdle === false)
   }
 
   #tick(): void {
     this.#ticks.notify()
-    if (this.#session === null) return
+    const session = this.#session
+    if (session === null) return
     const status = this.#member.node.status()
-    this.#session.retry(status)
+    if (!this.#isOpen) this.#local.changes.notify()
+    session.retry(status)
+    this.#parts.tasks.start('receipts', 0, () => session.sendReceipts())
     this.#reads.retry()
     this.#maintenance.run(status)
-  }
-
-  /** Repeats a proposal after an operational error. */
-  async #retry<Value>({ signal }: Waiting, propose: () => Promise<Value>): Promise<Value> {
-    for (;;) {
-      try {
-        return await propose()
-      } catch (cause) {
-        if (!(cause instanceof RaftError) || cause.code === 'PROPOSAL_TOO_LARGE') throw cause
-        if (this.#isStopped) throw this.#refusal()
-      }
-      await this.#ticks.next(signal)
-    }
+    this.#checks.run(status)
+    this.#upgrades.run(status)
   }
 
   #fail(cause: Error): void {
@@ -171,7 +204,7 @@ export class Runtime<State> {
     this.#reads.stop(this.#refusal())
     this.#ticks.notify()
     this.#local.changes.notify()
-    if (this.#failure !== null && this.#session !== null)
+    if (this.#failure !== null && this.#isOpen)
       this.#settings.log({ level: 'error', type: 'stopped', message: this.#refusal().message })
     return this.#failure ?? cause
   }

@@ -1,11 +1,11 @@
-import type { LogIndex, NodeStatus, RaftError, RaftNode, Term } from '@coracle/raft-core'
+import type { LogIndex, NodeStatus, RaftError, Term } from '@coracle/raft-core'
 import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
-import type { Settings } from '../options.ts'
+import type { LocalResult } from '../local/local-state.ts'
 import type { Batch, Call } from '../state/entries.ts'
-import type { Result } from '../state/interpreter.ts'
-import { resultOf } from '../state/outcome.ts'
+import { resultOf, sumOutcomes } from '../state/outcome.ts'
+import { describeTimeout, type Parts, propose } from './tasks.ts'
 
 interface Caller {
   readonly resolve: (result: unknown) => void
@@ -28,12 +28,13 @@ interface Pending {
 }
 
 const MAX_BATCH_BYTES = 64 << 10
+/** In one entry. */
+const MAX_RECEIPTS = 4_096
 
 /** The client side of a session (thesis 6.3): numbers batches of calls, and retries them. */
 export class Session {
   readonly #id: LogIndex
-  readonly #node: RaftNode<Result>
-  readonly #settings: Settings
+  readonly #parts: Parts
   /** By sequence number. */
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
@@ -43,12 +44,13 @@ export class Session {
   #nextSequence = 0
   #floor = 0
   #term: Term
+  /** Those that no entry has yet. */
+  #receipts: number[] = []
 
-  constructor(id: LogIndex, node: RaftNode<Result>, settings: Settings) {
+  constructor(id: LogIndex, parts: Parts) {
     this.#id = id
-    this.#node = node
-    this.#settings = settings
-    this.#term = node.status().term
+    this.#parts = parts
+    this.#term = parts.node.status().term
   }
 
   get isIdle(): boolean {
@@ -58,10 +60,10 @@ export class Session {
   submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
     const bytes = bytesOf(call[0]) + bytesOf(call[1]) + bytesOf(call[2])
     // A call that is too large must fail alone.
-    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#settings.node.maxCommandBytes / 4)
+    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
     this.#checkRoom()
-    if (this.#open === null) this.#settings.environment.schedule(() => this.#flush())
+    if (this.#open === null) this.#parts.settings.environment.schedule(() => this.#flush())
     const open = (this.#open ??= { calls: [], callers: [], bytes: 0 })
     open.calls.push(call)
     open.bytes += bytes
@@ -73,15 +75,20 @@ export class Session {
 
   /** Gives up batches after their deadline, and proposes those again that may be lost. */
   retry({ term, leader }: NodeStatus): void {
-    const { environment, timeoutMs } = this.#settings
-    const nowMs = environment.now()
+    const nowMs = this.#parts.settings.environment.now()
     // The node would wait for its request timeout before it gave up on the previous leader.
     const isNewLeader = leader !== null && term !== this.#term
     if (isNewLeader) this.#term = term
     for (const batch of this.#pending.values())
-      if (nowMs >= batch.deadlineMs)
-        this.#giveUp(batch, `no majority replied within ${timeoutMs} ms`)
+      if (nowMs >= batch.deadlineMs) this.#giveUp(batch, describeTimeout(this.#parts))
       else if (batch.proposals === 0 || (isNewLeader && batch.wasSent)) this.#propose(batch)
+  }
+
+  /** Logs the receipts that no batch has taken along. Rejects with a `RaftError`. */
+  async sendReceipts(): Promise<void> {
+    const receipts = this.#receipts.splice(0, 2 * MAX_RECEIPTS)
+    if (receipts.length > 0)
+      await propose(this.#parts, { type: 'receipt', session: this.#id, receipts })
   }
 
   stop(): void {
@@ -91,7 +98,7 @@ export class Session {
 
   /** Counts from the oldest pending call, since every replica keeps all outcomes from there on. */
   #checkRoom(): void {
-    const { maxPendingCalls, node } = this.#settings
+    const { maxPendingCalls, node } = this.#parts.settings
     const oldest = this.#pending.get(this.#floor)
     const calls =
       oldest === undefined ? (this.#open?.calls.length ?? 0) : this.#callCount - oldest.offset
@@ -102,7 +109,7 @@ export class Session {
   #flush(): void {
     if (this.#open === null) return
     const { calls, callers } = this.#open
-    const { environment, timeoutMs, stamp } = this.#settings
+    const { environment, timeoutMs, stamp } = this.#parts.settings
     this.#open = null
     const sequence = this.#nextSequence++
     const { now, seed } = stamp()
@@ -114,6 +121,7 @@ export class Session {
       now,
       seed,
       calls,
+      receipts: this.#receipts.splice(0, 2 * MAX_RECEIPTS),
     }
     const batch: Pending = {
       sequence,
@@ -131,12 +139,13 @@ export class Session {
   }
 
   #propose(batch: Pending): void {
+    if (!this.#parts.local.isTrusted) return
     const isWanted = (): boolean => {
       batch.wasSent = true
       return this.#pending.has(batch.sequence)
     }
     batch.proposals += 1
-    this.#node.propose(batch.entry, { isWanted }).then(
+    this.#parts.node.propose(batch.entry, { isWanted }).then(
       ({ result }) => this.#answer(batch, result),
       (error: RaftError) => {
         batch.proposals -= 1
@@ -147,10 +156,14 @@ export class Session {
     )
   }
 
-  #answer(batch: Pending, outcomes: Result): void {
+  #answer(batch: Pending, outcomes: LocalResult): void {
+    batch.proposals -= 1
+    if (outcomes === null) return
     // Never sent again under a new session, which would not know whether it was applied.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
+    if (this.#parts.local.interpreter.replicated.format === 2)
+      this.#receipts.push(batch.sequence, sumOutcomes(outcomes))
     batch.callers.forEach(({ resolve, reject }, at) => {
       try {
         resolve(resultOf(outcomes[at]))

@@ -1,19 +1,19 @@
 import { startMember } from '@coracle/cluster'
 import type { Waiting } from '@coracle/raft-core'
 import { callsOf } from '../calls.ts'
+import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
 import { type ReplicaOptions, resolveSettings } from '../options.ts'
-import { initialState } from '../state/user-code.ts'
-import { LocalState } from './local-state.ts'
+import { describeRelease } from '../state/release.ts'
 import type { Replica } from './replica.ts'
 import { Runtime } from './runtime.ts'
 
 /**
  * Starts a replica, which founds a cluster, joins one, or returns to its own. Resolves when it has
- * caught up. It waits for its peers until `signal` aborts, and logs for whom.
+ * caught up, and has upgraded if it is the last to bring a version. It waits for its peers until `signal` aborts, and logs for whom.
  *
- * Rejects with `VERSION_MISSING` or `DIVERGED` if the machine does not fit the log; otherwise as
- * `startMember` does.
+ * Rejects with `VERSION_MISSING` or `DIVERGED` if the machine does not fit the log or its migration
+ * fails; otherwise as `startMember` does.
  *
  * @example
  * await using replica = await startReplica(counter, { address, founders, secret, location: './data' })
@@ -26,24 +26,22 @@ export async function startReplica<State extends object, Own>(
 ): Promise<Replica<State, Own>> {
   const versions = new Versions(machine)
   const newest = versions.get(versions.newest)
-  // An invalid initial state must fail here, before an entry asks every replica for it.
-  initialState(newest)
   const { settings, cluster } = resolveSettings({ ...options })
-  const local = new LocalState(versions, settings)
+  const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const member = await startMember({ ...cluster, stateMachine: local, copyCommands: false })
-  const runtime = new Runtime<State>(member, local, settings)
-  const close = (): Promise<void> => runtime.shutDown(() => member.close())
+  const runtime = new Runtime(member, local, settings)
+  const close = (): Promise<void> => runtime.close()
   const leave = (waiting?: Waiting): Promise<void> => runtime.shutDown(() => member.leave(waiting))
   try {
     const { signal } = options
-    await runtime.register(versions.newest, signal === undefined ? {} : { signal })
+    await runtime.open(versions, signal === undefined ? {} : { signal })
   } catch (error) {
     await close()
     throw (await runtime.stopped) ?? error
   }
   local.alarms.logTo(settings.log)
   return {
-    commands: callsOf(newest, (call, signal) => runtime.submit(call, signal)),
+    commands: callsOf(newest, (call, how) => runtime.submit(call, how)),
     read: (selector, how = {}) => runtime.read(selector, how),
     watch: (selector, waiting = {}) => runtime.watch(selector, waiting),
     status: () => runtime.status(),

@@ -1,23 +1,42 @@
 import type { LogIndex } from '@coracle/raft-core'
-import { decode } from '../codec/decode.ts'
-import { encode } from '../codec/encode.ts'
+import { decodeInSlices } from '../codec/decode.ts'
+import { type Encoded, encodeInSlices } from '../codec/encode.ts'
+import { finish, type Work } from '../codec/work.ts'
 import { ReplicaError } from '../errors.ts'
 import type { AnyMachine, Context, Versions } from '../machine.ts'
-import type { Comparison } from './comparison.ts'
+import { type Comparison, findAgreed } from './comparison.ts'
 import { advance, advanceInOrder, type Deadlines, nextTickMs, noDeadlines } from './deadlines.ts'
-import type { Batch, Call, Entry, Register, Report, Stamp, Tick, Upgrade } from './entries.ts'
+import type {
+  Batch,
+  Call,
+  Entry,
+  NoOp,
+  Reformat,
+  Register,
+  Report,
+  Ruling,
+  Stamp,
+  Tick,
+  Upgrade,
+} from './entries.ts'
+import { addField } from './fields.ts'
 import { applyOncePerKey, forgetKey, type Keys, noKeys } from './idempotency.ts'
-import { failureOf, type Outcome } from './outcome.ts'
+import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
 import { seededRandom } from './random.ts'
-import { applyOnce, register, type Sessions, unregister } from './sessions.ts'
+import {
+  applyOnce,
+  listLacking,
+  register,
+  type Session,
+  type Sessions,
+  unregister,
+} from './sessions.ts'
 import { initialState, migratedState, runCommand, runTimer, timersOf } from './user-code.ts'
-
-/** The format of entries and snapshots. */
-const FORMAT = 1
 
 /** Everything that is replicated. A snapshot is this object, encoded. */
 export interface Replicated {
-  readonly format: number
+  /** The format of entries and snapshots. Every cluster begins with 1, which all releases read. */
+  format: 1 | 2
   /** The running version of the machine; 0 until the first session is registered. */
   version: number
   /** The user's state. */
@@ -32,20 +51,31 @@ export interface Replicated {
   tickIndex: LogIndex
   upgradeIndex: LogIndex
   changeIndex: LogIndex
+  /** Some snapshot has thawed a frozen object, so a replay may differ with the same code. */
+  wasThawed?: true
+  /** Only in a snapshot: a member took it as it closed. */
+  isFinal?: true
 }
 
 /** The outcomes of a batch; for any other entry, whether it took effect. A void batch is false. */
 export type Result = readonly Outcome[] | boolean
 
-/** Receives the errors of the user's code that have no caller. */
-export type OnFailure = (type: 'timer-failed' | 'migration-failed', message: string) => void
+/** Learns what the user's code does. */
+export interface Observer {
+  /** A batch was applied for the first time. */
+  ran(batch: Batch, session: Session, outcomes: readonly Outcome[]): void
+  /** `onTimer` has run, and perhaps thrown. */
+  fired(name: string, failure: Failure | null): void
+  /** `migrate` has failed, so the running version stays. */
+  notMigrated(failure: Failure): void
+}
 
 /** Applies entries to the replicated state. It has no clock, no randomness and no I/O. */
 export class Interpreter {
   readonly #versions: Versions
-  readonly #onFailure: OnFailure
+  readonly #observer: Observer
   #replicated: Replicated = {
-    format: FORMAT,
+    format: 1,
     version: 0,
     state: {},
     timers: noDeadlines(),
@@ -57,11 +87,17 @@ export class Interpreter {
     upgradeIndex: 0,
     changeIndex: 0,
   }
-  #preview: { readonly changeIndex: LogIndex; readonly state: object } | null = null
+  #revision = 0
+  #preview: { readonly revision: number; readonly state: object } | null = null
 
-  constructor(versions: Versions, onFailure: OnFailure) {
+  constructor(versions: Versions, observer: Observer) {
     this.#versions = versions
-    this.#onFailure = onFailure
+    this.#observer = observer
+  }
+
+  /** Grows whenever the user's state may have changed here. */
+  get revision(): number {
+    return this.#revision
   }
 
   get replicated(): Readonly<Replicated> {
@@ -79,12 +115,16 @@ export class Interpreter {
    * upgrade that is a migrated copy. Throws if a migration fails.
    */
   view(): object {
-    const { version, changeIndex } = this.#replicated
+    if (this.#preview?.revision !== this.#revision)
+      this.#preview = { revision: this.#revision, state: finish(this.migrateToNewest()) }
+    return this.#preview.state
+  }
+
+  /** The state of the newest version. Throws if a migration fails, and changes nothing. */
+  *migrateToNewest(): Work<object> {
     let { state } = this.#replicated
-    if (this.#preview?.changeIndex === changeIndex) return this.#preview.state
-    for (let next = version + 1; next <= this.#versions.newest; next++)
-      state = migratedState(this.#versions.get(next), state)
-    this.#preview = { changeIndex, state }
+    for (let next = this.#replicated.version + 1; next <= this.#versions.newest; next++)
+      state = yield* migratedState(this.#versions.get(next), state)
     return state
   }
 
@@ -95,35 +135,47 @@ export class Interpreter {
   }
 
   /** The state of the next version; null, after reporting why, if the migration fails. */
-  tryMigration(): object | null {
+  *tryMigration(): Work<object | null> {
     const { version, state } = this.#replicated
     const next = this.#versions.get(version + 1)
     try {
-      return migratedState(next, state)
+      return yield* migratedState(next, state)
     } catch (error) {
-      const why = failureOf(error).message
-      this.#onFailure(
-        'migration-failed',
-        `version ${version} keeps running, since migrate failed: ${why}`,
-      )
+      this.#observer.notMigrated(failureOf(error))
       return null
     }
   }
 
-  /** Throws a TypeError with a path if the user's state holds a value that cannot be encoded. */
-  snapshot(): Uint8Array {
-    return encode(this.#replicated, 'replica')
+  /**
+   * What replicas compare. Outcomes are left out: the text of an error may differ between versions of
+   * Node. Throws a TypeError with a path if the user's state holds a value that cannot be encoded.
+   */
+  encodeState(): Work<Encoded> {
+    const { version, state, timers } = this.#replicated
+    return this.#encode({ version, state, timers })
   }
 
-  restore(snapshot: Uint8Array): void {
-    const replicated = decode(snapshot) as Replicated
-    if (replicated.format !== FORMAT) throw unknownFormat('the snapshot')
+  /** Throws as `encodeState` does. */
+  *snapshot({ isFinal }: { readonly isFinal?: boolean } = {}): Work<Encoded> {
+    const replicated = this.#replicated
+    if (replicated.format === 1) return yield* this.#encode(replicated)
+    const encode = (): Work<Encoded> => this.#encode({ ...replicated, ...(isFinal && { isFinal }) })
+    const encoded = yield* encode()
+    if (!encoded.hasFrozen || replicated.wasThawed) return encoded
+    replicated.wasThawed = true
+    return yield* encode()
+  }
+
+  *restore(chunks: readonly Uint8Array[]): Work<{ readonly isFinal: boolean }> {
+    const { isFinal = false, ...replicated } = (yield* decodeInSlices(chunks)) as Replicated
+    if (replicated.format !== 1 && replicated.format !== 2) throw unknownFormat('the snapshot')
     if (replicated.version > 0) this.#versions.get(replicated.version)
     this.#replicated = replicated
-    this.#preview = null
+    this.#revision += 1
+    return { isFinal }
   }
 
-  apply(entry: Entry, index: LogIndex): Result {
+  *apply(entry: Entry, index: LogIndex): Work<Result> {
     switch (entry.type) {
       case 'batch':
         return this.#batch(entry, index) ?? false
@@ -134,13 +186,22 @@ export class Interpreter {
       case 'unregister':
         return unregister(this.#replicated.sessions, entry.member)
       case 'upgrade':
-        return this.#upgrade(entry, index)
+        return yield* this.#upgrade(entry, index)
       case 'check':
         this.#replicated.comparison = { index, voters: entry.voters, digests: new Map() }
         return true
       case 'report':
         return this.#report(entry)
+      case 'ruling':
+        return this.#rule(entry)
       case 'no-op':
+        return this.#announce(entry)
+      case 'reformat':
+        return this.#reformat(entry)
+      // These concern only the replicas that check or heal their own state.
+      case 'receipt':
+      case 'transfer':
+      case 'part':
         return true
       default:
         throw unknownFormat(`entry ${index}`)
@@ -152,19 +213,50 @@ export class Interpreter {
     if (replicated.version === 0) {
       replicated.state = initialState(this.#versions.get(entry.version))
       replicated.version = entry.version
-      replicated.changeIndex = index
+      this.#changed(index)
     }
-    return register(replicated.sessions, entry, index)
+    if (replicated.format === 1) return register(replicated.sessions, entry, index)
+    // A process of format 1 has stopped at the switch, after it had sent this.
+    if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
+    if (entry.version === replicated.version)
+      for (const addition of entry.additions ?? []) {
+        addField(replicated.state, addition)
+        this.#changed(index)
+      }
+    return true
+  }
+
+  #announce({ announces }: NoOp): boolean {
+    if (announces === undefined) return true
+    const session = this.#replicated.sessions.get(announces[0])
+    if (session !== undefined) session.release ??= announces[1]
+    return true
+  }
+
+  #reformat({ releases }: Reformat): boolean {
+    const { format, sessions } = this.#replicated
+    if (format !== 1 || [...sessions.keys()].some((id) => !releases.has(id))) return false
+    for (const announces of releases) this.#announce({ type: 'no-op', announces })
+    this.#replicated.format = 2
+    return true
   }
 
   #batch(batch: Batch, index: LogIndex): readonly Outcome[] | null {
-    const { sessions, keys } = this.#replicated
-    return applyOnce(sessions, batch, (limits) => {
+    const { format, version, sessions, keys } = this.#replicated
+    return applyOnce(sessions, batch, (session) => {
       const machine = this.#machine
       const context = this.#beginChange(batch, index)
-      const run = (call: Call): Outcome => runCommand(machine, context, call)
-      const entry = { index, limits }
-      return batch.calls.map((call) => applyOncePerKey(keys, call, entry, run))
+      const run = (call: Call): Outcome => {
+        if (format === 1) return runCommand(machine, context, call, undefined)
+        // The log decides, not the code at hand: all replicas apply the call, or none.
+        const lacking = listLacking(sessions, version, call[0])
+        if (lacking.length > 0) return refuseUnknown(call[0], lacking)
+        return runCommand(machine, context, call, session.release?.maxResultBytes)
+      }
+      const entry = { index, limits: session }
+      const outcomes = batch.calls.map((call) => applyOncePerKey(keys, call, entry, run))
+      this.#observer.ran(batch, session, outcomes)
+      return outcomes
     })
   }
 
@@ -180,32 +272,49 @@ export class Interpreter {
     let context: Context<object> | undefined
     advance(timers, moment, (name) => {
       context ??= this.#beginChange(tick, index)
-      const failure = runTimer(this.#machine, context, name)
-      if (failure !== null)
-        this.#onFailure('timer-failed', `onTimer threw for ${name}: ${failure.message}`)
+      this.#observer.fired(name, runTimer(this.#machine, context, name))
     })
     return true
   }
 
-  #upgrade({ version }: Upgrade, index: LogIndex): boolean {
+  *#upgrade({ version }: Upgrade, index: LogIndex): Work<boolean> {
     const replicated = this.#replicated
     // Since the proposal, another leader may have upgraded, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
-    const state = this.tryMigration()
+    const state = yield* this.tryMigration()
     // A failure counts too: a replay with a corrected migration would upgrade here.
     replicated.upgradeIndex = index
     if (state === null) return false
     replicated.state = state
     replicated.version = version
-    replicated.changeIndex = index
+    this.#changed(index)
     return true
   }
 
-  #report({ check, member, digest }: Report): boolean {
-    const { index, digests } = this.#replicated.comparison
-    if (check !== index || digests.has(member)) return false
+  #report({ check, member, digest, doubt }: Report): boolean {
+    const { comparison } = this.#replicated
+    const { index, digests, ruling } = comparison
+    if (check !== index || digests.has(member) || ruling !== undefined) return false
     digests.set(member, digest)
+    if (doubt !== undefined) (comparison.doubts ??= new Map()).set(member, doubt)
     return true
+  }
+
+  #rule({ check, digest }: Ruling): boolean {
+    const { comparison } = this.#replicated
+    if (check !== comparison.index || findAgreed(comparison) !== undefined) return false
+    comparison.ruling = digest
+    return true
+  }
+
+  #encode(value: object): Work<Encoded> {
+    const bare = this.#replicated.format === 1 ? 'refused' : 'kept'
+    return encodeInSlices(value, 'replica', { bare })
+  }
+
+  #changed(index: LogIndex): void {
+    this.#replicated.changeIndex = index
+    this.#revision += 1
   }
 
   get #machine(): AnyMachine {
@@ -215,7 +324,7 @@ export class Interpreter {
   /** Frozen, so that an assignment to `context.state` fails instead of being lost. */
   #beginChange({ now, seed }: Stamp, index: LogIndex): Context<object> {
     const { state, timers } = this.#replicated
-    this.#replicated.changeIndex = index
+    this.#changed(index)
     return Object.freeze({
       state,
       now,

@@ -1,7 +1,12 @@
 /** The outcome of a call, as data: a retry gets it from the replicated state. */
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
+import type { NodeId } from '@coracle/raft-core'
+import { crc32 } from '@coracle/raft-core/codec'
 import { isObject } from '../codec/children.ts'
-import { type Packed, unpack } from '../codec/packed.ts'
+import { decode } from '../codec/decode.ts'
+import { encode } from '../codec/encode.ts'
+import { classify } from '../codec/kinds.ts'
+import { copy, type Packed, unpack } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
 
 export type Outcome = Packed | Failure
@@ -14,11 +19,12 @@ export interface Failure {
     | 'UPGRADE_PENDING'
     | 'KEY_REUSED'
   readonly message: string
-  /** The name, the stack and the primitive fields of a thrown error. */
+  /** The name, the stack and the plain fields of a thrown error. */
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
 const MAX_TEXT_LENGTH = 1_000
+const MAX_FIELD_BYTES = 16 << 10
 
 export function isFailure(outcome: Outcome): outcome is Failure {
   return isObject(outcome) && !(outcome instanceof Uint8Array)
@@ -30,22 +36,59 @@ export function resultOf(outcome: Outcome): unknown {
   const { code, message, fields } = outcome
   if (code === 'INVALID_RESULT') throw new TypeError(message)
   if (fields === undefined) throw new ReplicaError(code, message)
-  throw new ReplicaError(code, message, { cause: Object.assign(new Error(message), fields) })
+  const cause = Object.assign(new Error(message), copy(fields, 'error'))
+  throw new ReplicaError(code, message, { cause })
+}
+
+/** The outcome of a call whose command these members lack; none if the running version does. */
+export function refuseUnknown(name: string, members: readonly NodeId[]): Failure {
+  const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`
+  return {
+    code: 'UPGRADE_PENDING',
+    message: `${who} has no command ${name}: retry when all members have it`,
+  }
 }
 
 /** Never throws, whatever was thrown: that would stop every replica. */
 export function failureOf(thrown: unknown): Failure {
   const code = 'COMMAND_THREW'
   try {
-    if (!(thrown instanceof Error))
-      return { code, message: shortened(typeof thrown === 'string' ? thrown : inspect(thrown)) }
-    const fields = [['name', thrown.name], ['stack', thrown.stack], ...Object.entries(thrown)]
-      .filter(([, value]) => ['string', 'number', 'boolean'].includes(typeof value))
-      .map(([name, value]) => [name, typeof value === 'string' ? shortened(value) : value])
-    return { code, message: shortened(thrown.message), fields: Object.fromEntries(fields) }
+    if (thrown instanceof Error || types.isNativeError(thrown))
+      return { code, message: shortened(thrown.message), fields: copyFields(thrown) }
+    const message = shortened(typeof thrown === 'string' ? thrown : inspect(thrown))
+    const isRecord = isObject(thrown) && classify(thrown) === 'Object'
+    return isRecord ? { code, message, fields: copyFields(thrown) } : { code, message }
   } catch {
     return { code, message: 'the command threw a value that cannot be read' }
   }
+}
+
+/**
+ * A checksum of what callers are told. Of a failure it covers only the code: its text may differ
+ * between versions of Node. Logs contain it, so it must never change.
+ */
+export function sumOutcomes(outcomes: readonly Outcome[]): number {
+  const values = outcomes.map((outcome) => (isFailure(outcome) ? [outcome.code] : outcome))
+  return crc32(encode(values, 'outcomes'))
+}
+
+/** Also those that are not enumerable, as the issues of a validation error may be. */
+function copyFields(error: object): Readonly<Record<string, unknown>> {
+  const fields: (readonly [string, unknown])[] = []
+  let maxBytes = MAX_FIELD_BYTES
+  for (const name of new Set(['name', 'stack', ...Object.getOwnPropertyNames(error)])) {
+    if (name === 'message' || name === '__proto__') continue
+    try {
+      const value: unknown = Reflect.get(error, name)
+      if (value === undefined) continue
+      const bytes = encode(typeof value === 'string' ? shortened(value) : value, name, { maxBytes })
+      maxBytes -= bytes.length
+      fields.push([name, decode(bytes)])
+    } catch {
+      // A field that is no plain data, or too large, is left out.
+    }
+  }
+  return Object.fromEntries(fields)
 }
 
 function shortened(text: unknown): string {

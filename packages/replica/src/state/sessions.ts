@@ -3,7 +3,7 @@
  * member, and none expires by time.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
-import type { Batch, KeyLimits, Register } from './entries.ts'
+import type { Batch, KeyLimits, Register, Release } from './entries.ts'
 import type { Outcome } from './outcome.ts'
 
 export interface Session extends KeyLimits {
@@ -15,6 +15,8 @@ export interface Session extends KeyLimits {
   floor: number
   /** The outcomes of applied batches from `floor` on, by sequence number. */
   readonly outcomes: Map<number, readonly Outcome[]>
+  /** In format 1, replicas may differ in whether they know it. */
+  release?: Release
 }
 
 /** By id. */
@@ -23,6 +25,14 @@ export type Sessions = Map<LogIndex, Session>
 export function sessionOf(sessions: Sessions, member: NodeId): Session | undefined {
   for (const session of sessions.values()) if (session.member === member) return session
   return undefined
+}
+
+/** The members whose code is known to lack a command in this version. */
+export function listLacking(sessions: Sessions, version: number, name: string): readonly NodeId[] {
+  const members: NodeId[] = []
+  for (const { member, release } of sessions.values())
+    if (release?.code.get(version)?.commands.has(name) === false) members.push(member)
+  return members
 }
 
 /** Returns false for a delayed registration: it must not end the session of a later process. */
@@ -38,6 +48,7 @@ export function register(sessions: Sessions, entry: Register, id: LogIndex): boo
     maxIdempotencyBytes,
     floor: 0,
     outcomes: new Map(),
+    ...(entry.release && { release: entry.release }),
   })
   return true
 }

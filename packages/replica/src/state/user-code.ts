@@ -1,23 +1,31 @@
 /** Calls of the user's code. What a command or a timer throws must not stop the replicas. */
+import { types } from 'node:util'
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
-import { copy, pack, unpack } from '../codec/packed.ts'
+import { clone } from '../codec/clone.ts'
+import { decodeInSlices } from '../codec/decode.ts'
+import { encodeInSlices, TooLarge } from '../codec/encode.ts'
+import { pack, type Packed, unpack } from '../codec/packed.ts'
+import { finish, type Work } from '../codec/work.ts'
 import type { AnyMachine, Context, Timers } from '../machine.ts'
 import { type Deadlines, deleteDeadline, hasDeadline, setDeadline } from './deadlines.ts'
 import type { Call } from './entries.ts'
-import { type Failure, failureOf, type Outcome } from './outcome.ts'
+import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
 
-/** The changes before a `throw` stay, alike on all replicas. */
+/** The share of the limit for a result that is a Map or a Set: `set` and `add` return one by accident. */
+const COLLECTION_SHARE = 1 / 32
+
+/**
+ * The changes before a `throw` stay, alike on all replicas. Without `maxResultBytes`, results are
+ * those of format 1.
+ */
 export function runCommand(
   { commands }: AnyMachine,
   context: Context<object>,
   [name, argument]: Call,
+  maxResultBytes: number | undefined,
 ): Outcome {
-  if (!Object.hasOwn(commands, name))
-    return {
-      code: 'UPGRADE_PENDING',
-      message: `the running version has no command ${name}: retry when all members are upgraded`,
-    }
+  if (!Object.hasOwn(commands, name)) return refuseUnknown(name, [])
   let result: unknown
   try {
     result = synchronous(commands[name]?.(context, unpack(argument) as never))
@@ -25,7 +33,8 @@ export function runCommand(
     return failureOf(error)
   }
   try {
-    return pack(result, 'result')
+    if (maxResultBytes === undefined) return pack(result, 'result', { bare: 'refused' })
+    return packResult(result, maxResultBytes)
   } catch (error) {
     return {
       code: 'INVALID_RESULT',
@@ -49,12 +58,13 @@ export function runTimer(
 
 /** A copy, so that the state shares nothing with the constants of the user's module. */
 export function initialState({ initial }: AnyMachine): object {
-  return ownedState(initial(), 'initial()')
+  return finish(ownedState(initial(), 'initial()'))
 }
 
 /** Throws if the migration fails, and leaves `state` as it is. */
-export function migratedState({ migrate }: AnyMachine, state: object): object {
-  return migrate === undefined ? state : ownedState(migrate(copy(state, 'state')), 'migrate()')
+export function* migratedState({ migrate }: AnyMachine, state: object): Work<object> {
+  if (migrate === undefined) return state
+  return yield* ownedState(migrate(yield* clone(state)), 'migrate()')
 }
 
 export function timersOf(machine: AnyMachine, deadlines: Deadlines, index: LogIndex): Timers {
@@ -71,10 +81,26 @@ export function timersOf(machine: AnyMachine, deadlines: Deadlines, index: LogIn
   }
 }
 
-function ownedState(state: unknown, source: string): object {
+function packResult(result: unknown, limit: number): Packed {
+  if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
+  const isCollection = types.isMap(result) || types.isSet(result)
+  const maxBytes = isCollection ? Math.ceil(limit * COLLECTION_SHARE) : limit
+  try {
+    return pack(result, 'result', { maxBytes })
+  } catch (error) {
+    if (!(error instanceof TooLarge)) throw error
+    const remedy = isCollection
+      ? 'set() and add() return the whole collection, so put them in braces'
+      : 'return less and read the rest'
+    throw new RangeError(`${error.message}: ${remedy}, or raise maxResultBytes`, { cause: error })
+  }
+}
+
+function* ownedState(state: unknown, source: string): Work<object> {
   if (!isObject(synchronous(state)))
     throw new TypeError(`${source} must return an object, which commands change in place`)
-  return copy(state as object, source)
+  const { chunks } = yield* encodeInSlices(state, source, { bare: 'kept' })
+  return (yield* decodeInSlices(chunks)) as object
 }
 
 function synchronous(result: unknown): unknown {

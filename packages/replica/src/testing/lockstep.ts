@@ -1,17 +1,24 @@
 import { AssertionError } from 'node:assert'
 import type { LogIndex } from '@coracle/raft-core'
+import { differenceOf } from '../codec/difference.ts'
 import { copy, unpack } from '../codec/packed.ts'
+import { finish } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import type { Entry } from '../state/entries.ts'
-import { Interpreter, type Result } from '../state/interpreter.ts'
+import { Interpreter, type Observer, type Result } from '../state/interpreter.ts'
 import { isFailure, type Outcome } from '../state/outcome.ts'
-import { differenceOf } from './difference.ts'
 import { withWatchedGlobals } from './environment.ts'
 
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
 /** What the user's code can change, by the root of its path. */
 type Visible = Readonly<Record<string, unknown>>
+
+const OBSERVER: Observer = {
+  ran() {},
+  fired: (name, failure) => failure && fail(`onTimer threw for ${name}: ${failure.message}`),
+  notMigrated: ({ message }) => fail(`migrate failed: ${message}`),
+}
 
 /** Three replicas that apply each entry together. The last is restored from a snapshot after each. */
 export class Lockstep {
@@ -29,9 +36,9 @@ export class Lockstep {
 
   /** Restarts all replicas with other code. */
   restart(versions: Versions): void {
-    const snapshot = this.first.snapshot()
+    const { chunks } = finish(this.first.snapshot())
     this.#all = threeOf(versions)
-    for (const replica of this.#all) replica.restore(snapshot)
+    for (const replica of this.#all) finish(replica.restore(chunks))
   }
 
   /** Returns the outcome of a batch of one call. `subject` names the user's code in a finding. */
@@ -41,7 +48,7 @@ export class Lockstep {
     this.index += 1
     const outcomes = this.#all.map((replica, at) =>
       outcomeOf(
-        withWatchedGlobals(at, used, () => replica.apply(copy(entry, 'entry'), this.index)),
+        withWatchedGlobals(at, used, () => finish(replica.apply(copy(entry, 'entry'), this.index))),
       ),
     )
     const [outcome] = outcomes
@@ -57,7 +64,7 @@ export class Lockstep {
       if (changed !== undefined)
         fail(`${subject} changed ${changed} before it threw: check first, then change`)
     }
-    this.#all[2].restore(this.first.snapshot())
+    finish(this.#all[2].restore(finish(this.first.snapshot()).chunks))
     return outcome
   }
 
@@ -83,7 +90,7 @@ export class Lockstep {
 }
 
 function threeOf(versions: Versions): Three {
-  const create = (): Interpreter => new Interpreter(versions, (_, message) => fail(message))
+  const create = (): Interpreter => new Interpreter(versions, OBSERVER)
   return [create(), create(), create()]
 }
 

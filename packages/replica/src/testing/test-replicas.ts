@@ -4,6 +4,7 @@ import { DEFAULT_LIMITS } from '../options.ts'
 import type { Call, Stamp } from '../state/entries.ts'
 import { resultOf } from '../state/outcome.ts'
 import { seededRandom } from '../state/random.ts'
+import { describeRelease } from '../state/release.ts'
 import { Lockstep } from './lockstep.ts'
 
 export interface TestOptions {
@@ -77,9 +78,12 @@ class VirtualCluster {
   }
 
   #register(): void {
+    const lockstep = this.#lockstep
     const session = { member: 'test', replaces: this.#session, version: this.#versions.newest }
-    this.#lockstep.apply({ type: 'register', ...session, ...DEFAULT_LIMITS }, 'initial')
-    this.#session = this.#lockstep.index
+    const release = describeRelease(this.#versions, DEFAULT_LIMITS)
+    lockstep.apply({ type: 'register', ...session, ...DEFAULT_LIMITS, release }, 'initial')
+    this.#session = lockstep.index
+    lockstep.apply({ type: 'reformat', releases: new Map([[this.#session, release]]) }, 'initial')
   }
 
   #call(call: Call): unknown {

@@ -1,6 +1,6 @@
 import { inspect, isDeepStrictEqual, types } from 'node:util'
-import { childrenOf, isObject, stepTo } from '../codec/children.ts'
-import { isSame, pack } from '../codec/packed.ts'
+import { childrenOf, isObject, stepTo } from './children.ts'
+import { isSame, pack } from './packed.ts'
 
 /** The path of the first difference, with both values; null if they encode alike. */
 export function differenceOf(
@@ -18,7 +18,7 @@ export function differenceOf(
       seen.add(a)
       const [ours, theirs] = [childrenOf(a), childrenOf(b)]
       for (let at = ours.length - 1; at >= 0; at--)
-        open.push([ours[at], theirs[at], path + stepTo(a, ours, at)])
+        open.push([ours[at], theirs[at], path + stepTo(a, at, ours[at - 1])])
     }
   }
   return `${root} (in which objects it shares)`

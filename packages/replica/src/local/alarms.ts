@@ -8,6 +8,8 @@ export interface Alarm extends LogEvent {
     | 'diverged'
     | 'migration-failed'
     | 'upgrade-waiting'
+  /** After a replica has healed from `diverged`: returns a copy of the state that it gave up. */
+  readonly readState?: () => unknown
 }
 
 const WARNINGS: readonly Alarm['type'][] = ['state-large', 'upgrade-waiting']
@@ -27,9 +29,14 @@ export class Alarms {
     return [...this.#raised.values()]
   }
 
-  raise(type: Alarm['type'], message: string): void {
+  raise(type: Alarm['type'], message: string, more?: Pick<Alarm, 'readState'>): void {
     if (this.#raised.get(type)?.message === message) return
-    const alarm: Alarm = { level: WARNINGS.includes(type) ? 'warn' : 'error', type, message }
+    const alarm: Alarm = {
+      level: WARNINGS.includes(type) ? 'warn' : 'error',
+      type,
+      message,
+      ...more,
+    }
     this.#raised.set(type, alarm)
     this.#log(alarm)
   }

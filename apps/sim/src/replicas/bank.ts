@@ -1,0 +1,98 @@
+/** The machine of the simulation of mistakes, in every release that a developer may deploy. */
+import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
+
+interface State {
+  /** The balance after each payment. */
+  readonly balances: number[]
+  readonly ids: Set<number>
+  /** Nobody is told these, so only a check finds that they differ. */
+  notes: unknown
+}
+
+/** The position of a payment, and the balance after it. */
+export type Paid = readonly [position: number, balance: number]
+
+type Pay = (context: Context<State>, id: number) => Paid
+
+export type BankReplica = Replica<State, Partial<Record<'pay' | 'deposit', Pay>>>
+
+export const MISTAKES = [
+  'added command',
+  'renamed command',
+  'edited command',
+  'edited everywhere',
+  'random command',
+  'frozen constant',
+  'whole state as result',
+  'invalid value',
+  'failing migration',
+  'selector that writes',
+  'full state',
+] as const
+
+export type Mistake = (typeof MISTAKES)[number]
+
+interface World {
+  readonly random: { next(): number }
+  violated(property: string, why: string): void
+}
+
+const FROZEN = Object.freeze({ count: 0 })
+const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
+
+/** The release with a mistake, or with null the mended one. Each command has its own source text. */
+export function createBank(mistake: Mistake | null, world: World): Machine {
+  const book = (state: State, id: number, sum: number): Paid => {
+    if (state.ids.has(id)) world.violated('at most once', `payment ${id} is applied again`)
+    state.ids.add(id)
+    const balance = (state.balances.at(-1) ?? 0) + sum
+    return [state.balances.push(balance) - 1, balance]
+  }
+  const pay: Pay = ({ state }, id) => {
+    state.notes = null
+    return book(state, id, id)
+  }
+  const release = (commands: Record<string, Pay>): Machine<State> => ({ initial, commands })
+  switch (mistake) {
+    case 'added command':
+      return release({ pay, deposit: pay })
+    case 'renamed command':
+      return release({ deposit: pay })
+    case 'edited command':
+    case 'edited everywhere':
+      return release({ pay: ({ state }, id) => book(state, id, 2 * id) })
+    case 'random command':
+      return release({ pay: ({ state }, id) => book(state, id, world.random.next()) })
+    case 'frozen constant':
+      return release({
+        pay({ state }, id) {
+          state.notes = [FROZEN, Array.isArray(state.notes) && state.notes[0]]
+          return book(state, id, id)
+        },
+      })
+    case 'whole state as result':
+      return release({
+        pay,
+        deposit: (context, id) => (pay(context, id), context.state.ids as never),
+      })
+    case 'invalid value':
+      return release({
+        pay({ state }, id) {
+          state.notes = Symbol()
+          return book(state, id, id)
+        },
+      })
+    case 'failing migration':
+      return defineMachine({
+        version: 2,
+        previous: release({ pay }),
+        initial,
+        commands: { pay },
+        migrate: (state) => (state.ids.clear(), JSON.parse('') as State),
+      })
+    case 'selector that writes':
+    case 'full state':
+    case null:
+      return release({ pay })
+  }
+}

@@ -1,0 +1,127 @@
+import { ReplicaError } from '@coracle/replica'
+import type { BankReplica, Mistake, Paid } from './bank.ts'
+import type { Fleet } from './fleet.ts'
+import { ELECTION_MS } from './plan.ts'
+import type { World } from './world.ts'
+
+/** Members with these compute other balances at the same time. Nothing can hide that, only tell of it. */
+const DIVIDING: readonly Mistake[] = ['edited command', 'random command']
+const WARNINGS = ['diverged', 'outcome-differs', 'state-unverified', 'code-differs']
+
+/** Pays and reads at random replicas, and compares all that they are told. */
+export class Payers {
+  readonly #world: World
+  readonly #fleet: Fleet<BankReplica>
+  readonly #mistake: Mistake
+  /** The first balance that anyone was told for each position. */
+  readonly #balances = new Map<number, number>()
+  readonly #acknowledged: number[] = []
+  readonly #refused: number[] = []
+  #change: string | null = null
+  #nextId = 1
+  #isStopped = false
+
+  constructor(world: World, fleet: Fleet<BankReplica>, mistake: Mistake) {
+    this.#world = world
+    this.#fleet = fleet
+    this.#mistake = mistake
+  }
+
+  async run(): Promise<void> {
+    const { clock, random } = this.#world
+    while (!this.#isStopped) {
+      const { replica } = random.pick(this.#fleet.hosts)
+      if (replica !== null)
+        this.#world.spawn(random.chance(0.25) ? this.#read(replica) : this.#pay(replica))
+      await clock.sleep(random.exponential(ELECTION_MS / 2))
+    }
+  }
+
+  /** Ends the load. Every replica must take a call, and all must come to the same state. */
+  async finish(): Promise<void> {
+    const world = this.#world
+    this.#isStopped = true
+    let agreed: readonly number[] | null = null
+    const agree = async (): Promise<void> => {
+      for (const host of this.#fleet.hosts)
+        while (host.replica === null || !(await this.#pay(host.replica)))
+          await world.clock.sleep(ELECTION_MS)
+      while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
+    }
+    world.spawn(agree())
+    await world.eventually('all replicas serve the same state', () => agreed !== null)
+    this.#checkOutcomes(agreed ?? [])
+  }
+
+  #checkOutcomes(ids: readonly number[]): void {
+    const world = this.#world
+    const wasTold = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
+    if (this.#change !== null && !wasTold) world.violated('no silent change', this.#change)
+    const lost = this.#acknowledged.find((id) => !ids.includes(id))
+    if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
+    const applied = this.#refused.find((id) => ids.includes(id))
+    if (applied !== undefined)
+      world.violated('call outcome', `payment ${applied} was refused, but applied`)
+  }
+
+  /** The ids of the payments, if all replicas have the same state. */
+  async #fetchAgreedIds(): Promise<readonly number[] | null> {
+    const states = await Promise.all(
+      this.#fleet.hosts.map(async ({ replica }) =>
+        replica
+          ?.read(({ balances, ids }) => ({ balances, ids: [...ids] }))
+          .catch(unlessOperational),
+      ),
+    )
+    for (const state of states) state?.balances.forEach((...[it, at]) => this.#told([at, it]))
+    const isAgreed = new Set(states.map((state) => JSON.stringify(state))).size === 1
+    return isAgreed ? (states[0]?.ids ?? null) : null
+  }
+
+  /** Resolves with whether the payment was acknowledged. */
+  async #pay({ commands }: BankReplica): Promise<boolean> {
+    const { random, tally, coverage } = this.#world
+    const id = this.#nextId++
+    const command = random.pick(Object.values(commands)) as (id: number) => Promise<Paid>
+    try {
+      const paid = await command(id)
+      if (Array.isArray(paid)) this.#told(paid)
+    } catch (error) {
+      const isTooLarge = error instanceof TypeError && error.message.includes('deposit was applied')
+      const code = isTooLarge ? 'result too large' : (error as ReplicaError).code
+      coverage.add(`ending: call ${code}`)
+      if (code === 'UNAVAILABLE' || code === 'UPGRADE_PENDING') this.#refused.push(id)
+      else if (code !== 'OUTCOME_UNKNOWN' && !isTooLarge) throw error
+      if (!isTooLarge) return false
+    }
+    tally.acknowledged += 1
+    this.#acknowledged.push(id)
+    return true
+  }
+
+  async #read(replica: BankReplica): Promise<void> {
+    const writes = this.#mistake === 'selector that writes'
+    const balances = await replica
+      .read((state) => (writes ? state.balances.reverse() : state.balances))
+      .catch((error: unknown) => {
+        if (!(writes && error instanceof TypeError)) unlessOperational(error)
+      })
+    this.#world.tally.reads += 1
+    balances?.forEach((balance, position) => this.#told([position, balance]))
+  }
+
+  #told([position, balance]: Paid): void {
+    const world = this.#world
+    const first = this.#balances.get(position) ?? balance
+    world.fingerprint.addData(balance)
+    this.#balances.set(position, first)
+    if (first === balance) return
+    const why = `the balance after payment ${position} was ${first}, and is ${balance}`
+    this.#change ??= why
+    if (!DIVIDING.includes(this.#mistake)) world.violated('replicas that serve agree', why)
+  }
+}
+
+function unlessOperational(error: unknown): undefined {
+  if (!(error instanceof ReplicaError && error.code === 'UNAVAILABLE')) throw error
+}

@@ -1,0 +1,41 @@
+/** Which objects are values. */
+import { types } from 'node:util'
+
+/** `bare` is an object that inherits nothing, as parsers of queries and routes make them. */
+export type Kind = 'Object' | 'bare' | 'Array' | 'Map' | 'Set' | 'Date' | 'Uint8Array' | 'Buffer'
+
+/** This realm's classes, by prototype. */
+const KINDS = new Map<unknown, Kind>(
+  // eslint-disable-next-line no-restricted-globals -- the class, not the clock
+  [Object, Array, Map, Set, Date, Uint8Array, Buffer].map((type) => [
+    type.prototype,
+    type.name as Kind,
+  ]),
+)
+
+/** Also knows the classes of another realm, such as Jest's. Null for an object that is no value. */
+export function classify(value: object): Kind | null {
+  const prototype = Object.getPrototypeOf(value) as object | null
+  const kind = KINDS.get(prototype) ?? classifyPrototype(prototype)
+  if (kind === 'Object' || kind === 'bare' || kind === 'Array') return kind
+  // Only objects and arrays show their content through a proxy.
+  return types.isProxy(value) ? null : kind
+}
+
+/** What an object is that is no value. */
+export function describeForeign(value: object): string {
+  const prototype = Object.getPrototypeOf(value) as object
+  if (KINDS.has(prototype)) return `a proxy of a ${KINDS.get(prototype)}`
+  if (Object.hasOwn(prototype, 'constructor'))
+    return `an instance of ${prototype.constructor?.name || 'a class'}`
+  return 'an object with another prototype, as after an assignment to the key __proto__'
+}
+
+function classifyPrototype(prototype: object | null): Kind | null {
+  if (prototype === null) return 'bare'
+  if (Object.getPrototypeOf(prototype) === null && Reflect.ownKeys(prototype).length === 0)
+    return 'bare'
+  const type = prototype.constructor
+  if (type?.prototype !== prototype || !String(type).includes('[native code]')) return null
+  return [...KINDS.values()].find((kind) => kind === type.name) ?? null
+}

@@ -1,0 +1,92 @@
+/** The major types of CBOR (RFC 8949, section 3.1), as they stand in the first byte. */
+export const MAJOR = {
+  unsigned: 0x00,
+  negative: 0x20,
+  bytes: 0x40,
+  text: 0x60,
+  array: 0x80,
+  map: 0xa0,
+  tag: 0xc0,
+  simple: 0xe0,
+} as const
+
+/** The most bytes of a number, or of the type and length of anything else. */
+export const HEAD_BYTES = 9
+
+const FLOAT_64 = 0xfb
+/** Lower arguments are part of the first byte; this and the next three say how many bytes follow. */
+const ONE_BYTE = 24
+const FIRST_CHUNK_BYTES = 512
+const CHUNK_BYTES = 256 << 10
+
+/** Writes CBOR items into chunks, so that no step copies what was written before. */
+export class Writer {
+  readonly #full: Uint8Array[] = []
+  #fullBytes = 0
+  #chunk = Buffer.allocUnsafe(FIRST_CHUNK_BYTES)
+  #at = 0
+
+  get length(): number {
+    return this.#fullBytes + this.#at
+  }
+
+  get chunks(): readonly Uint8Array[] {
+    return [...this.#full, this.#chunk.subarray(0, this.#at)]
+  }
+
+  head(major: number, argument: number): void {
+    const chunk = this.#reserve(HEAD_BYTES)
+    if (argument < ONE_BYTE) {
+      chunk[this.#at++] = major | argument
+      return
+    }
+    const size = argument < 2 ** 8 ? 0 : argument < 2 ** 16 ? 1 : argument < 2 ** 32 ? 2 : 3
+    chunk[this.#at++] = major | (ONE_BYTE + size)
+    if (size === 3) this.#at = chunk.writeUInt32BE(Math.floor(argument / 2 ** 32), this.#at)
+    this.#at = chunk.writeUIntBE(argument % 2 ** 32, this.#at, Math.min(4, 1 << size))
+  }
+
+  float(value: number): void {
+    const chunk = this.#reserve(HEAD_BYTES)
+    chunk[this.#at++] = FLOAT_64
+    this.#at = chunk.writeDoubleBE(value, this.#at)
+  }
+
+  bytes(value: Uint8Array): void {
+    this.head(MAJOR.bytes, value.length)
+    this.#reserve(value.length).set(value, this.#at)
+    this.#at += value.length
+  }
+
+  /** Returns false, and writes nothing, unless the text is short and ASCII: that needs no call of Node. */
+  trySimpleText(value: string): boolean {
+    const { length } = value
+    if (length >= ONE_BYTE) return false
+    const chunk = this.#reserve(1 + length)
+    const start = this.#at + 1
+    for (let at = 0; at < length; at++) {
+      const code = value.charCodeAt(at)
+      if (code > 0x7f) return false
+      chunk[start + at] = code
+    }
+    chunk[this.#at] = MAJOR.text | length
+    this.#at = start + length
+    return true
+  }
+
+  text(value: string, bytes: number): void {
+    this.head(MAJOR.text, bytes)
+    const chunk = this.#reserve(bytes)
+    this.#at += chunk.write(value, this.#at)
+  }
+
+  #reserve(bytes: number): Buffer {
+    if (this.#at + bytes > this.#chunk.length) {
+      this.#full.push(this.#chunk.subarray(0, this.#at))
+      this.#fullBytes += this.#at
+      this.#chunk = Buffer.allocUnsafe(Math.max(bytes, Math.min(CHUNK_BYTES, 3 * this.#fullBytes)))
+      this.#at = 0
+    }
+    return this.#chunk
+  }
+}

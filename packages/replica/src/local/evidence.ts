@@ -1,0 +1,47 @@
+/** What a replica that has healed leaves for the developer. */
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { decode } from '../codec/decode.ts'
+import { differenceOf } from '../codec/difference.ts'
+import type { Encoded } from '../codec/encode.ts'
+import type { Settings } from '../options.ts'
+import type { Replicated } from '../state/interpreter.ts'
+import type { Alarms } from './alarms.ts'
+import type { Size } from './size.ts'
+
+/** A storage refuses a directory with other files than its own, unless they are hidden. */
+const FILE = '.diverged.cbor'
+/** Finding the path of a difference is not done in slices. */
+const MAX_COMPARED_BYTES = 256 << 10
+
+interface Healing {
+  /** `encoded` is null if that state was invalid. */
+  readonly discarded: { readonly state: object; readonly encoded: Encoded | null }
+  readonly state: object
+  readonly size: Size
+}
+
+export function reportHealing(healing: Healing, alarms: Alarms, settings: Settings): void {
+  const { encoded } = healing.discarded
+  const cause = alarms.raised.find(({ type }) => type === 'diverged')?.message
+  const message = `${cause}. This replica has taken the cluster's state${locate(healing)}`
+  if (encoded === null) return alarms.raise('diverged', message)
+  const readState = (): unknown => (decode(Buffer.concat(encoded.chunks)) as Replicated).state
+  if (settings.location === undefined) return alarms.raise('diverged', message, { readState })
+  const path = join(settings.location, FILE)
+  alarms.raise('diverged', `${message}, and keeps its own in ${path}`, { readState })
+  writeFile(path, encoded.chunks, { mode: 0o600 }).catch((error: Error) =>
+    settings.log({ level: 'warn', type: 'copy-failed', message: error.message }),
+  )
+}
+
+function locate({ discarded, state, size }: Healing): string {
+  if (Math.max(size.bytes, discarded.encoded?.bytes ?? Infinity) > MAX_COMPARED_BYTES) return ''
+  try {
+    const path = differenceOf([discarded.state, state], 'state')
+    return path === null ? '' : `, which differed at ${path}`
+  } catch {
+    // A command has made the new state invalid since the transfer; its own alarm says where.
+    return ''
+  }
+}

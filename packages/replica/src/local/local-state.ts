@@ -1,0 +1,319 @@
+import {
+  assert,
+  type Command,
+  type LogIndex,
+  type NodeId,
+  type StateMachine,
+} from '@coracle/raft-core'
+import { decode, decodeInSlices } from '../codec/decode.ts'
+import { digestInSlices } from '../codec/digest.ts'
+import type { Encoded } from '../codec/encode.ts'
+import type { Work } from '../codec/work.ts'
+import type { Versions } from '../machine.ts'
+import type { Settings } from '../options.ts'
+import type { Batch, Call, Entry, Part, Receipt, Release } from '../state/entries.ts'
+import { Interpreter, type Result } from '../state/interpreter.ts'
+import { type Failure, failureOf } from '../state/outcome.ts'
+import { Alarms } from './alarms.ts'
+import { reportHealing } from './evidence.ts'
+import { Notifier } from './notifier.ts'
+import { Receipts } from './receipts.ts'
+import { Replay } from './replay.ts'
+import { Size } from './size.ts'
+import { Slices } from './slices.ts'
+import { INVALID, Standing } from './standing.ts'
+import { Incoming, splitChunks, splitIntoParts } from './transfers.ts'
+import { Uptime } from './uptime.ts'
+
+/** Null stands for the outcomes of a batch while the state is in doubt: its caller must ask again. */
+export type LocalResult = Result | null
+
+const CHUNK_BYTES = 256 << 10
+/** The size of the entries that are applied in one turn of the event loop. */
+const SLICE_BYTES = 128 << 10
+/** The pause after a state could not be encoded, in election timeouts. */
+const RETRY_TIMEOUTS = 10
+
+/** The state machine of the node: the replicated state, and what only this replica knows of it. */
+export class LocalState implements StateMachine<LocalResult> {
+  readonly durableIndex = 0
+  readonly interpreter: Interpreter
+  readonly alarms: Alarms = new Alarms()
+  readonly changes: Notifier = new Notifier()
+  readonly size: Size
+  readonly standing: Standing
+  readonly uptime: Uptime
+  /** The state changes only within its work, so whatever reads all of the state runs there, too. */
+  readonly slices: Slices
+  readonly release: Release
+  /** Marks the registration of this process. */
+  readonly process: number
+  /** The uptime from which on the replicated clock has counted nothing. */
+  tickedAtMs = 0
+  /** Calls that gave their callers other outcomes than here, until a check is proposed for them. */
+  mismatch: readonly Call[] | null = null
+  /** Set once the calls of a closing replica have ended. */
+  isClosing = false
+  incoming: Incoming | null = null
+  /** The parts that this replica has yet to propose. */
+  outgoing: Part[] = []
+  readonly #versions: Versions
+  readonly #settings: Settings
+  #receipts = new Receipts()
+  /** Null from the registration of this process on. */
+  #replay: Replay | null
+  #member: NodeId | null = null
+  #snapshot: Encoded | null = null
+  #retryAtMs = -Infinity
+
+  constructor(versions: Versions, release: Release, settings: Settings) {
+    this.#versions = versions
+    this.#settings = settings
+    this.release = release
+    this.process = settings.stamp().seed
+    this.size = new Size(settings, this.alarms)
+    this.standing = new Standing(settings, this.alarms)
+    this.uptime = new Uptime(settings)
+    this.slices = new Slices(settings.environment)
+    this.#replay = new Replay(versions, release, null)
+    this.interpreter = new Interpreter(versions, {
+      ran: (batch, caller, outcomes) => {
+        const { replicated } = this.interpreter
+        if (replicated.format === 2) this.#receipts.ran(batch, outcomes)
+        this.#replay?.ran(batch, caller, outcomes, replicated)
+      },
+      fired: (name, failure) => {
+        this.#replay?.fired(this.interpreter.replicated)
+        if (failure !== null) this.#logTimerFailure(name, failure)
+      },
+      notMigrated: ({ message }) => {
+        const running = `version ${this.interpreter.replicated.version} keeps running`
+        this.alarms.raise('migration-failed', `${running}, since migrate failed: ${message}`)
+      },
+    })
+  }
+
+  /** As far as this replica knows, its state is the cluster's. */
+  get isTrusted(): boolean {
+    return this.standing.finding === null && this.#replay?.isFaithful !== false
+  }
+
+  apply(commands: readonly Command[]): readonly LocalResult[] | Promise<readonly LocalResult[]> {
+    return this.slices.run(this.#applyAll(commands))
+  }
+
+  /** A state in doubt gets no snapshot: it would replace the log, and might reach other members. */
+  prepareSnapshot(): Promise<void> | undefined {
+    const isPaused = this.#nowMs < this.#retryAtMs
+    if (this.#snapshot !== null || isPaused || !this.isTrusted) return undefined
+    return this.slices.run(this.#prepareSnapshot()) ?? undefined
+  }
+
+  /** If a command has stored an invalid value, the log grows until one removes it. */
+  canSnapshot(): boolean {
+    return this.#snapshot !== null
+  }
+
+  snapshot(): AsyncIterable<Uint8Array> {
+    const snapshot = this.#snapshot
+    assert(snapshot !== null, 'prepareSnapshot precedes snapshot')
+    this.#snapshot = null
+    return stream(splitChunks(snapshot.chunks, CHUNK_BYTES))
+  }
+
+  async restore(source: AsyncIterable<Uint8Array>): Promise<void> {
+    const chunks: Uint8Array[] = []
+    for await (const chunk of source) chunks.push(chunk)
+    const { isFinal } = await this.slices.run(this.#restore(chunks))
+    this.standing.replaced()
+    if (this.#replay !== null)
+      this.#replay = new Replay(this.#versions, this.release, { chunks, isFinal })
+    this.changes.notify()
+  }
+
+  abandonTransfer(): void {
+    this.incoming = null
+    this.standing.sources = []
+  }
+
+  /** Encodes the state for its size. Returns null, after raising an alarm, if that fails. */
+  *measure(): Work<Encoded | null> {
+    const encoded = yield* this.#tryEncoding(this.interpreter.encodeState())
+    const { keys } = this.interpreter.replicated
+    this.size.measured(encoded === null ? this.size.bytes : encoded.bytes + keys.bytes)
+    return encoded
+  }
+
+  *#applyAll(commands: readonly Command[]): Work<readonly LocalResult[]> {
+    const results: LocalResult[] = []
+    let bytes = 0
+    this.#snapshot = null
+    for (const command of commands) {
+      if (bytes > SLICE_BYTES) {
+        bytes = 0
+        yield
+      }
+      bytes += command.data.length
+      const entry = yield* decodeEntry(command)
+      const result = yield* this.#apply(entry, command)
+      results.push(entry.type === 'batch' && !this.isTrusted ? null : result)
+      if (result === true) yield* this.#tookEffect(entry, command.index)
+      this.#replay?.applied(command, entry)
+      if (command.index > (this.incoming?.transfer ?? Infinity))
+        yield* this.#receive(entry, command)
+    }
+    if (this.#replay === null && this.size.isMeasurementDue) yield* this.measure()
+    this.changes.notify()
+    return results
+  }
+
+  *#apply(entry: Entry, { index, data }: Command): Work<Result> {
+    const { interpreter } = this
+    const { revision } = interpreter
+    if (entry.type === 'batch' || entry.type === 'receipt') this.#compareOutcomes(entry)
+    const result = yield* interpreter.apply(entry, index)
+    if (entry.type === 'tick' && result === true) this.tickedAtMs = this.uptime.now()
+    // A tick may also expire idempotency keys.
+    if (interpreter.revision !== revision || entry.type === 'tick') this.size.changed(data.length)
+    return result
+  }
+
+  #compareOutcomes(entry: Batch | Receipt): void {
+    const differing = this.#receipts.compare(entry)
+    if (differing === null) return
+    if (this.#replay === null) this.mismatch ??= differing
+    else this.#replay.differed(differing)
+  }
+
+  *#tookEffect(entry: Entry, index: LogIndex): Work<void> {
+    const { replicated } = this.interpreter
+    if (entry.type === 'register' && entry.process === this.process)
+      yield* this.#endReplay(entry.member)
+    // The checks of the past are decided, or will be repeated: a start does not compute them.
+    if (this.#replay !== null) return
+    if (entry.type === 'register' || entry.type === 'unregister') {
+      this.#receipts.retain(replicated.sessions)
+      // The rest of the parts has ended with the process of the source.
+      if (entry.member === this.incoming?.source) this.abandonTransfer()
+    } else if (entry.type === 'check') yield* this.#check(index)
+    else if (entry.type === 'report' || entry.type === 'ruling') {
+      this.standing.compare(replicated.comparison)
+      if (this.isTrusted) this.incoming = null
+    } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
+    else if (entry.type === 'upgrade') {
+      this.alarms.clear('migration-failed')
+      // The migration may have mended the state.
+      this.#retryAtMs = -Infinity
+      const message = `version ${entry.version} is running`
+      this.#settings.log({ level: 'info', type: 'upgraded', message })
+    }
+  }
+
+  *#endReplay(member: NodeId): Work<void> {
+    if (this.#replay === null) return
+    const { unconfirmed } = this.#receipts
+    const finding = yield* this.#replay.conclude(
+      { member, unconfirmed },
+      this.interpreter.replicated,
+    )
+    if (finding !== null) this.standing.replayed(finding)
+    this.#replay = null
+    this.#member = member
+    // What the replay has computed for them is judged, and must not count as a new mismatch.
+    this.#receipts = new Receipts()
+  }
+
+  *#check(check: LogIndex): Work<void> {
+    const encoded = yield* this.measure()
+    if (encoded !== null) this.standing.checked(check, yield* digestInSlices(encoded.chunks))
+    else if (this.interpreter.replicated.format === 2) this.standing.checked(check, INVALID)
+    else this.standing.own = null
+  }
+
+  *#beginTransfer(source: NodeId, transfer: LogIndex): Work<void> {
+    if (this.standing.sources.length > 0)
+      this.incoming ??= new Incoming({ transfer, source, progressAtMs: this.#nowMs })
+    if (source !== this.#member || !this.isTrusted || this.outgoing.length > 0) return
+    const snapshot = yield* this.#tryEncoding(this.interpreter.snapshot())
+    const maxBytes = Math.min(CHUNK_BYTES, Math.floor(this.#settings.node.maxCommandBytes / 2))
+    this.outgoing = splitIntoParts(snapshot?.chunks ?? [], { transfer, maxBytes })
+  }
+
+  /** After the last part, takes the snapshot of the source and applies the later entries to it. */
+  *#receive(entry: Entry, command: Command): Work<void> {
+    const { incoming, interpreter } = this
+    if (incoming === null || !incoming.add(command, entry)) return
+    incoming.progressAtMs = this.#nowMs
+    if (entry.type !== 'part' || !entry.isLast) return
+    const discarded = { state: interpreter.replicated.state, encoded: yield* this.measure() }
+    yield* this.#restore(incoming.chunks)
+    for (const [at, later] of incoming.later.entries()) {
+      yield* this.#apply(yield* decodeEntry(later), later)
+      if (at % 16 === 15) yield
+    }
+    this.standing.healed()
+    const { state } = interpreter.replicated
+    reportHealing({ discarded, state, size: this.size }, this.alarms, this.#settings)
+  }
+
+  *#restore(chunks: readonly Uint8Array[]): Work<{ readonly isFinal: boolean }> {
+    const restored = yield* this.interpreter.restore(chunks)
+    this.tickedAtMs = this.uptime.now()
+    this.mismatch = null
+    this.incoming = null
+    this.#snapshot = null
+    this.#receipts = new Receipts()
+    this.#measuredSnapshot(chunks.reduce((sum, { length }) => sum + length, 0))
+    return restored
+  }
+
+  *#prepareSnapshot(): Work<void> {
+    const encoding = this.interpreter.snapshot({ isFinal: this.isClosing })
+    this.#snapshot = yield* this.#tryEncoding(encoding)
+    if (this.#snapshot !== null) this.#measuredSnapshot(this.#snapshot.bytes)
+  }
+
+  /** A snapshot also holds the outcomes of sessions, so near the limit the state is measured alone. */
+  #measuredSnapshot(bytes: number): void {
+    const { maxStateBytes } = this.#settings
+    if (bytes < maxStateBytes) return this.size.measured(bytes)
+    if (this.size.bytes === 0) this.size.measured(bytes)
+    this.size.changed(maxStateBytes)
+  }
+
+  *#tryEncoding(encoding: Work<Encoded>): Work<Encoded | null> {
+    try {
+      const encoded = yield* encoding
+      this.#retryAtMs = -Infinity
+      this.alarms.clear('state-invalid')
+      return encoded
+    } catch (error) {
+      this.#retryAtMs = this.#nowMs + RETRY_TIMEOUTS * this.#settings.electionMs
+      this.alarms.raise(
+        'state-invalid',
+        `snapshots are suspended and the log grows, since ${failureOf(error).message}. ` +
+          'Remove the value by a new command, or in a migration',
+      )
+      return null
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#settings.environment.now()
+  }
+
+  #logTimerFailure(name: string, { message, fields }: Failure): void {
+    const stack = fields?.['stack']
+    const what = typeof stack === 'string' && stack.includes(message) ? stack : message
+    const event = { type: 'timer-failed', message: `onTimer threw for ${name}: ${what}` }
+    this.#settings.log({ level: 'error', ...event })
+  }
+}
+
+function* decodeEntry({ data }: Command): Work<Entry> {
+  return (data.length > SLICE_BYTES ? yield* decodeInSlices([data]) : decode(data)) as Entry
+}
+
+async function* stream(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks
+}

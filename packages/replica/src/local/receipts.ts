@@ -1,0 +1,55 @@
+import type { LogIndex } from '@coracle/raft-core'
+import type { Batch, Call, Receipt } from '../state/entries.ts'
+import { type Outcome, sumOutcomes } from '../state/outcome.ts'
+import type { Sessions } from '../state/sessions.ts'
+
+interface Computed {
+  readonly calls: readonly Call[]
+  readonly sum: number
+}
+
+/** Compares the outcomes that this replica has computed with those that callers were told. */
+export class Receipts {
+  /** The batches without a receipt, by session and sequence number. */
+  readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
+
+  /** The calls of which nothing says what their callers were told. */
+  get unconfirmed(): readonly Call[] {
+    const batches = [...this.#awaited.values()].flatMap((session) => [...session.values()])
+    return batches.flatMap(({ calls }) => calls)
+  }
+
+  ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
+    const batches = this.#awaited.get(session) ?? new Map<number, Computed>()
+    this.#awaited.set(session, batches.set(sequence, { calls, sum: sumOutcomes(outcomes) }))
+  }
+
+  /** Returns the calls of the first batch whose outcomes differ, or null. */
+  compare(entry: Batch | Receipt): readonly Call[] | null {
+    const batches = this.#awaited.get(entry.session)
+    if (batches === undefined) return null
+    const { receipts = [] } = entry
+    let differing: readonly Call[] | null = null
+    for (let at = 0; at < receipts.length; at += 2) {
+      const computed = batches.get(receipts[at] as number)
+      batches.delete(receipts[at] as number)
+      if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
+    }
+    // A batch that was given up gets no receipt.
+    for (const sequence of batches.keys()) {
+      if (entry.type === 'receipt' || sequence >= entry.floor) break
+      batches.delete(sequence)
+    }
+    return differing
+  }
+
+  /** Forgets all sessions but these. */
+  retain(sessions: Sessions): void {
+    for (const id of this.#awaited.keys()) if (!sessions.has(id)) this.#awaited.delete(id)
+  }
+}
+
+/** The names of their commands, for a message. */
+export function formatCalls(calls: readonly Call[]): string {
+  return [...new Set(calls.map(([name]) => name))].join(', ')
+}

@@ -1,0 +1,128 @@
+import type { LogIndex, NodeId } from '@coracle/raft-core'
+import { ReplicaError } from '../errors.ts'
+import type { Settings } from '../options.ts'
+import { type Comparison, type Doubt, findAgreed, verdictOn } from '../state/comparison.ts'
+import type { Alarms } from './alarms.ts'
+import type { Finding } from './replay.ts'
+
+/** The digest of every state that cannot be encoded. */
+export const INVALID = 'invalid'
+
+const CAUSES =
+  'a command is not deterministic, stores a constant of its module, or differs between members'
+
+/** Whether the state of this replica is the cluster's. While that is in doubt, it does not serve. */
+export class Standing {
+  /** Why the state is in doubt; null if it is not. */
+  finding: Finding | null = null
+  /** This replica's digest for the last check that it applied. */
+  own: { readonly check: LogIndex; readonly digest: string } | null = null
+  /** Some check since the start has been decided. */
+  wasCompared = false
+  /** The members whose state counts, once it is known that this one does not. */
+  sources: readonly NodeId[] = []
+  /** When the replay or the last check ended. */
+  progressAtMs: number
+  /** The state must get into a snapshot, since a replay would not lead to it again. */
+  isUnsaved = false
+  healings = 0
+  readonly #settings: Settings
+  readonly #alarms: Alarms
+
+  constructor(settings: Settings, alarms: Alarms) {
+    this.#settings = settings
+    this.#alarms = alarms
+    this.progressAtMs = settings.environment.now()
+  }
+
+  /** What the report of this replica says beside its digest. */
+  get doubt(): Doubt | undefined {
+    const doubt = this.finding?.doubt
+    return doubt !== 'contradicted' && this.own?.digest === INVALID ? 'invalid' : doubt
+  }
+
+  replayed(finding: Finding): void {
+    this.#progressed()
+    this.isUnsaved = true
+    if (this.#settings.onDivergence === 'alarm') this.#warn(finding)
+    else this.finding = finding
+  }
+
+  checked(check: LogIndex, digest: string): void {
+    this.own = { check, digest }
+    this.#progressed()
+  }
+
+  /** Throws `DIVERGED` if the replica must stop. */
+  compare(comparison: Comparison): void {
+    if (this.own === null) return
+    const { check, digest } = this.own
+    const verdict = verdictOn(digest, comparison)
+    const agreed = findAgreed(comparison)
+    // Such a state cannot be transferred, and says nothing about any other.
+    if (agreed === INVALID)
+      return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
+    if (verdict === 'confirmed') return this.#confirm(comparison)
+    if (verdict === 'open' || (verdict === 'disputed' && this.finding !== null)) return
+    const others = {
+      outvoted: 'the one that a majority has',
+      overruled: 'the one that the leader has chosen',
+      disputed: 'that of a voter',
+    }[verdict]
+    const why = `the state at entry ${check} differs from ${others}: ${this.finding?.why ?? CAUSES}`
+    if (verdict === 'disputed') return this.#alarms.raise('diverged', why)
+    this.wasCompared = true
+    const { onDivergence } = this.#settings
+    if (onDivergence === 'stop' && (verdict === 'outvoted' || this.finding !== null))
+      throw new ReplicaError(
+        'DIVERGED',
+        `${why}. Mend the code and start once without onDivergence, so that this replica heals`,
+      )
+    this.#alarms.raise('diverged', why)
+    if (onDivergence !== 'heal') return
+    this.finding ??= { doubt: 'unverified', why: CAUSES }
+    this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
+  }
+
+  /** The replica has another state now. */
+  replaced(): void {
+    this.own = null
+    this.sources = []
+  }
+
+  healed(): void {
+    this.replaced()
+    this.finding = null
+    this.isUnsaved = true
+    this.healings += 1
+  }
+
+  /** The error of a start whose replay no other member can correct. */
+  refusal({ why, isMissing }: Finding): ReplicaError {
+    return new ReplicaError(
+      isMissing ? 'VERSION_MISSING' : 'DIVERGED',
+      `${why}: start the previous code once more and close() it, or accept the changed state by ` +
+        "starting once with onDivergence: 'alarm', or in development delete the data",
+    )
+  }
+
+  #confirm({ digests, doubts, ruling }: Comparison): void {
+    const trusted = [...digests].filter(([id]) => doubts?.has(id) !== true)
+    const hasWitness = trusted.some(([, digest]) => digest === this.own?.digest)
+    if (this.finding !== null && !hasWitness) this.#warn(this.finding)
+    this.finding = null
+    this.sources = []
+    this.wasCompared = true
+    // Winning for want of a majority does not mean that all is well.
+    if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
+      this.#alarms.clear('diverged')
+  }
+
+  #progressed(): void {
+    this.progressAtMs = this.#settings.environment.now()
+  }
+
+  #warn({ why }: Finding): void {
+    this.#settings.log({ level: 'warn', type: 'state-unverified', message: why })
+  }
+}

@@ -1,0 +1,54 @@
+/** A snapshot on its way through the log, from a replica whose state counts to those that differ. */
+import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
+import type { Entry, Part } from '../state/entries.ts'
+
+/** Collects the parts, and the entries after the snapshot, which must be applied to it again. */
+export class Incoming {
+  readonly chunks: Uint8Array[] = []
+  readonly later: Command[] = []
+  readonly transfer: LogIndex
+  readonly source: NodeId
+  /** When it began, or its last part came. */
+  progressAtMs: number
+
+  constructor({
+    transfer,
+    source,
+    progressAtMs,
+  }: Pick<Incoming, 'transfer' | 'source' | 'progressAtMs'>) {
+    this.transfer = transfer
+    this.source = source
+    this.progressAtMs = progressAtMs
+  }
+
+  /** Returns whether the entry is the next part. A retry may repeat one. */
+  add(command: Command, entry: Entry): boolean {
+    if (entry.type !== 'part') this.later.push(command)
+    else if (entry.transfer === this.transfer && entry.number === this.chunks.length) {
+      this.chunks.push(entry.bytes)
+      return true
+    }
+    return false
+  }
+}
+
+export function splitIntoParts(
+  chunks: readonly Uint8Array[],
+  { transfer, maxBytes }: { readonly transfer: LogIndex; readonly maxBytes: number },
+): Part[] {
+  return splitChunks(chunks, maxBytes).map((bytes, number, { length }) => ({
+    type: 'part',
+    transfer,
+    number,
+    isLast: number === length - 1,
+    bytes,
+  }))
+}
+
+export function splitChunks(chunks: readonly Uint8Array[], maxBytes: number): Uint8Array[] {
+  return chunks.flatMap((chunk) =>
+    Array.from({ length: Math.ceil(chunk.length / maxBytes) }, (_, at) =>
+      chunk.subarray(at * maxBytes, (at + 1) * maxBytes),
+    ),
+  )
+}

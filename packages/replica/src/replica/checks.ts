@@ -1,0 +1,130 @@
+import type { NodeStatus } from '@coracle/raft-core'
+import { formatCalls } from '../local/receipts.ts'
+import { chooseRuling, findAgreed, isContested } from '../state/comparison.ts'
+import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+
+/** Compares the states of the replicas, and brings the one that counts to those that differ. */
+export class Checks {
+  readonly #parts: Parts
+  #checkedAtMs: number
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#checkedAtMs = this.#nowMs
+  }
+
+  /** How long a step of a check or a transfer may take, since it encodes the state. */
+  get patienceMs(): number {
+    const { settings, local } = this.#parts
+    return PAUSE_TIMEOUTS * settings.electionMs + 2 * local.size.encodingMs
+  }
+
+  /** A process that has just started is checked at once: it may run other code. */
+  isUnchecked({ membership }: NodeStatus): boolean {
+    const { standing, interpreter } = this.#parts.local
+    if (interpreter.replicated.format === 1) return false
+    return standing.finding !== null || (!standing.wasCompared && membership.peers.length > 1)
+  }
+
+  run(status: NodeStatus): void {
+    this.#report()
+    if (status.role === 'leader') this.#checkRegularly(status)
+    if (this.#parts.local.interpreter.replicated.format === 1) return
+    if (status.role === 'leader') this.#rule()
+    this.#checkOwn(status)
+    this.#request(status)
+    this.#send()
+  }
+
+  #checkRegularly({ membership: { voters } }: NodeStatus): void {
+    const { local, settings, tasks } = this.#parts
+    const { format, comparison, changeIndex, sessions } = local.interpreter.replicated
+    const isDue =
+      (changeIndex > comparison.index || isContested(comparison)) &&
+      this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
+    // A process of format 1 does not ask for its own check.
+    const hasNewcomer = format === 1 && Math.max(...sessions.keys()) > comparison.index
+    // Another check would end this one before its ruling.
+    const isUndecided =
+      format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
+    if (isUndecided || (!isDue && !hasNewcomer)) return
+    tasks.start('check', this.patienceMs, async () => {
+      await propose(this.#parts, { type: 'check', voters })
+      this.#checkedAtMs = this.#nowMs
+    })
+  }
+
+  #checkOwn(status: NodeStatus): void {
+    const { local, settings, tasks } = this.#parts
+    const { standing, mismatch } = local
+    const { voters } = status.membership
+    // The checks of others are no progress of a transfer.
+    const isStalled = this.#nowMs - (local.incoming ?? standing).progressAtMs >= 2 * this.patienceMs
+    const isAwaited = standing.finding !== null && isStalled
+    if (
+      this.isUnchecked(status) &&
+      ((standing.own === null && local.incoming === null) || isAwaited)
+    )
+      tasks.start('own check', 0, () => {
+        local.abandonTransfer()
+        return propose(this.#parts, { type: 'check', voters })
+      })
+    else if (mismatch !== null && local.isTrusted)
+      tasks.start('mismatch', 3 * this.patienceMs, async () => {
+        const message = `${formatCalls(mismatch)} gave its caller another outcome than it has here`
+        settings.log({ level: 'warn', type: 'outcome-differs', message })
+        await propose(this.#parts, { type: 'check', voters, mismatch: true })
+        local.mismatch = null
+      })
+  }
+
+  #report(): void {
+    const { node, local, tasks } = this.#parts
+    const { own, doubt } = local.standing
+    const { format, comparison } = local.interpreter.replicated
+    const member = node.id
+    if (own?.check !== comparison.index || comparison.ruling !== undefined) return
+    if (!comparison.voters.includes(member) || comparison.digests.has(member)) return
+    const report = { member, ...own, ...(format === 2 && doubt && { doubt }) }
+    tasks.start('report', 0, () => propose(this.#parts, { type: 'report', ...report }))
+  }
+
+  /** Waits for the remaining voters, unless a majority has the state of one that is not in doubt. */
+  #rule(): void {
+    const { node, local, tasks } = this.#parts
+    const { comparison } = local.interpreter.replicated
+    const { index: check, voters, digests, doubts } = comparison
+    if (!isContested(comparison) || findAgreed(comparison) !== undefined) return
+    const digest = chooseRuling(comparison, node.id)
+    if (digest === undefined) return
+    const holders = [...digests.keys()].filter((id) => digests.get(id) === digest)
+    const isClear = 2 * holders.length > voters.length && holders.some((id) => !doubts?.has(id))
+    const isLate = this.#nowMs - local.standing.progressAtMs >= this.patienceMs
+    if (isClear || isLate || digests.size === voters.length)
+      tasks.start('ruling', 0, () => propose(this.#parts, { type: 'ruling', check, digest }))
+  }
+
+  #request({ leader }: NodeStatus): void {
+    const { local, tasks } = this.#parts
+    const { sources } = local.standing
+    const source = sources.find((id) => id === leader) ?? sources[0]
+    if (source !== undefined && local.incoming === null)
+      tasks.start('transfer', 0, () => propose(this.#parts, { type: 'transfer', source }))
+  }
+
+  /** One part at a time, so that calls get their share of the log. */
+  #send(): void {
+    const { outgoing } = this.#parts.local
+    if (outgoing.length === 0) return
+    this.#parts.tasks.start('parts', 0, async () => {
+      for (let [part] = outgoing; part !== undefined; [part] = outgoing) {
+        await propose(this.#parts, part)
+        outgoing.shift()
+      }
+    })
+  }
+
+  get #nowMs(): number {
+    return this.#parts.settings.environment.now()
+  }
+}

@@ -1,0 +1,103 @@
+import type { LogIndex, NodeStatus } from '@coracle/raft-core'
+import type { Reformat, Release } from '../state/entries.ts'
+import { sessionOf } from '../state/sessions.ts'
+import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+
+/**
+ * Switches to the next format, and to the next version of the machine. All members must have it,
+ * not a majority: the others could not apply the log.
+ */
+export class Upgrades {
+  readonly #parts: Parts
+  #waitingSinceMs: number | null = null
+  #announcedIndex: LogIndex = 0
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  run(status: NodeStatus): void {
+    const { settings, tasks } = this.#parts
+    this.#announce()
+    this.#alarmIfWaiting(status)
+    if (status.role !== 'leader') return
+    if (this.#findReformat(status) !== null) tasks.start('reformat', 0, () => this.reformat())
+    if (this.#isUpgradeDue(status))
+      tasks.start('upgrade', PAUSE_TIMEOUTS * settings.electionMs, () => this.upgrade())
+  }
+
+  /** Does nothing unless every member has format 2. */
+  async reformat(): Promise<void> {
+    const entry = this.#findReformat(this.#parts.node.status())
+    if (entry !== null) await propose(this.#parts, entry)
+  }
+
+  /** Upgrades as far as all members have the versions, and the migrations work. */
+  async upgrade(): Promise<void> {
+    const { node, local } = this.#parts
+    const { interpreter, slices } = local
+    const isDue = (): boolean => this.#isUpgradeDue(node.status())
+    function* tryNext(): Generator<void, number | null, void> {
+      const version = interpreter.replicated.version + 1
+      // A dry run keeps a failing migration out of the log, so that it can be corrected.
+      return isDue() && (yield* interpreter.tryMigration()) !== null ? version : null
+    }
+    for (;;) {
+      const version = await slices.run(tryNext())
+      if (version === null) return
+      await propose(this.#parts, { type: 'upgrade', version })
+      if (interpreter.replicated.version < version) return
+    }
+  }
+
+  #findReformat({ membership: { peers } }: NodeStatus): Reformat | null {
+    const { format, sessions } = this.#parts.local.interpreter.replicated
+    if (format !== 1 || peers.some(({ id }) => sessionOf(sessions, id) === undefined)) return null
+    const releases = new Map<LogIndex, Release>()
+    for (const { id, release } of sessions.values()) {
+      if (release === undefined) return null
+      releases.set(id, release)
+    }
+    return { type: 'reformat', releases }
+  }
+
+  /** After every registration: that member may have started from a snapshot of format 1. */
+  #announce(): void {
+    const { node, local, tasks } = this.#parts
+    const { format, sessions } = local.interpreter.replicated
+    const own = format === 1 ? sessionOf(sessions, node.id) : undefined
+    if (own === undefined || Math.max(...sessions.keys()) <= this.#announcedIndex) return
+    tasks.start('announce', 0, async () => {
+      const announces = [own.id, local.release] as const
+      this.#announcedIndex = (await propose(this.#parts, { type: 'no-op', announces })).index
+    })
+  }
+
+  #isUpgradeDue(status: NodeStatus): boolean {
+    const { node, local } = this.#parts
+    if (this.#listBehind(status).length > 0) return false
+    // A leader that is removing itself (§6) was not counted, and may lack the version.
+    if (!status.membership.peers.some(({ id }) => id === node.id)) return false
+    return local.isTrusted && local.interpreter.canUpgrade
+  }
+
+  #listBehind({ membership: { peers } }: NodeStatus): NodeStatus['membership']['peers'] {
+    const { sessions, version } = this.#parts.local.interpreter.replicated
+    return peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
+  }
+
+  #alarmIfWaiting(status: NodeStatus): void {
+    const { local, settings } = this.#parts
+    const behind = this.#listBehind(status)
+    if (behind.length === 0 || behind.length === status.membership.peers.length) {
+      this.#waitingSinceMs = null
+      return local.alarms.clear('upgrade-waiting')
+    }
+    const nowMs = settings.environment.now()
+    this.#waitingSinceMs ??= nowMs
+    if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
+    const names = behind.map(({ id, address }) => `${address} (${id})`).join(', ')
+    const next = local.interpreter.replicated.version + 1
+    local.alarms.raise('upgrade-waiting', `version ${next} is waiting for ${names}`)
+  }
+}

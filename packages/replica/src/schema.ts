@@ -1,0 +1,42 @@
+/** The arguments of commands, checked by any library that follows https://standardschema.dev. */
+import { isObject, stepToProperty } from './codec/children.ts'
+
+/** The part of a Standard Schema, version 1, that a replica uses. */
+export interface Schema<Output = unknown> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
+  }
+}
+
+export type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | {
+      readonly issues: readonly {
+        readonly message: string
+        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
+      }[]
+    }
+
+export function isSchema(value: unknown): value is Schema {
+  return typeof (value as Partial<Schema> | null)?.['~standard']?.validate === 'function'
+}
+
+/**
+ * Passes the output of the schema to `use`: at once, unless the schema is asynchronous. Fails with a
+ * TypeError that has the schema's `issues`.
+ */
+export function parseInput(
+  schema: Schema,
+  { argument, root }: { readonly argument: unknown; readonly root: string },
+  use: (input: unknown) => Promise<unknown>,
+): Promise<unknown> {
+  const decide = (result: SchemaResult<unknown>): Promise<unknown> => {
+    if (!result.issues) return use(result.value)
+    const { path = [], message = 'no issue is named' } = result.issues[0] ?? {}
+    const steps = path.map((step) => stepToProperty(String(isObject(step) ? step.key : step)))
+    const error = new TypeError(`${root}${steps.join('')} is invalid: ${message}`)
+    throw Object.assign(error, { issues: result.issues })
+  }
+  const result = schema['~standard'].validate(argument)
+  return 'then' in result ? result.then(decide) : decide(result)
+}

@@ -1,0 +1,66 @@
+import type { Environment } from '@coracle/raft-core'
+import { isObject } from '../codec/children.ts'
+import { pack, type Packed } from '../codec/packed.ts'
+import type { Interpreter } from '../state/interpreter.ts'
+import { selectReadOnly } from './read-only.ts'
+
+export type Selector = (state: never) => unknown
+
+/** How long watches may work before the event loop gets a turn. */
+const SLICE_MS = 10
+
+/** Evaluates selectors. Between two changes of the state, watches share the work. */
+export class Selections {
+  readonly #interpreter: Interpreter
+  readonly #environment: Environment
+  #revision = -1
+  #bySelector = new WeakMap<Selector, Packed>()
+  /** By the object of the state: the watches of one route are closures that select the same. */
+  #byObject = new WeakMap<object, Packed>()
+  #slice: { readonly endMs: number; readonly over: Promise<void> } | null = null
+
+  constructor(interpreter: Interpreter, environment: Environment) {
+    this.#interpreter = interpreter
+    this.#environment = environment
+  }
+
+  /** Resolves at the next turn of the event loop; null while this one has time for another watch. */
+  get pause(): Promise<void> | null {
+    const nowMs = this.#environment.now()
+    this.#slice ??= {
+      endMs: nowMs + SLICE_MS,
+      over: new Promise((resolve) =>
+        this.#environment.schedule(() => {
+          this.#slice = null
+          resolve()
+        }),
+      ),
+    }
+    return nowMs < this.#slice.endMs ? null : this.#slice.over
+  }
+
+  /** Runs the selector. */
+  select(selector: Selector): Packed {
+    this.#dropOutdated()
+    const { value, resolve } = selectReadOnly(this.#interpreter.view(), selector)
+    const source = isObject(value) ? resolve(value) : null
+    if (source === null || source === value) return pack(value, 'selection', { resolve })
+    const packed = this.#byObject.get(source) ?? pack(source, 'selection')
+    this.#byObject.set(source, packed)
+    return packed
+  }
+
+  /** Runs the selector, unless it has run for another watch since the last change. */
+  selectOnce(selector: Selector): Packed {
+    this.#dropOutdated()
+    if (!this.#bySelector.has(selector)) this.#bySelector.set(selector, this.select(selector))
+    return this.#bySelector.get(selector)
+  }
+
+  #dropOutdated(): void {
+    if (this.#revision === this.#interpreter.revision) return
+    this.#revision = this.#interpreter.revision
+    this.#bySelector = new WeakMap()
+    this.#byObject = new WeakMap()
+  }
+}

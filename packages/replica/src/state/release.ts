@@ -1,0 +1,26 @@
+/** What the members know of each other's code. */
+import { digestOf } from '../codec/digest.ts'
+import type { AnyMachine, Versions } from '../machine.ts'
+import type { Code, Release } from './entries.ts'
+import { listInitialFields } from './fields.ts'
+
+/** Throws for an invalid initial state, before an entry asks every replica for it. */
+export function describeRelease(
+  versions: Versions,
+  { maxResultBytes }: Pick<Release, 'maxResultBytes'>,
+): Release {
+  return {
+    code: new Map([...versions.all].map(([version, machine]) => [version, describeCode(machine)])),
+    fields: [...listInitialFields(versions).keys()],
+    engine: process.versions.v8,
+    maxResultBytes,
+  }
+}
+
+function describeCode(machine: AnyMachine): Code {
+  const commands = Object.entries(machine.commands)
+  return {
+    commands: new Map(commands.map(([name, command]) => [name, digestOf(String(command))])),
+    onTimer: digestOf(String(Reflect.get(machine, 'onTimer'))),
+  }
+}

@@ -1,0 +1,238 @@
+/** What developers do to a running service, and how its replicas come out of it. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { inProcessNetwork } from '@coracle/cluster'
+import { memoryStorage } from '@coracle/storage-memory'
+import { eventually } from '@coracle/tooling-test-support'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { describe, expect, test } from 'vitest'
+import { decode } from '../src/codec/decode.ts'
+import { type Context, defineMachine, type Replica } from '../src/index.ts'
+import { alarmOf, clusterOf, type Count, counter, directory, start } from './support.ts'
+
+type Add = (context: Context<Count>, by: number) => unknown
+
+const withAdd = (add: Add) => defineMachine({ initial: counter.initial, commands: { add } })
+const doubling = withAdd(({ state }, by) => (state.count += 2 * by))
+const scaling = (factor: number) => withAdd(({ state }, by) => (state.count += factor * by))
+const renamed = defineMachine({
+  initial: counter.initial,
+  commands: { plus: counter.commands.add },
+})
+const count = (replica: Pick<Replica<Count, unknown>, 'read'>) => replica.read((it) => it.count)
+const THREE = ['a', 'b', 'c']
+
+describe('a single replica with edited code', () => {
+  /** The second call takes the receipt of the first along. */
+  async function crashAfterCalls(machine: ReturnType<typeof withAdd>) {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    const { commands } = await run('a', machine)
+    await commands.add(100)
+    await commands.add(0)
+    run.crash('a')
+    return run
+  }
+
+  test('keeps its state after a clean close', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    await (await run('a', counter)).commands.add(100)
+    expect(await count(await run('a', doubling))).toBe(100)
+    expect(await count(await run('a', renamed))).toBe(100)
+  })
+
+  test('keeps its state after a crash, if that had come to rest', async () => {
+    let snapshots = 0
+    const run = clusterOf(['a'], {
+      electionTicks: 2,
+      snapshotAgeMs: 3_600_000,
+      trace: (event) => event.type === 'snapshot-taken' && (snapshots = event.position.index),
+    })
+    const { commands, status } = await run('a', counter)
+    await commands.add(100)
+    const { appliedIndex } = status()
+    await eventually(() => expect(snapshots).toBeGreaterThanOrEqual(appliedIndex))
+    run.crash('a')
+    expect(await count(await run('a', doubling))).toBe(100)
+  })
+
+  test('is refused after a crash, while the previous code starts', async () => {
+    const run = await crashAfterCalls(scaling(1))
+    for (let attempt = 0; attempt < 2; attempt++)
+      await expect(run('a', scaling(2))).rejects.toThrow('replaying add gives another outcome')
+    await expect(run('a', renamed)).rejects.toThrow('calls of add, a command that this code lacks')
+    expect(await count(await run('a', scaling(1)))).toBe(100)
+  })
+
+  test('takes the changed outcomes if it is told so once', async () => {
+    const run = await crashAfterCalls(scaling(1))
+    const accepted = await count(await run('a', scaling(2), { onDivergence: 'alarm' }))
+    run.crash('a')
+    expect([accepted, await count(await run('a', scaling(2)))]).toEqual([200, 200])
+  })
+
+  test('is refused if the crash came before the receipt of a call', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    await (await run('a', counter)).commands.add(100)
+    run.crash('a')
+    await expect(run('a', doubling)).rejects.toThrow('add has changed')
+  })
+
+  test('starts with a warning if no code could give the outcomes again', async () => {
+    const rolling = withAdd(({ state }) => (state.count += Math.random()))
+    const run = await crashAfterCalls(rolling)
+    await run('a', rolling)
+    expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
+  })
+
+  test('starts although a snapshot has thawed a frozen constant', async () => {
+    const constant = Object.freeze({ count: 0 })
+    const machine = defineMachine({
+      initial: () => ({ box: { count: 0 } }),
+      commands: {
+        reset: ({ state }) => void (state.box = constant),
+        add: ({ state }) => ++state.box.count,
+      },
+    })
+    let snapshotIndex = 0
+    const run = clusterOf(['a'], {
+      electionTicks: 2,
+      snapshotBytes: 100_000,
+      trace: (event) => event.type === 'snapshot-taken' && (snapshotIndex = event.position.index),
+    })
+    const { commands } = await run('a', machine)
+    await commands.reset('x'.repeat(100_000) as never)
+    await eventually(() => expect(snapshotIndex).toBeGreaterThan(0))
+    for (let call = 0; call < 2; call++) await expect(commands.add()).rejects.toThrow('read only')
+    run.crash('a')
+    await run('a', machine)
+    expect(run.logged('state-unverified')).toHaveLength(1)
+  })
+
+  test('gets the fields that are new in initial, but not those that it has deleted', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    const commands = { drop: ({ state }: Context<{ old?: number }>) => delete state.old }
+    const before = defineMachine({ initial: () => ({ old: 1, limits: { a: 1 } }), commands })
+    const initial = () => ({ old: 1, limits: { a: 2, b: 2 }, tags: new Set(['new']) })
+    await (await run('a', before)).commands.drop()
+    const { read } = await run('a', defineMachine({ initial, commands }))
+    expect(await read((state) => state)).toEqual({ limits: { a: 1, b: 2 }, tags: new Set(['new']) })
+  })
+
+  test('mends by a migration a state that cannot be encoded', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    const previous = defineMachine({
+      initial: () => ({ users: {} as Record<string, object> }),
+      commands: { put: ({ state }, name: string) => void (state.users[name] = { name }) },
+    })
+    const first = await run('a', previous)
+    await Promise.all(['ada', '__proto__'].map((name) => first.commands.put(name)))
+    expect(await alarmOf(first, 'state-invalid')).toContain('the key __proto__')
+    const next = defineMachine({
+      version: 2,
+      previous,
+      migrate: ({ users }) => ({ users: new Map(Object.entries(users)) }),
+      initial: () => ({ users: new Map<string, object>() }),
+      commands: {},
+    })
+    const { read, status } = await run('a', next)
+    expect([await read(({ users }) => [...users.keys()]), status().alarms]).toEqual([['ada'], []])
+  })
+})
+
+test('an added command is refused until all members have it', async () => {
+  const run = clusterOf(THREE)
+  await Promise.all(THREE.map((address) => run(address, counter)))
+  const added = defineMachine({
+    ...counter,
+    commands: { ...counter.commands, ...renamed.commands },
+  })
+  const a = await run('a', added)
+  await run('b', added)
+  await expect(a.commands.plus(1)).rejects.toMatchObject({ code: 'UPGRADE_PENDING' })
+  await run('c', added)
+  expect(await a.commands.plus(1)).toBe(1)
+})
+
+test('a member that cannot replay its log takes the state of the others', async () => {
+  const run = clusterOf(THREE)
+  const [a] = await Promise.all(THREE.map((address) => run(address, counter)))
+  await a!.commands.add(100)
+  await count(await run('c', counter))
+  await a!.commands.add(1)
+  await a!.commands.add(0)
+  run.crash('c')
+  expect(await count(await run('c', doubling))).toBe(101)
+  expect(run.logged('code-differs').join()).toContain('other code for add')
+})
+
+test('a replica that diverges keeps a copy, serves nothing until it has healed, and goes on', async () => {
+  const location = await directory()
+  const shared = { founders: THREE, network: inProcessNetwork(memoryNetwork()) }
+  const reads: Promise<number>[] = []
+  let copy: unknown
+  let factor = 2
+  const [a, , c] = await Promise.all([
+    start(scaling(1), { ...shared, address: 'a', storage: memoryStorage() }),
+    start(scaling(1), { ...shared, address: 'b', storage: memoryStorage() }),
+    start(
+      withAdd(({ state }, by) => (state.count += factor * by)),
+      {
+        ...shared,
+        address: 'c',
+        location,
+        log({ message, readState }: { message: string; readState?: () => unknown }) {
+          if (readState !== undefined) copy = [message, readState()]
+          else if (message.includes('a majority has'))
+            reads.push(c.read((state) => state.count, { consistency: { atLeast: 0 } }))
+        },
+      },
+    ),
+  ])
+  await a.commands.add(100)
+  await eventually(() =>
+    expect(copy).toEqual([expect.stringContaining('state.count (200 and 100)'), { count: 200 }]),
+  )
+  expect(new Set(await Promise.all(reads))).toEqual(new Set([100]))
+  factor = 1
+  expect(await c.commands.add(1)).toBe(101)
+  await eventually(async () =>
+    expect(decode(await readFile(join(location, '.diverged.cbor')))).toMatchObject({
+      state: { count: 200 },
+    }),
+  )
+})
+
+test('a full state refuses calls but those that shrink it, and opens at any size', async () => {
+  const list = defineMachine({
+    initial: () => ({ items: [] as string[] }),
+    commands: {
+      add: ({ state }, item: string) => state.items.push(item),
+      clear: ({ state }) => void (state.items = []),
+    },
+  })
+  const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
+  const add = ({ commands }: Replica<typeof list>, idempotencyKey?: string) =>
+    commands.add('x'.repeat(10_000), { idempotencyKey })
+  const first = await run('a', list, { maxStateBytes: 45_000 })
+  for (let call = 0; call < 5; call++) await add(first, `key ${call}`)
+  await expect(add(first)).rejects.toThrow(/add was not applied.*@coracle\/tables/)
+  expect(await add(first, 'key 4'), 'a retry gets its outcome').toBe(5)
+  const second = await run('a', list, { maxStateBytes: 20_000 })
+  await expect(add(second)).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  await second.commands.clear(undefined, { shrinks: true })
+  expect(await add(second)).toBe(1)
+})
+
+test('a caller reads its own write at another member, and a timer that throws has a stack', async () => {
+  const run = clusterOf(['a', 'b'])
+  const machine = defineMachine({
+    initial: counter.initial,
+    commands: { add: ({ state, timers }) => timers.set(`${++state.count}`, 0) },
+    onTimer: () => JSON.parse(''),
+  })
+  const [a, b] = await Promise.all([run('a', machine), run('b', machine)])
+  await a.commands.add()
+  const consistency = { atLeast: a.status().appliedIndex }
+  expect(await b.read((state) => state.count, { consistency })).toBe(1)
+  await eventually(() => expect(run.logged('timer-failed')[0]).toContain('mistakes.test.ts'))
+})
