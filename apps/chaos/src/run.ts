@@ -87,14 +87,16 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
     await leaveBehind(context)
     await expectRecovery()
   }
-  if (options.earlierProgram === null) await injectFor(options.seconds)
-  else
-    for (const member of context.random.shuffled(cluster.members)) {
-      await upgrade(member, context)
-      await expectRecovery()
-      // Every mixture of the two versions gets its share of the faults.
-      await injectFor(options.seconds / cluster.members.length)
-    }
+  const outdated = options.earlierProgram === null ? [] : context.random.shuffled(cluster.members)
+  // Every mixture of two versions gets its share of the faults.
+  const share = options.seconds / (outdated.length + 1)
+  await injectFor(share)
+  for (const member of outdated) {
+    if (options.interruption.aborted) break
+    await upgrade(member, context)
+    await expectRecovery()
+    await injectFor(share)
+  }
   load.abort()
   await finishes('the load', work)
   await expectAllEnd(leases)
