@@ -11,7 +11,9 @@ export CI=true
 export CORACLE_ALL_TESTS=true
 
 scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
+# The process group of the steps in the background, while they run.
+background=
+trap 'if [ -n "$background" ]; then kill -- "-$background"; fi; rm -rf "$scratch"' EXIT
 PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin"
 
 pnpm() { npx -y pnpm@12 "$@"; }
@@ -28,15 +30,21 @@ step() {
 # in_background FUNCTION: runs the steps of the function beside the following ones. They have a low
 # priority, so they use the time in which the others wait. `finish` prints their output.
 in_background() {
+  set -m
   (
-    renice -n 15 -p "$BASHPID" >/dev/null
+    renice -n 15 -p "$BASHPID" >/dev/null || echo 'these steps run at the usual priority'
     "$1"
-  ) >>"$scratch/background" 2>&1 &
+  ) >"$scratch/background" 2>&1 &
+  background=$!
+  set +m
 }
 
 finish() {
-  wait
-  if [ -e "$scratch/background" ]; then cat "$scratch/background"; fi
+  if [ -n "$background" ]; then
+    step 'wait for the steps in the background' wait "$background"
+    background=
+    cat "$scratch/background"
+  fi
   printf '\n=== all steps, in %d min %d s\n' $((SECONDS / 60)) $((SECONDS % 60))
   cat "$scratch/steps"
   ! grep -q ' FAILED ' "$scratch/steps"
