@@ -103,9 +103,9 @@ describe('the reason why a certificate is rejected', () => {
   test.each([
     ['CERT_HAS_EXPIRED', /has expired, or a certificate of its issuers has: see \/ca\.pem$/],
     ['CERT_NOT_YET_VALID', /is not valid yet, or a clock is wrong$/],
-    ['INVALID_PURPOSE', /is not valid for this purpose \(extended key usage\)$/],
+    ['INVALID_PURPOSE', /is not valid for this purpose \(extended key usage\), or its key usage/],
     ['SELF_SIGNED_CERT_IN_CHAIN', /was not signed by a CA in \/ca\.pem$/],
-    ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', /was not signed by a CA in \/ca\.pem$/],
+    ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', /by a CA in \/ca\.pem, or came without its intermediate/],
     ['CERT_CHAIN_TOO_LONG', /was rejected: CERT_CHAIN_TOO_LONG$/],
   ])('is explained, with the subject of the certificate: %s', (code, words) => {
     const files = { trustedCaFile: '/ca.pem' }

@@ -9,6 +9,7 @@ import {
 import type { ListenAddress } from './listen-addresses.ts'
 import { detectTls } from './http2/preface.ts'
 import type { GrpcLimits, GrpcServerOptions } from './options.ts'
+import { applyPartialChains } from './partial-chains.ts'
 import { trackClientCertificates } from './client-certificates.ts'
 
 export interface Listener {
@@ -61,7 +62,11 @@ export async function listen(address: ListenAddress, options: ListenOptions): Pr
   const port = await bind(server, address.target)
   return {
     port,
-    setSecureContext: (changed) => secure?.setSecureContext(changed),
+    setSecureContext(changed) {
+      if (secure === null) return
+      secure.setSecureContext(changed)
+      applyPartialChains(secure, changed)
+    },
     close: () => new Promise((resolve) => server.close(() => resolve())),
   }
 }
@@ -77,6 +82,7 @@ function secureServer(options: ListenOptions): TlsServer {
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: limits.handshakeTimeoutMs,
   })
+  applyPartialChains(server, options.tls)
   const certificateOf = trackClientCertificates(server)
   const refuse = (error: Error, socket: Socket): void => {
     onRefused?.(error, socket, certificateOf(socket))

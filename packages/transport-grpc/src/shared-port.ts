@@ -1,5 +1,10 @@
 /** One port for gRPC and HTTP/1, distinguished by the first bytes of a connection. */
-import { ConnectionLimit, formatAddress, type Place } from '@coracle/raft-core/transport'
+import {
+  applyPartialChains,
+  ConnectionLimit,
+  formatAddress,
+  type Place,
+} from '@coracle/raft-core/transport'
 import { type Server, ServerCredentials } from '@grpc/grpc-js'
 import { createServer, type Server as Listener, type Socket } from 'node:net'
 import {
@@ -73,7 +78,9 @@ export function openSharedPort(
         place: boundPlace(place, listener),
         markIdentified: (remote) => connectionLimit.markIdentified(remote),
         setSecureContext(changed) {
-          if (listener instanceof SecureListener) listener.setSecureContext(changed)
+          if (!(listener instanceof SecureListener)) return
+          listener.setSecureContext(changed)
+          applyPartialChains(listener, changed)
         },
         stop() {
           listener.close()
@@ -109,6 +116,7 @@ function secureListener(
     ...tls,
     ALPNProtocols: ['h2', 'http/1.1'],
   })
+  applyPartialChains(listener, tls)
   // A socket keeps its remote address after closing only if it was read before.
   listener.on('keylog', (_line, socket) => socket.remoteAddress)
   listener.on('tlsClientError', (error, socket) =>

@@ -2,6 +2,7 @@
 import type { NodeId } from '@coracle/raft-core'
 import { CodecError } from '@coracle/raft-core/codec'
 import {
+  applyPartialChains,
   ConnectionLimit,
   formatAddress,
   formatPlace,
@@ -77,8 +78,11 @@ export class Listener {
 
   /** Uses another certificate for new connections. */
   setSecureContext(tls: SecureContextOptions): void {
-    for (const { server } of this.#endpoints)
-      if (server instanceof SecureServer) server.setSecureContext(tls)
+    for (const { server } of this.#endpoints) {
+      if (!(server instanceof SecureServer)) continue
+      server.setSecureContext(tls)
+      applyPartialChains(server, tls)
+    }
   }
 
   async close(why: Error): Promise<void> {
@@ -101,6 +105,7 @@ export class Listener {
             handshakeTimeout: handshakeTimeoutMs,
             ...tls,
           })
+    if (tls !== null) applyPartialChains(server, tls)
     const connectionLimit = new ConnectionLimit(this.#options)
     server.on('connection', (socket) => {
       this.#track(socket)

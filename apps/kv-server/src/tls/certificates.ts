@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { trustAuthorities } from '@coracle/etcd-client'
 import type { Log } from '../log/log.ts'
 import { CertificateError, readAuthorities, readPair, readRevoked } from './files.ts'
 import type { Revoked } from './revoked.ts'
@@ -138,7 +139,7 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const shared = {
     minVersion,
     maxVersion,
-    ...(trustedCaFile === null ? {} : { ca: await readAuthorities(trustedCaFile) }),
+    ...(trustedCaFile === null ? {} : trustAuthorities(await readAuthorities(trustedCaFile))),
     ...(ciphers === null ? {} : { ciphers }),
   }
   const pair = await readPair(config)

@@ -1,7 +1,8 @@
 /** TLS options for client connections and for peer connections, and the checks of their certificates. */
 import { X509Certificate } from 'node:crypto'
-import { checkServerIdentity, type PeerCertificate, type TLSSocket } from 'node:tls'
+import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
+import { checkHostName } from '@coracle/etcd-client'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
 import type { Certificates } from './certificates.ts'
@@ -58,7 +59,7 @@ export function peerSecurity(
 }
 
 function checkPeer(host: string, shown: PeerCertificate, config: TlsConfig): Error | undefined {
-  const wrong = checkServerIdentity(host, shown)
+  const wrong = checkHostName(host, shown)
   if (wrong !== undefined || config.selfSigned !== null) return wrong
   const objection = objectionTo(new X509Certificate(shown.raw), config)
   return objection === null ? undefined : new Error(objection)

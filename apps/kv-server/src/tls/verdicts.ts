@@ -33,9 +33,16 @@ function whatIsWrong(
     return itself ?? `has expired, or a certificate of its issuers has: see ${authorities}`
   }
   if (code === 'CERT_NOT_YET_VALID') return 'is not valid yet, or a clock is wrong'
-  if (code === 'INVALID_PURPOSE') return 'is not valid for this purpose (extended key usage)'
-  if (/ISSUER|LEAF_SIGNATURE|SELF_SIGNED|SIGNATURE_FAILURE/.test(code))
-    return `was not signed by a CA in ${authorities}`
+  if (code === 'INVALID_PURPOSE')
+    return 'is not valid for this purpose (extended key usage), or its key usage or an issuer forbids it'
+  if (code === 'INVALID_CA') return 'was signed by a certificate that is no CA'
+  if (code === 'PATH_LENGTH_EXCEEDED') return 'has more intermediate CAs than one of them allows'
+  if (/ISSUER|LEAF_SIGNATURE/.test(code))
+    return `was not signed by a CA in ${authorities}, or came without its intermediate certificates`
+  if (/SELF_SIGNED|SIGNATURE_FAILURE/.test(code)) return `was not signed by a CA in ${authorities}`
+  // Node's code for the verdicts of OpenSSL that it has no name for.
+  if (code === 'UNSPECIFIED')
+    return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'
   return `was rejected: ${code}`
 }
 

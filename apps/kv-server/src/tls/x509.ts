@@ -40,6 +40,8 @@ export interface CertificateRequest {
   readonly issuer?: Issued
   /** Whether the certificate may sign others. Default: false. */
   readonly isAuthority?: boolean
+  /** In place of those that follow from `hosts` and `isAuthority`. */
+  readonly extensions?: readonly Extension[]
 }
 
 export interface Issued {
@@ -72,7 +74,7 @@ export function issueCertificate(request: CertificateRequest): Issued {
       publicKey.export({ type: 'spki', format: 'der' }),
       SubjectPublicKeyInfo,
     ),
-    extensions: extensionsOf(request),
+    extensions: new Extensions([...(request.extensions ?? extensionsOf(request))]),
   })
   const certificate = new Certificate({
     tbsCertificate,
@@ -107,7 +109,7 @@ function nameOf({ organization, commonName }: CertificateRequest): Name {
   return new Name([...part(ORGANIZATION, organization), ...part(COMMON_NAME, commonName)])
 }
 
-function extensionsOf({ hosts = [], isAuthority = false }: CertificateRequest): Extensions {
+function extensionsOf({ hosts = [], isAuthority = false }: CertificateRequest): Extension[] {
   const usage = isAuthority
     ? KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
     : KeyUsageFlags.digitalSignature | KeyUsageFlags.keyEncipherment
@@ -123,10 +125,10 @@ function extensionsOf({ hosts = [], isAuthority = false }: CertificateRequest): 
     extensions.push(
       extension(id_ce_subjectAltName, new SubjectAlternativeName(hosts.map(generalName))),
     )
-  return new Extensions(extensions)
+  return extensions
 }
 
-function extension(extnID: string, value: object, critical = false): Extension {
+export function extension(extnID: string, value: object, critical = false): Extension {
   return new Extension({
     extnID,
     critical,

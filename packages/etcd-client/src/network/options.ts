@@ -2,6 +2,7 @@
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { checkObject, list, positive, text } from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
+import { checkHostName, trustAuthorities } from './trust.ts'
 
 /** As for `tls.connect`: `ca`, and `cert` and `key` for a client certificate, as PEM and not as paths. */
 export interface ClientTls
@@ -65,7 +66,7 @@ export function resolveNetwork(options: NetworkOptions): NetworkSettings {
 
 function tlsSource(tls: NetworkOptions['tls']): () => ConnectionOptions {
   if (typeof tls === 'function') return () => parseTls(tls())
-  const parsed = tls === undefined ? {} : parseTls(tls)
+  const parsed = tls === undefined ? { checkServerIdentity: checkHostName } : parseTls(tls)
   return () => parsed
 }
 
@@ -77,5 +78,7 @@ function parseTls(tls: ClientTls): ConnectionOptions {
       throw new TypeError(`tls.${name} must be the content of a PEM file, not its path`)
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw new TypeError('tls.cert and tls.key must be given together')
-  return { ...tls, secureContext: createSecureContext(tls) }
+  const { ca, allowPartialTrustChain = true, checkServerIdentity = checkHostName } = tls
+  const context = { ...tls, ...(ca ? trustAuthorities(ca) : {}), allowPartialTrustChain }
+  return { ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
 }

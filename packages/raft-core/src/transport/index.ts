@@ -12,5 +12,6 @@ export {
   resolveNetworkOptions,
   resolveNumbers,
 } from './options.ts'
+export { applyPartialChains } from './partial-chains.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
 export { Calling } from '../deprecated.ts'

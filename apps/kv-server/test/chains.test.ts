@@ -1,0 +1,160 @@
+/** The server, its peers and the client accept the chains that Go accepts, and no others. */
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import { connect, type ConnectionOptions, createServer } from 'node:tls'
+import { startServer } from '@coracle/etcd-api'
+import { checkHostName, type ClientTls, etcdClient } from '@coracle/etcd-client'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { grpcTransport } from '@coracle/transport-grpc'
+import { tcpTransport } from '@coracle/transport-tcp'
+import { afterAll, describe, expect, test } from 'vitest'
+import { parseCommandLine } from '../src/flags/parse.ts'
+import type { Log } from '../src/log/log.ts'
+import { type Certificates, openCertificates } from '../src/tls/certificates.ts'
+import { clientSecurity, peerSecurity } from '../src/tls/connections.ts'
+import { peerTlsOf } from '../src/tls/tls-config.ts'
+import { Authority } from './authority.ts'
+import { ACCEPTED, type Chain, chainForNames, REFUSED } from './chains.ts'
+import { etcdctl } from './etcdctl.ts'
+
+const folder = new Authority()
+afterAll(() => folder[Symbol.dispose]())
+
+const CHAINS = [
+  ...Object.entries(ACCEPTED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
+  ...Object.entries(REFUSED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
+]
+
+/** Of a member that shows the chain and trusts its CA file. */
+function openChain({ ca, cert, key }: Chain): Promise<Certificates> {
+  const flags = Object.entries({ 'trusted-ca': ca, cert, key }).map(
+    ([name, pem]) => `--peer-${name}-file=${folder.write(name, pem)}`,
+  )
+  const line = parseCommandLine(flags, {})
+  if (line.type !== 'run') throw new Error(line.type)
+  const around = { dataDir: folder.directory, isWanted: true, hosts: [], srvDomain: null }
+  const log = { info() {}, warn() {} } as unknown as Log
+  return openCertificates(peerTlsOf(line.settings, around)!, { log })
+}
+
+/** Whether the client gets an answer. */
+async function isServed(address: string, tls: ClientTls): Promise<boolean> {
+  const patience = { timeoutMs: 30_000, connectTimeoutMs: 30_000 }
+  await using client = etcdClient({ endpoints: address, tls, waitForReady: false, ...patience })
+  return await client.get('k').then(
+    () => true,
+    () => false,
+  )
+}
+
+/** Whether a caller completes its handshake with a server that shows the chain. */
+async function isTrusted(
+  { cert, key }: Chain,
+  call: (port: number) => Promise<unknown>,
+): Promise<boolean> {
+  const server = createServer({ cert, key, ALPNProtocols: ['h2'] })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  // A caller that trusts the server speaks first.
+  const verdict = new Promise<boolean>((resolve) => {
+    server.on('tlsClientError', () => resolve(false))
+    server.on('secureConnection', (socket) => {
+      socket.on('error', () => {}).on('close', () => resolve(socket.bytesRead > 0))
+      socket.once('data', () => socket.destroy())
+    })
+  })
+  await Promise.allSettled([call((server.address() as AddressInfo).port), verdict])
+  server.close()
+  return verdict
+}
+
+const byClient = (ca: string) => (port: number) =>
+  isServed(`127.0.0.1:${port}`, { ca, servername: 'localhost' })
+
+const byPeer = (options: ConnectionOptions) => (port: number) => {
+  const socket = connect({ ...options, host: '127.0.0.1', servername: 'localhost', port })
+  return once(socket.once('secureConnect', () => socket.end('hello')).resume(), 'close')
+}
+
+describe.each(CHAINS)('trust in $name is $isAccepted', ({ chain, isAccepted }) => {
+  const anonymous = { cert: chain.cert, key: chain.key, rejectUnauthorized: false }
+
+  test('for the client', async () => {
+    expect(await isTrusted(chain, byClient(chain.ca))).toBe(isAccepted)
+  })
+
+  test('for a member that calls a peer', async () => {
+    using certificates = await openChain(chain)
+    const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
+    expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(isAccepted)
+  })
+
+  test('for the client port, also after a reload', async () => {
+    using certificates = await openChain(chain)
+    const listen = ['https://127.0.0.1:0']
+    await using server = await startServer({ listen, ...clientSecurity(certificates) })
+    expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
+    server.setSecureContext(certificates.material.listening)
+    expect(await isServed(server.addresses[0]!, anonymous)).toBe(isAccepted)
+  })
+
+  test.each([tcpTransport, grpcTransport])('for the peer port of %o', async (open) => {
+    using certificates = await openChain(chain)
+    const security = peerSecurity(certificates)
+    let decide = (_isAccepted: boolean): void => {}
+    const checkCaller: typeof security.checkCaller = async (socket) => {
+      const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
+      // Node crashes if a listener is closed from within a handshake.
+      setImmediate(decide, status === 'fulfilled')
+      throw new Error('seen enough')
+    }
+    const tls = { ...security, checkCaller }
+    const listen = { host: '127.0.0.1', port: 0 }
+    await using transport = open({ id: 'a', cluster: 'c', listen, tls })
+    await transport.start({ onMessage() {}, async onSnapshot() {}, onUnreachable() {} })
+    const port = Number(transport.address().split(':').at(-1))
+    const call = (): Promise<boolean> =>
+      new Promise((resolve) => {
+        decide = resolve
+        connect({ ...anonymous, host: '127.0.0.1', port })
+          .on('error', () => {})
+          .resume()
+      })
+    expect(await call()).toBe(isAccepted)
+    transport.renewTls(tls)
+    expect(await call()).toBe(isAccepted)
+  })
+
+  test.runIf(isInstalled('etcdctl'))('for etcdctl', async () => {
+    const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
+    await using server = await startServer(options)
+    const patience = isAccepted ? '30s' : '100ms'
+    const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
+    const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
+    const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
+    expect(printed).toBe(isAccepted ? 'OK\n' : '')
+  })
+})
+
+test('a common name is no host name, for the client and for a member', async () => {
+  const chain = chainForNames([])
+  using certificates = await openChain(chain)
+  const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
+  expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(false)
+  expect(await isTrusted(chain, byClient(chain.ca))).toBe(false)
+})
+
+test.each([
+  ['a.etcd', 'A.Etcd.', true],
+  ['*.etcd', 'a.etcd', true],
+  ['*.etcd.test', 'a_1.etcd.test', true],
+  ['*.etcd.test', 'a.b.etcd.test', false],
+  ['*.etcd.test', 'etcd.test', false],
+  ['a*.etcd.test', 'ab.etcd.test', false],
+  ['*', 'etcd', false],
+  ['10.0.0.1', '10.0.0.1', true],
+  ['*.0.0.1', '10.0.0.1', false],
+])('a certificate for %s is valid for %s: %s', (name, host, isValid) => {
+  const certificate = new X509Certificate(chainForNames([name]).cert).toLegacyObject()
+  expect(checkHostName(host, certificate) === undefined).toBe(isValid)
+})
