@@ -1,7 +1,8 @@
 /** `coracle lock`. */
 import { once } from 'node:events'
-import { isatty } from 'node:tty'
+import { setTimeout } from 'node:timers/promises'
 import { coordination, type Grant } from '@coracle/coordination'
+import { IS_ON_TERMINAL } from '../command-line/hang-up.ts'
 import { stopSignal } from '../command-line/stop-signal.ts'
 import { UsageError } from '../command-line/usage.ts'
 import { exitCodeOf, startChild } from './child.ts'
@@ -9,10 +10,13 @@ import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
 import { rangeLines } from './get.ts'
 import { print, warn } from './output.ts'
+import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
 
-/** From SIGTERM to SIGKILL, for a program whose lock is lost. */
-const GRACE_MS = 5_000
-const PASSED_ON = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const POLL_MS = 20
+/** A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up". */
+const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
+  ? ['SIGTERM', 'SIGHUP']
+  : ['SIGINT', 'SIGTERM', 'SIGHUP']
 
 export const lock: ClientCommand<{ readonly ttl: number }> = {
   operands: '<name> [program...]',
@@ -46,16 +50,29 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
   },
 }
 
-/** The lock is held until the program has exited, also after a signal. */
-function runUnder({ key, token, signal }: Grant, program: readonly string[]): Promise<number> {
-  const child = startChild(program, { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) })
-  // A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up".
-  const isOnTerminal = [0, 1, 2].some((fd) => isatty(fd))
-  for (const name of PASSED_ON)
-    if (name !== 'SIGINT' || !isOnTerminal) process.on(name, () => child.kill(name))
-  signal.addEventListener('abort', () => {
-    child.kill('SIGTERM')
-    setTimeout(() => child.kill('SIGKILL'), GRACE_MS).unref()
-  })
-  return child.exitCode
+/**
+ * The lock is held until the program has exited, also after a signal. If the program does not end by itself,
+ * nothing that it has started may work on beside the next holder.
+ */
+async function runUnder(
+  { key, token, signal }: Grant,
+  program: readonly string[],
+): Promise<number> {
+  // In a group of its own, a program cannot use the terminal to ask for a password.
+  const hasOwnGroup = !IS_ON_TERMINAL && process.platform !== 'win32'
+  const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
+  const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
+  using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
+  for (const name of PASSED_ON) process.on(name, () => family.kill(name))
+  const lost = signal.aborted ? null : once(signal, 'abort').then(() => null)
+  const exited = await Promise.race([exit, lost])
+  if (exited === null) family.kill('SIGTERM')
+  if (exited === null || exited.isBySignal) await killAfterGrace(family)
+  return (await exit).code
+}
+
+async function killAfterGrace(family: ProcessFamily): Promise<void> {
+  const deadline = performance.now() + GRACE_SECONDS * 1_000
+  while (family.kill(0) && performance.now() < deadline) await setTimeout(POLL_MS)
+  family.kill('SIGKILL')
 }

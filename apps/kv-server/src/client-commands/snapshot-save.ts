@@ -1,44 +1,58 @@
 /** `coracle snapshot save`. */
-import { statSync } from 'node:fs'
+import { createWriteStream } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
 import { stopSignal } from '../command-line/stop-signal.ts'
-import { UsageError } from '../command-line/usage.ts'
 import { statusLine } from '../status-line.ts'
 import { formatBytes } from '../text/units.ts'
 import { exitCodeOf } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
+import { describeFailure } from './failure.ts'
 import { print, warn } from './output.ts'
+import { resolveTarget } from './snapshot-target.ts'
 
 export const snapshotSave: ClientCommand = {
   operands: '<file>',
   description:
-    'Saves a backup of the first member that answers. The file is replaced only by a whole, verified one.',
+    'Saves a backup of the first member that answers. A file is replaced only by a whole, verified one; a pipe gets it as it comes.',
   formats: [],
   async run({ etcd, operands: [path = ''] }) {
-    if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
-      throw new UsageError(`${path} is not a regular file`)
-    // Loaded here, so that the other commands start without the storage.
-    const { syncDirectory } = await import('@coracle/storage-file')
-    const signal = stopSignal()
-    // Two backups may overlap.
-    const partial = `${path}.${process.pid}.part`
-    try {
-      await writeFile(partial, withProgress(etcd.snapshot({ signal })), {
-        mode: 0o600,
-        flush: true,
+    const target = resolveTarget(path)
+    if (target.type !== 'file') {
+      const output = target.type === 'stream' ? createWriteStream(path) : process.stdout
+      await pipeline(withProgress(etcd.snapshot()), output).catch((cause: unknown) => {
+        // Not passed on as it is: here, a reader that leaves early is a failure.
+        throw new Error(`${path} got no whole snapshot: ${describeFailure(cause)}`, { cause })
       })
-      await rename(partial, path)
-    } catch (error) {
-      await rm(partial, { force: true })
-      warn(`${path} was not written`)
-      if (error !== signal.reason) throw error
-      return exitCodeOf(error as NodeJS.Signals)
+    } else {
+      const signal = stopSignal()
+      try {
+        await replaceFile(target.path, withProgress(etcd.snapshot({ signal })))
+      } catch (error) {
+        warn(`${path} was not written`)
+        if (error !== signal.reason) throw error
+        return exitCodeOf(error as NodeJS.Signals)
+      }
+      // Loaded here, so that the other commands start without the storage.
+      const { syncDirectory } = await import('@coracle/storage-file')
+      await syncDirectory(dirname(target.path))
     }
-    await syncDirectory(dirname(path))
-    await print([`Snapshot saved at ${path}`])
+    if (target.type !== 'standard-output') await print([`Snapshot saved at ${path}`])
     return 0
   },
+}
+
+async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  // Two backups may overlap.
+  const partial = `${path}.${process.pid}.part`
+  try {
+    await writeFile(partial, chunks, { mode: 0o600, flush: true })
+    await rename(partial, path)
+  } catch (error) {
+    await rm(partial, { force: true })
+    throw error
+  }
 }
 
 async function* withProgress(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

@@ -49,14 +49,15 @@ function rangeOf(given: readonly string[]): readonly string[] {
 
 async function runFor({ type, pair }: WatchedEvent, program: readonly string[]): Promise<void> {
   // With the quotes that scripts for etcdctl expect.
-  const { exitCode } = startChild(program, {
+  const variables = {
     ETCD_WATCH_EVENT_TYPE: goQuoted(type.toUpperCase()),
     ETCD_WATCH_KEY: goQuoted(pair.key),
     ETCD_WATCH_VALUE: goQuoted(pair.value),
     ETCD_WATCH_REVISION: String(pair.modRevision),
-  })
-  const failure = await exitCode.then(
-    (code) => (code === 0 ? null : `${program[0]} exited with ${code}`),
+  }
+  const exit = startChild(program, { variables }).then((child) => child.exit)
+  const failure = await exit.then(
+    ({ code }) => (code === 0 ? null : `${program[0]} exited with ${code}`),
     ({ message }: Error) => message,
   )
   if (failure !== null)

@@ -1,5 +1,6 @@
 /** Finds the command of a command line, and runs it. */
 import { COMMANDS, type Run } from './commands.ts'
+import { surviveHangUp } from './hang-up.ts'
 import { splitCommand } from './split-command.ts'
 import { ConfigFileError, UsageError } from './usage.ts'
 
@@ -14,6 +15,7 @@ export async function runCommand(
   args: readonly string[],
   { program, onLoaded }: { readonly program: string; readonly onLoaded?: (() => void) | undefined },
 ): Promise<number> {
+  surviveHangUp()
   try {
     const [run, rest] = await load(args)
     onLoaded?.()

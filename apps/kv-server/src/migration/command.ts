@@ -3,6 +3,7 @@
  * follows a running cluster until clients move.
  */
 import { Command, type CommanderError } from 'commander'
+import { ENDING_SIGNALS } from '../command-line/hang-up.ts'
 import { refusalOf, UsageError } from '../command-line/usage.ts'
 import { explain } from '../log/explain.ts'
 import { addMemberFlags } from '../snapshots/member-flags.ts'
@@ -35,7 +36,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
   const interruption = new AbortController()
   // From then on the command ends in order, so that it leaves no cluster frozen.
   const interruptible = (): AbortSignal => {
-    for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    for (const name of ENDING_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))
     return interruption.signal
   }

@@ -1,10 +1,9 @@
 /** Temporary files of a command. They contain all values, so they go even if it is interrupted. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { ENDING_SIGNALS } from '../command-line/hang-up.ts'
 
 export const SCRATCH_PREFIX = '.coracle-scratch-'
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export interface Scratch extends Disposable {
   /** The path for a new file or directory. Only the user of the process can reach it. */
@@ -15,7 +14,7 @@ export interface Scratch extends Disposable {
 export function scratchIn(parent: string): Scratch {
   let directory: string | null = null
   const remove = (): void => {
-    for (const signal of SIGNALS) process.off(signal, interrupt)
+    for (const signal of ENDING_SIGNALS) process.off(signal, interrupt)
     if (directory !== null) rmSync(directory, { recursive: true, force: true, maxRetries: 3 })
   }
   const interrupt = (signal: NodeJS.Signals): void => {
@@ -26,7 +25,7 @@ export function scratchIn(parent: string): Scratch {
     pathOf(name) {
       if (directory === null) {
         directory = mkdtempSync(join(parent, SCRATCH_PREFIX))
-        for (const signal of SIGNALS) process.on(signal, interrupt)
+        for (const signal of ENDING_SIGNALS) process.on(signal, interrupt)
       }
       return join(directory, name)
     },

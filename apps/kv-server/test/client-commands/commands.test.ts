@@ -1,10 +1,22 @@
 /** The built program as a client. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, hasTerminals, isInstalled, until } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { Authority } from '../authority.ts'
 import { builtProgram, startCluster } from '../members.ts'
 import { type Ended, type Program, startProgram } from '../program.ts'
@@ -42,6 +54,12 @@ async function outputOf(line: string, input?: string | Uint8Array): Promise<stri
   const { stdout, ...rest } = await run(line, input)
   expect(rest).toEqual({ code: 0, stderr: '' })
   return stdout
+}
+
+function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
 }
 
 function failure(code: number, text: string): object {
@@ -222,6 +240,84 @@ describe('lock', () => {
     await holder.printed('runs')
     await server.client.delete({ prefix: '/x/a/' })
     expect(await holder.ended).toMatchObject(failure(1, 'the lock /x/a is lost'))
+  })
+
+  /** A script whose step runs until SIGTERM. It keeps the output open. */
+  const SCRIPT = `sh -c "trap \\"echo ended; exit\\" TERM; echo runs; while :; do sleep 0.05; done"; :`
+
+  test('ends the running step of a script when the lock is lost', async () => {
+    const holder = start('lock /x/a -- sh -c', SCRIPT)
+    await holder.printed('runs')
+    await server.client.delete({ prefix: '/x/a/' })
+    expect(await holder.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('ended') })
+  })
+
+  test.runIf(hasTerminals())('also on a terminal, which the script can still use', async () => {
+    const script = `: </dev/tty && ${SCRIPT}`
+    const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
+    const log = join(temporaryFolder(), 'typescript')
+    const terminal = startProgram('script', ['-qec', line, log], variables())
+    await terminal.printed('runs')
+    await server.client.delete({ prefix: '/x/a/' })
+    expect(await terminal.printed('is lost')).toContain('ended')
+  })
+
+  test('a program does not outlive a holder that is killed', async () => {
+    const holder = start('lock /x/a -- sh -c', SCRIPT)
+    await holder.printed('runs')
+    holder.child.kill('SIGKILL')
+    expect((await holder.ended).stdout).toContain('ended')
+  })
+
+  test('says that a program is missing', async () => {
+    expect(await run('lock /x/a -- nowhere')).toMatchObject(failure(1, 'no such program'))
+  })
+})
+
+test.each([
+  ['lock', 'lock /x/a'],
+  ['watch', 'watch a --rev REVISION'],
+])('without a terminal, as under nohup, %s and its program survive SIGHUP', async (_, line) => {
+  const { revision } = await server.client.put('a', '1')
+  const { child, printed } = start(
+    `${line.replace('REVISION', String(revision))} -- sh -c`,
+    'kill -HUP $PPID $$; read _; echo survived',
+  )
+  child.stdin.end('\n')
+  await printed('survived')
+  expect(child.signalCode).toBeNull()
+})
+
+describe('snapshot save', () => {
+  const isWhole = (bytes: Buffer): boolean =>
+    createHash('sha256').update(bytes.subarray(0, -32)).digest().equals(bytes.subarray(-32))
+
+  test('replaces the file behind links, also one that is new, and keeps the links', async () => {
+    const folder = temporaryFolder()
+    symlinkSync('backup.db', join(folder, 'today'))
+    symlinkSync(join(folder, 'today'), join(folder, 'latest'))
+    for (const _ of ['new', 'replaced']) await outputOf(`snapshot save ${join(folder, 'latest')}`)
+    expect(isWhole(readFileSync(join(folder, 'backup.db')))).toBe(true)
+    expect(readlinkSync(join(folder, 'today'))).toBe('backup.db')
+    expect(readdirSync(folder).toSorted()).toEqual(['backup.db', 'latest', 'today'])
+  })
+
+  test('streams to a named pipe behind a link', async () => {
+    const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryFolder(), name))
+    execFileSync('mkfifo', [pipe!])
+    symlinkSync(pipe!, link!)
+    const [bytes] = await Promise.all([readFile(pipe!), outputOf(`snapshot save ${link}`)])
+    expect(isWhole(bytes)).toBe(true)
+    expect(statSync(link!).isFIFO()).toBe(true)
+  })
+
+  test.runIf(process.platform === 'linux')('gives standard output nothing else', async () => {
+    const link = join(temporaryFolder(), 'stdout')
+    symlinkSync('/proc/self/fd/1', link)
+    expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
+    const { child, ended } = start(`snapshot save ${link}`)
+    child.stdout.destroy()
+    expect(await ended).toMatchObject(failure(1, 'got no whole snapshot'))
   })
 })
 
