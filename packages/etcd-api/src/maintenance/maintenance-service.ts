@@ -24,7 +24,7 @@ import { memberIdOf, nodeIdOf } from '../protocol/ids.ts'
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from '../protocol/version.ts'
 import { describeAlarm, handleAlarm } from './alarms.ts'
 import { downgrade } from './downgrade.ts'
-import { reportedQuota } from './quota.ts'
+import { reportedQuota, reportedSize } from './quota.ts'
 import { etcdSnapshotPieces } from './snapshot-file.ts'
 
 export function maintenanceService(
@@ -62,7 +62,7 @@ export function statusOf(context: ServiceContext): Init<StatusResponse> {
   return {
     header: context.header(stateMachine.revision),
     version: ETCD_VERSION,
-    dbSize: stateMachine.size,
+    dbSize: reportedSize(stateMachine.size),
     leader: status.leader === null ? 0 : fromBigInt(memberIdOf(status.leader)),
     raftIndex: status.commitIndex,
     raftTerm: status.term,
@@ -70,7 +70,7 @@ export function statusOf(context: ServiceContext): Init<StatusResponse> {
     errors: [...noLeader, ...diskFull, ...stateMachine.alarms().map(describeAlarm)].concat(
       migration,
     ),
-    dbSizeInUse: stateMachine.sizeInUse,
+    dbSizeInUse: reportedSize(stateMachine.sizeInUse),
     isLearner: context.leadership.learner,
     storageVersion: ETCD_STORAGE_VERSION,
     dbSizeQuota: reportedQuota(limits),
@@ -104,7 +104,8 @@ async function hashKv(
     header: context.header(result.revision),
     hash: result.hash,
     compact_revision: result.compactRevision,
-    hash_revision: result.hashRevision,
+    // A negative revision is only echoed, and may be beyond the safe integers.
+    hash_revision: result.hashRevision < 0 ? request.revision : result.hashRevision,
   }
 }
 

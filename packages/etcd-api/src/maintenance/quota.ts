@@ -56,6 +56,14 @@ export function reportedQuota({ quotaBackendBytes }: EtcdLimits): number {
   return quotaBackendBytes === 0 ? -1 : quotaBackendBytes
 }
 
+/** One page of etcd's database, which is never empty. */
+const MIN_REPORTED_BYTES = 4_096
+
+/** A size of the store in Status and metrics. Never 0: etcdctl and alert rules divide by it. */
+export function reportedSize(bytes: number): number {
+  return Math.max(bytes, MIN_REPORTED_BYTES)
+}
+
 /** The overhead per key in etcd's quota calculation. */
 const KEY_OVERHEAD_BYTES = 256
 

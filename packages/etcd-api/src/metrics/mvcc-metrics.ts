@@ -1,6 +1,7 @@
 /** Metrics of the key-value store, with etcd's names. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
+import { reportedSize } from '../maintenance/quota.ts'
 import { counter, counters, gauge } from './collect.ts'
 import type { EventCounts } from './watch-metrics.ts'
 
@@ -37,10 +38,12 @@ export function mvccMetrics(registry: Registry, store: KvStateMachine, events: E
 
 function contents(registry: Registry, store: KvStateMachine): void {
   const { counts } = store
+  const size = (): number => reportedSize(store.size)
+  const sizeInUse = (): number => reportedSize(store.sizeInUse)
   const numbers: Numbers = [
-    ['mvcc_db_total_size_in_bytes', 'Size of the store.', () => store.size],
-    ['debugging_mvcc_db_total_size_in_bytes', 'Size of the store.', () => store.size],
-    ['mvcc_db_total_size_in_use_in_bytes', 'Size of the live data.', () => store.sizeInUse],
+    ['mvcc_db_total_size_in_bytes', 'Size of the store.', size],
+    ['debugging_mvcc_db_total_size_in_bytes', 'Size of the store.', size],
+    ['mvcc_db_total_size_in_use_in_bytes', 'Size of the live data.', sizeInUse],
     ['mvcc_db_open_read_transactions', 'Open snapshots.', () => counts.openSnapshots],
     [
       'debugging_mvcc_total_put_size_in_bytes',

@@ -81,6 +81,12 @@ export class ChangeLog implements LogView {
     return this.#freeBytes
   }
 
+  /** The part of {@link freeBytes} in the last segment, which is still growing and is never rewritten. */
+  get reservedBytes(): number {
+    const tail = this.#segments.at(-1)
+    return tail === undefined ? 0 : tail.allocatedBytes - tail.liveBytes
+  }
+
   /** Total size of all buffers ever released. A reader of a frozen view may still retain them. */
   get releasedBytes(): number {
     return this.#releasedBytes

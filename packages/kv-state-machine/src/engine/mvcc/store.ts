@@ -186,12 +186,13 @@ export class Store implements Readable {
     return this.#tree.live
   }
 
+  /** Exceeds {@link sizeInUse} by what a defragmentation frees: operators decide by that. */
   get size(): number {
-    return this.#log.allocatedBytes + this.#keyBytes + this.leases.size
+    return this.sizeInUse + this.#log.freeBytes - this.#log.reservedBytes
   }
 
   get sizeInUse(): number {
-    return this.size - this.#log.freeBytes
+    return this.#log.allocatedBytes - this.#log.freeBytes + this.#keyBytes + this.leases.size
   }
 
   get releasedBytes(): number {
