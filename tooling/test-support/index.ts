@@ -2,6 +2,6 @@
 export { COSTLY_JSON, measureCpuMs } from './costly-input.ts'
 export { collectGarbage } from './garbage.ts'
 export { freeAddresses, freePorts } from './ports.ts'
-export { hasTerminals, isInstalled } from './programs.ts'
+export { findSnapshotTool, hasTerminals, isEtcdAtLeast, isInstalled } from './programs.ts'
 export { PROMISED_VERSION, ReleasedData } from './released-data.ts'
 export { eventually, until } from './waiting.ts'

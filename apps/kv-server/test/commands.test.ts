@@ -23,20 +23,34 @@ async function followers(): Promise<readonly [TestMember, TestMember]> {
 const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'check datascale': 'fills a server with hundreds of megabytes and reads how much memory it takes',
   'check perf': 'writes for a minute; the benchmarks do so with more care',
+  completion: 'asks no server',
   'completion bash': 'asks no server',
   'completion fish': 'asks no server',
   'completion powershell': 'asks no server',
   'completion zsh': 'asks no server',
+  'downgrade cancel': 'etcdctl 3.4 lacks it; the tests of etcd-api call its method',
+  'downgrade enable': 'the same',
+  'downgrade validate': 'the same',
   help: 'asks no server',
   migrate: 'turns files of etcd 2 into files of etcd 3',
+  options: 'asks no server',
   'snapshot restore': 'makes files of etcd; coracle snapshot restore makes ours',
   'snapshot status': 'reads files of etcd; coracle snapshot status reads ours',
 }
 
+/** Older versions list all commands at once, after a tab; newer ones only the next word, after two spaces. */
+async function listCommands(group: readonly string[] = []): Promise<readonly string[]> {
+  const help = await etcdctl('', [...group, '--help'])
+  const all = /COMMANDS:\n([\s\S]*?)\n\n/.exec(help)?.[1]
+  if (all !== undefined) return all.split('\n').map((line) => line.trim().split(/\t+/)[0] ?? '')
+  const lists = help.match(/^\S.*commands:?\n(?: .*\n)+/gim) ?? []
+  const words = lists.join('').match(/(?<=^ {2})[\w-]+/gm) ?? []
+  const below = await Promise.all(words.map((word) => listCommands([...group, word])))
+  return words.length === 0 ? [group.join(' ')] : below.flat()
+}
+
 test.runIf(isInstalled('etcdctl'))('every command of etcdctl is driven by a test', async () => {
-  const help = await etcdctl('', ['help'])
-  const listed = /COMMANDS:\n([\s\S]*?)\n\n/.exec(help)?.[1] ?? ''
-  const commands = listed.split('\n').map((line) => line.trim().split(/\t+/)[0] ?? '')
+  const commands = await listCommands()
   expect(commands.length).toBeGreaterThan(40)
   const sources = ['.', '../../../packages/etcd-api/test'].map((path) => {
     const folder = new URL(`${path}/`, import.meta.url)

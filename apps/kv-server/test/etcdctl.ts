@@ -105,7 +105,7 @@ function atEveryMember(
 
   test('endpoint status, health and hashkv of this member', async () => {
     expect(await run('endpoint', 'status')).toMatch(/^127\.0\.0\.1:\d+, [0-9a-f]+, 3\.\d+\.\d+, /)
-    expect(await run('endpoint', 'hashkv')).toMatch(/^127\.0\.0\.1:\d+, \d+\n$/)
+    expect(await run('endpoint', 'hashkv')).toMatch(/^127\.0\.0\.1:\d+, \d+(, \d+)?\n$/)
     const health = JSON.parse(await run('endpoint', 'health', '-w', 'json')) as object[]
     expect(health).toMatchObject([{ health: true }])
   })

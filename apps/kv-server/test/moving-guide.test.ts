@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePorts, isInstalled } from '@coracle/tooling-test-support'
+import { findSnapshotTool, freePorts, isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
 import { type MemberProcess, startMember } from '../src/processes/index.ts'
@@ -107,7 +107,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       expect(await shell(here(finish), directory)).toContain('The move is finished')
 
       await shell(here(saveBack), directory)
-      await shell(here(restoreBack), directory)
+      await shell(here(restoreBack).replace(/^etcdctl/, findSnapshotTool()), directory)
       const dataDir = here(startBack).split('--data-dir=')[1] as string
       await using again = await startEtcd([{ ...old, dataDir }])
       expect(again.endpoints).toContain(String(old.clientPort))

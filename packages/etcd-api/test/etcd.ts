@@ -1,4 +1,5 @@
 /** The same requests to etcd itself, if it is installed. The responses must be equal. */
+import { isEtcdAtLeast } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
 import { base64, http, stream } from './http-client.ts'
@@ -121,7 +122,9 @@ export function etcdTests(): void {
   let etcd: RealEtcd
   let ours: EtcdServer
   let address: string
+  let isNew: boolean
   beforeAll(async () => {
+    isNew = isEtcdAtLeast('etcd', '3.6')
     etcd = await startRealEtcd()
     ours = await startServer({ listen: ['127.0.0.1:0'] })
     address = ours.addresses[0] ?? ''
@@ -139,7 +142,9 @@ export function etcdTests(): void {
         const [theirs, own] = await Promise.all(
           [etcd.address, address].map((to) => http(to, `/v3${path}`, { body: text })),
         )
-        expect(comparable(own?.body)).toEqual(comparable(theirs?.body))
+        // For older clients, this server also gives the field `error`, which etcd 3.6 has dropped.
+        const body36 = own?.body.replace(/^\{"error":".*?",(?="code")/, '{')
+        expect(comparable(isNew ? body36 : own?.body)).toEqual(comparable(theirs?.body))
         expect(own?.headers['content-type']).toBe(theirs?.headers['content-type'])
         // etcd 3.4 has a different status for failed preconditions.
         if (theirs?.status !== 412) expect(own?.status).toBe(theirs?.status)

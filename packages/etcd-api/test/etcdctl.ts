@@ -1,6 +1,7 @@
 /** Runs etcd's command-line client against a live server, if it is installed. */
 import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
+import { isEtcdAtLeast } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Harness, startHarness } from './harness.ts'
 
@@ -41,6 +42,8 @@ export function etcdctlTests(): void {
       expect(await etcdctl('member', 'list')).toMatch(/^8e9e05c52164694d, .*localhost:2380/)
       expect(await etcdctl('endpoint', 'hashkv')).toMatch(/, \d+\n$/)
       expect(await etcdctl('alarm', 'list')).toBe('')
+      if (isEtcdAtLeast('etcdctl', '3.5'))
+        expect(await etcdctl('auth', 'status')).toContain('Authentication Status: false')
     })
 
     test('grants leases, attaches, asks, keeps alive, lists and revokes', async () => {

@@ -1,4 +1,4 @@
-/** Intended differences from etcd 3.4, where this server behaves as etcd 3.6. */
+/** Intended differences from etcd 3.4 and 3.7, where this server behaves as etcd 3.6. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Step } from './random-requests.ts'
 
@@ -10,7 +10,11 @@ export interface Difference {
 const COMPACTED = { code: 11, details: 'etcdserver: mvcc: required revision has been compacted' }
 
 const HASH = 'Maintenance/HashKV'
-const PUT_REFUSALS = ['etcdserver: requested lease not found', 'etcdserver: key not found']
+/** Of a store without keys. */
+const EMPTY_HASH = '1084519789'
+const NO_LEASE = 'etcdserver: requested lease not found'
+const NO_KEY = 'etcdserver: key not found'
+const PUT_REFUSALS = [NO_LEASE, NO_KEY]
 const RANGE_REFUSALS = [
   COMPACTED.details,
   'etcdserver: mvcc: required revision is a future revision',
@@ -28,9 +32,21 @@ export const INTENDED: readonly Difference[] = [
       method === HASH && isDeepStrictEqual(theirs, COMPACTED) && isOfRevision(ours, request),
   },
   {
+    why: 'after a compaction at revision 0, etcd 3.7 takes its stored hash for that of the newest revision',
+    covers: ({ method }, theirs, ours) =>
+      method === HASH &&
+      isDeepStrictEqual(without(theirs, 'header'), { compact_revision: '-1', hash: EMPTY_HASH }) &&
+      (ours as { compact_revision?: string }).compact_revision !== '-1',
+  },
+  {
     why: 'a transaction is refused since 3.6 for the first of its operations that would fail; before, for puts first',
     covers: ({ method }, theirs, ours) =>
       method === 'KV/Txn' && isRefusal(PUT_REFUSALS, theirs) && isRefusal(RANGE_REFUSALS, ours),
+  },
+  {
+    why: 'in a transaction, a put that lacks both its key and its lease is refused for the lease since 3.7',
+    covers: ({ method }, theirs, ours) =>
+      method === 'KV/Txn' && isRefusal([NO_LEASE], theirs) && isRefusal([NO_KEY], ours),
   },
 ]
 

@@ -90,12 +90,15 @@ test.runIf(isInstalled('etcd'))(
     await using etcd = await startRealEtcd()
     const both = [ours, etcd] as const
     const before = await Promise.all(both.map(({ address }) => countsAt(address)))
+    // etcd 3.6 has dropped the second names of these counters.
+    const isDropped = (name: string): boolean =>
+      /^etcd_debugging_mvcc_(?:put|delete|range|txn)_total$/.test(name) && !before[1]?.has(name)
     const growth = async (side: 0 | 1): Promise<Record<string, number>> => {
       const now = await countsAt(both[side].address)
       const grown = [...now].map(
         ([name, value]) => [name, value - (before[side]?.get(name) ?? 0)] as const,
       )
-      return Object.fromEntries(grown.filter(([, by]) => by !== 0))
+      return Object.fromEntries(grown.filter(([name, by]) => by !== 0 && !isDropped(name)))
     }
     // etcd completes some work after the response.
     const agree = (what: string): Promise<void> =>
@@ -125,7 +128,7 @@ test.runIf(isInstalled('etcd'))(
     await agree('a snapshot')
     for (const { client } of both) await client.call('Maintenance/HashKV')
     await agree('a hash of a revision')
-    expect(Object.keys(await growth(0)).length).toBeGreaterThan(20)
+    expect(Object.keys(await growth(0)).length).toBeGreaterThan(16)
   },
   60_000,
 )

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { encodeCommand } from '@coracle/kv-state-machine'
-import { isInstalled } from '@coracle/tooling-test-support'
+import { findSnapshotTool, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { describeEtcdDatabase, etcdSnapshotPieces } from '../src/index.ts'
 import { fillWithEverything, inMemory, put } from './databases.ts'
@@ -35,7 +35,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     file = await snapshotOf(own)
     await writeFile(path, file)
     const dataDir = `--data-dir=${join(directory, 'etcd')}`
-    await etcdctl('snapshot', 'restore', path, dataDir)
+    await runTool('snapshot', 'restore', path, dataDir)
     etcd = await startRealEtcd([dataDir])
   })
   afterAll(async () => {
@@ -44,14 +44,14 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     await rm(directory, { recursive: true, force: true })
   })
 
-  const etcdctl = async (...args: readonly string[]): Promise<string> => {
+  const runTool = async (...args: readonly string[]): Promise<string> => {
     const env = { ...process.env, ETCDCTL_API: '3' }
-    return (await promisify(execFile)('etcdctl', args, { env })).stdout
+    return (await promisify(execFile)(findSnapshotTool(), args, { env })).stdout
   }
 
-  test('has the same hash, revision and size for etcdctl', async () => {
+  test('has the same hash, revision and size for the tool of etcd', async () => {
     const { hash, revision } = await describeEtcdDatabase(inMemory(file.subarray(0, -32)))
-    const status = JSON.parse(await etcdctl('snapshot', 'status', path, '-w', 'json')) as object
+    const status = JSON.parse(await runTool('snapshot', 'status', path, '-w', 'json')) as object
     expect(status).toMatchObject({ hash, revision, totalSize: file.length - 32 })
   })
 
@@ -82,7 +82,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     const saved = join(directory, 'uneven.db')
     await writeFile(saved, await snapshotOf(source))
     const dataDir = `--data-dir=${join(directory, 'uneven')}`
-    await etcdctl('snapshot', 'restore', saved, dataDir)
+    await runTool('snapshot', 'restore', saved, dataDir)
     {
       await using restored = await startRealEtcd([dataDir])
       await restored.client.call('KV/Compact', { revision: 373, physical: true })

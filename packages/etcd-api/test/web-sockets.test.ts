@@ -1,7 +1,7 @@
 /** The JSON gateway over WebSockets, as browsers use it. */
 import { connect } from 'node:net'
-import { isInstalled } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { isEtcdAtLeast, isInstalled } from '@coracle/tooling-test-support'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startGuarded } from './guarded.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post } from './http-client.ts'
@@ -279,7 +279,11 @@ describe('other requests', () => {
 test.runIf(isInstalled('etcd'))(
   'the same as in etcd',
   async () => {
-    await using etcd = await startRealEtcd()
+    const etcd = await startRealEtcd()
+    // Also after a timeout, which `await using` would not see.
+    onTestFinished(async () => etcd[Symbol.asyncDispose]())
+    // Since 3.6, etcd answers a single request only at the end of its body, which a WebSocket never has.
+    const isStreamsOnly = isEtcdAtLeast('etcd', '3.6')
     const questions: readonly (readonly [path: string, ...messages: string[]])[] = [
       ['/v3/watch', creating('w'), '{"cancel_request":{"watch_id":0}}'],
       ['/v3/watch', ...halves(creating('a'))],
@@ -288,6 +292,7 @@ test.runIf(isInstalled('etcd'))(
       ['/v3/kv/range', '{}'],
     ]
     for (const [path, ...messages] of questions) {
+      if (isStreamsOnly && path === '/v3/kv/range') continue
       const said = async (address: string): Promise<unknown[]> => {
         using socket = await webSocket(address, path)
         const answers: unknown[] = []
