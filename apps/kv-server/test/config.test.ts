@@ -156,7 +156,7 @@ describe('combinations of flags', () => {
 
 describe('auto-compaction flags', () => {
   test.each([
-    [[], { mode: 'periodic', retentionMs: 3_600_000 }],
+    [[], { mode: 'periodic', retentionMs: 3_600_000, unlessFromEtcd: true }],
     [['--auto-compaction-retention=0'], null],
     [['--auto-compaction-retention=0s'], null],
     [['--auto-compaction-retention=5m'], { mode: 'periodic', retentionMs: 300_000 }],

@@ -67,6 +67,7 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await own.restart({ flags: [`--data-dir=${member.dataDir}`] })
     expect(await etcdctl(own.address, ['get', 'key'])).toBe('key\n3\n')
     expect(await etcdctl(own.address, ['get', 'key', '--rev=3'])).toBe('key\n2\n')
+    await own.logged(({ msg }) => msg.includes('keeps all history as etcd does'))
     await own.client.put('key', 'new')
     await own.kill()
 

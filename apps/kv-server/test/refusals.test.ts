@@ -31,7 +31,9 @@ describe('the command line', () => {
     expect(run('--version')).toMatchObject({
       status: 0,
       stderr: '',
-      stdout: expect.stringMatching(/^coracle \d+\.\d+\.\d+\netcd API 3\.\d+\.\d+\n$/),
+      stdout: expect.stringMatching(
+        /^coracle \d+\.\d+\.\d+\netcd API (3\.\d+\.\d+)\netcd Version: \1\n$/,
+      ),
     })
   })
 

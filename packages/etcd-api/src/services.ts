@@ -16,6 +16,7 @@ import { lockService } from './concurrency/lock-service.ts'
 import { ownerQueue } from './concurrency/owner-queue.ts'
 import { healthService } from './grpc/health-service.ts'
 import { reflectionService } from './grpc/reflection-service.ts'
+import { debugVarsEndpoint } from './http/debug-vars.ts'
 import type { Endpoint } from './http/endpoints.ts'
 import { healthEndpoints } from './http/health.ts'
 import { metricsEndpoint } from './http/metrics.ts'
@@ -32,6 +33,7 @@ import { handlingTimes } from './metrics/handling-times.ts'
 import { healthMetrics } from './metrics/health-metrics.ts'
 import { leaseMetrics } from './metrics/lease-metrics.ts'
 import { raftStatusMetrics } from './metrics/raft-metrics.ts'
+import { requestTimes } from './metrics/request-times.ts'
 import { rpcMetrics, type Traffic } from './metrics/rpc-metrics.ts'
 import { serverMetrics } from './metrics/server-metrics.ts'
 import { workMetrics } from './metrics/work-metrics.ts'
@@ -83,6 +85,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     options.metricsDetail === 'extensive'
       ? handlingTimes(registry, () => environment.now())
       : (rpc: Rpc) => rpc
+  const measured = requestTimes(registry, () => environment.now())
   raftStatusMetrics(registry, options.node)
   const counts = serverMetrics(registry, context)
   const leases = leaseService(context)
@@ -119,13 +122,14 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   for (const schema of METHODS) {
     const method = methods[schema.service]?.[schema.method]
     const path = `/${schema.service}/${schema.method}`
-    const rpc = rpcOf(schema, method, context)
+    const rpc = measured(rpcOf(schema, method, context))
     internal.set(path, rpc)
     rpcs.set(path, timed(counted.count(inspection.record(rpc))))
   }
   const endpoints = new Map<string, Endpoint>([
     ...healthEndpoints(context, healthMetrics(registry)),
     ['/version', versionEndpoint()],
+    ['/debug/vars', debugVarsEndpoint(options.node)],
     ['/metrics', metricsEndpoint(registry)],
   ])
   const close = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 import {
   decodeCommand,
   encodeCommand,
+  FROM_ETCD,
   kvStateMachine,
   type KvStateMachine,
 } from '@coracle/kv-state-machine'
@@ -136,4 +137,17 @@ test('a cluster that follows another one does not compact by itself', async () =
   for (let i = 0; i < 5; i++) staged.put()
   await staged.pass(HOUR_MS)
   expect(staged.stateMachine.compactRevision).toBe(-1)
+})
+
+test.each([
+  [{ isFromEtcd: true, unlessFromEtcd: true }, false],
+  [{ isFromEtcd: true, unlessFromEtcd: false }, true],
+  [{ isFromEtcd: false, unlessFromEtcd: true }, true],
+])('with %o, history is compacted: %s', async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
+  using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
+  staged.put()
+  const data = encodeCommand({ type: 'publish-member', request: FROM_ETCD })
+  if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
+  await staged.pass(2 * HOUR_MS)
+  expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
 })

@@ -1,5 +1,6 @@
 /** A cluster that follows another one until clients move. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { startGuarded } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 
 let harness: Harness
@@ -34,4 +35,17 @@ test('accepts the writes of the copying program only, until it no longer follows
   expect(await harness.client.call('Cluster/MemberList')).toMatchObject({ members: [{}] })
   await follow(false)
   for (const [method, request] of WRITES) await harness.client.call(method, request)
+})
+
+test('with users enabled, only root can be the copying program', async () => {
+  await using guarded = await startGuarded()
+  await guarded.manage('Migration/Follow', { following: true })
+  const putAs = (token: string): Promise<object> =>
+    guarded.client.call(
+      'KV/Put',
+      { key: text('k') },
+      { metadata: { token, 'coracle-migration': 'true' } },
+    )
+  await expect(putAs(guarded.tokens.ann)).rejects.toThrow('follows another one')
+  expect(await putAs(guarded.tokens.root)).toMatchObject({ header: { revision: 2 } })
 })

@@ -28,11 +28,12 @@ function metricsOf(body: string): ReadonlyMap<string, Metric> {
   return metrics
 }
 
-/** Without a meaning here: the proxy, Go, bbolt, v2 and `.snap` files. */
+/** Without a meaning here: the proxy, Go, bbolt, v2, `.snap` files, feature gates and the goroutine of a watch. */
 const MEANINGLESS = new RegExp(
   [
     '^(?:go|promhttp|etcd_grpc_proxy|etcd_debugging_store)_',
-    '^etcd_server_go_version$',
+    '^etcd_server_(?:go_version|feature_enabled)$',
+    '^etcd_debugging_server_watch_send_loop_',
     '^etcd_debugging_disk_backend_commit_(?:rebalance|spill|write)_duration_seconds$',
     '^etcd_debugging_mvcc_(?:db|index)_compaction_(?:pause|total)_duration_milliseconds$',
     '^etcd_(?:debugging_snap_save_marshalling|snap_fsync|snap_db_fsync)_duration_seconds$',

@@ -83,14 +83,14 @@ async function scrape(address: string = harness.address): Promise<string> {
 
 /** The value of the only sample with this name and these labels. */
 async function valueOf(name: string, labels = '', address?: string): Promise<number> {
-  const line = `${name}${labels === '' ? '' : `{${labels}}`} `
+  const line = `${name}${labels === '' ? '' : `{${labels.split(',').toSorted().join()}}`} `
   const found = (await scrape(address)).split('\n').filter((each) => each.startsWith(line))
   expect(found, line).toHaveLength(1)
   return Number(found[0]?.slice(line.length))
 }
 
 const rpc = (service: string, method: string, type = 'unary'): string =>
-  `grpc_type="${type}",grpc_service="etcdserverpb.${service}",grpc_method="${method}"`
+  `grpc_method="${method}",grpc_service="etcdserverpb.${service}",grpc_type="${type}"`
 
 describe('etcd’s dashboard and alerts', () => {
   test('find all their metrics', async () => {
@@ -114,7 +114,7 @@ describe('etcd’s dashboard and alerts', () => {
   test('use Go’s names of status codes', async () => {
     const body = await scrape()
     for (const code of ['OK', 'Canceled', 'DeadlineExceeded', 'Unauthenticated'])
-      expect(body).toContain(`{${rpc('KV', 'Put')},grpc_code="${code}"}`)
+      expect(body).toContain(`{grpc_code="${code}",${rpc('KV', 'Put')}}`)
   })
 })
 
@@ -242,9 +242,9 @@ describe('the duration of calls', () => {
     await using extensive = await startHarness({ metricsDetail: 'extensive' })
     const body = await scrape(extensive.address)
     expect(body).toContain(`# TYPE ${HANDLING} histogram\n`)
-    const bounds = [...body.matchAll(/_handling_seconds_bucket\{le="(.*?)",(.*?)\} 0\n/g)]
-      .filter(([, , labels]) => labels === range)
-      .map(([, bound]) => bound)
+    const bounds = [...body.matchAll(/_handling_seconds_bucket\{(.*?),le="(.*?)"\} 0\n/g)]
+      .filter(([, labels]) => labels === range)
+      .map(([, , bound]) => bound)
     const expected = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10].map(String)
     expect(bounds).toEqual([...expected, '+Inf'])
   })

@@ -225,7 +225,11 @@ describe('the client’s error when Raft fails', () => {
 
   test.each([
     ['KV/Range', new RaftError('UNAVAILABLE', ''), 'leader changed'],
-    ['KV/Put', new RaftError('PROPOSAL_DROPPED', ''), 'leader changed'],
+    [
+      'KV/Put',
+      new RaftError('PROPOSAL_DROPPED', ''),
+      'request timed out, possibly due to previous leader failure',
+    ],
     [
       'KV/Put',
       new RaftError('OUTCOME_UNKNOWN', ''),

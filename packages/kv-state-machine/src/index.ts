@@ -74,6 +74,7 @@ export {
   type MigrationReplay,
   type MigrationTransition,
 } from './migration/migration-codec.ts'
+export { FROM_ETCD, isFromEtcd } from './migration/from-etcd.ts'
 export {
   isLeaseHeld,
   type Migration,

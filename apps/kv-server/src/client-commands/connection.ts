@@ -10,7 +10,7 @@ import {
 import { type Command, Option } from 'commander'
 import { askPassword } from '../command-line/password.ts'
 import { UsageError } from '../command-line/usage.ts'
-import { readAuthorities, readPair } from '../tls/files.ts'
+import { blameFlags, readAuthorities, readPair } from '../tls/files.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
 /** Times are in milliseconds. */
@@ -93,8 +93,10 @@ async function tlsOf(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')
   if (insecureTransport && !insecureSkipTlsVerify && !cacert && !cert) return undefined
   return {
-    ...(cacert ? { ca: await readAuthorities(cacert) } : {}),
-    ...(cert && key ? await readPair({ certFile: cert, keyFile: key }) : {}),
+    ...(cacert ? { ca: await readAuthorities(cacert).catch(blameFlags('cacert')) } : {}),
+    ...(cert && key
+      ? await readPair({ certFile: cert, keyFile: key }).catch(blameFlags('cert', 'key'))
+      : {}),
     rejectUnauthorized: !insecureSkipTlsVerify,
   }
 }

@@ -1,5 +1,5 @@
-/** The text of `--version`. */
+/** The text of `--version`. Installers look for the last line, which is etcd's first. */
 import { ETCD_VERSION } from '@coracle/etcd-api'
 import manifest from '../../package.json' with { type: 'json' }
 
-export const VERSION_TEXT: string = `coracle ${manifest.version}\netcd API ${ETCD_VERSION}`
+export const VERSION_TEXT: string = `coracle ${manifest.version}\netcd API ${ETCD_VERSION}\netcd Version: ${ETCD_VERSION}`

@@ -1,6 +1,6 @@
 /** Parses `--auth-token`, and loads its keys. */
 import { readFile } from 'node:fs/promises'
-import { type EtcdAuthOptions, JWT_METHODS, type JwtMethod } from '@coracle/etcd-api'
+import { checkJwtKeys, type EtcdAuthOptions, JWT_METHODS, type JwtMethod } from '@coracle/etcd-api'
 import { UsageError } from '../command-line/usage.ts'
 import { parseDuration } from './duration.ts'
 import { decodeText } from './text-file.ts'
@@ -58,18 +58,24 @@ function nameAndValue(text: string): readonly [string, string] {
   throw new UsageError(`--auth-token takes ${KNOWN.join(', ')}, each with a value, not '${text}'`)
 }
 
-/** Reads the key files. Rejects if one is unreadable. */
+/** Reads the key files. Rejects if one is unreadable, or does not fit the method. */
 export async function loadAuthToken(token: AuthToken): Promise<EtcdAuthOptions['tokens'] & {}> {
   if (token.type === 'simple') return 'simple'
   const { method, publicKeyFile, privateKeyFile, ttlMs } = token
   // An HMAC secret is binary; a public or private key is PEM text.
   const read = method.startsWith('HS') ? readSecret : readKey
-  return {
+  const options = {
     method,
     ttlMs,
     ...(publicKeyFile === null ? {} : { publicKey: await read(publicKeyFile) }),
     ...(privateKeyFile === null ? {} : { privateKey: await read(privateKeyFile) }),
   }
+  try {
+    checkJwtKeys(options)
+  } catch (cause) {
+    throw new Error('--auth-token has a wrong key', { cause })
+  }
+  return options
 }
 
 async function readSecret(path: string): Promise<Uint8Array> {

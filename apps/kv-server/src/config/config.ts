@@ -213,7 +213,7 @@ function autoCompactionOf(settings: Settings): AutoCompaction | null {
     if (count !== null) return { mode, retention: count }
     throw new UsageError(`--auto-compaction-retention must be a number of revisions, not '${text}'`)
   }
-  if (text === '') return { mode, retentionMs: DEFAULT_HISTORY_MS }
+  if (text === '') return { mode, retentionMs: DEFAULT_HISTORY_MS, unlessFromEtcd: true }
   const retentionMs = count === null ? parseDuration(text) : count * HOUR_MS
   if (retentionMs === 0) return null
   if (retentionMs === null || retentionMs < 1_000)

@@ -10,7 +10,7 @@ import {
 import { authOldRevision } from '@coracle/etcd-protocol/errors'
 import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts'
 import type { Log } from '../log/log.ts'
-import { readAuthorities, readPair } from '../tls/files.ts'
+import { blameFlags, readAuthorities, readPair } from '../tls/files.ts'
 import { DiscoveryError } from './srv.ts'
 
 export interface Endpoints extends AsyncDisposable {
@@ -97,8 +97,12 @@ function clientOf(
 async function readTls(service: DiscoveryService): Promise<ClientTls> {
   const { certificate, trustedCaFile, verifiesCertificates } = service
   return {
-    ...(certificate === null ? {} : await readPair(certificate)),
-    ...(trustedCaFile === null ? {} : { ca: await readAuthorities(trustedCaFile) }),
+    ...(certificate === null
+      ? {}
+      : await readPair(certificate).catch(blameFlags('discovery-cert', 'discovery-key'))),
+    ...(trustedCaFile === null
+      ? {}
+      : { ca: await readAuthorities(trustedCaFile).catch(blameFlags('discovery-cacert')) }),
     rejectUnauthorized: verifiesCertificates,
   }
 }

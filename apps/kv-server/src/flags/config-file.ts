@@ -123,7 +123,9 @@ function read(path: string): string {
   try {
     bytes = readFileSync(path)
   } catch (error) {
-    throw new ConfigFileError(`the configuration file cannot be read: ${reasonOf(error)}`)
+    throw new ConfigFileError(
+      `the configuration file cannot be read: ${reasonOf(error)}; see --config-file`,
+    )
   }
   if (bytes.length > MAX_BYTES)
     throw new ConfigFileError(`${path} is larger than ${MAX_BYTES} bytes`)

@@ -40,7 +40,7 @@ export const STORAGE_FLAGS: FlagsFor<StorageSettings> = {
   'auto-compaction-retention': text(
     'retention',
     '',
-    'auto-compaction retention: 90m, hours, or revisions (default: 1h; 0: all)',
+    'auto-compaction retention: 90m, hours, or revisions (default: 1h, but all after a move from etcd; 0: all)',
   ),
   storage: oneOf(
     ['file', 'level'],

@@ -25,24 +25,33 @@ export function explain(error: unknown): string {
   const chain = causes(error)
   const known = chain.find((each) => SELF_EXPLANATORY.some((Type) => each instanceof Type))
   if (known !== undefined) return known.message
-  const taken = chain.find((each) => isTaken(each))
+  const taken = chain.filter((each) => isOfListening(each)).find(isTaken)
   if (taken !== undefined)
     return `port ${taken.port} on ${taken.address} is already in use by another process`
   return chain.map(({ message }) => message.split('\n')[0]).join(': ')
 }
 
-/** A suffix for errors about a port in use: the flags that change it. Empty for other errors. */
-export function howToChangePort(
-  error: unknown,
-  { listenPeers }: { readonly listenPeers: readonly Place[] },
-): string {
-  const taken = causes(error).find((each) => isTaken(each))
-  if (taken === undefined) return ''
-  const isOfPeers = listenPeers.some((place) => 'port' in place && place.port === taken.port)
-  const flags = isOfPeers
-    ? '--listen-peer-urls and --initial-advertise-peer-urls'
-    : '--listen-client-urls'
-  return `; is this member running already? change the port with ${flags}`
+type Listening = Readonly<Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Place[]>>
+
+/** A suffix for errors about an address to listen on: the flags that change it. Empty for other errors. */
+export function howToChangePort(error: unknown, listening: Listening): string {
+  const failed = causes(error).find((each) => isOfListening(each))
+  if (failed === undefined) return ''
+  const isAmong = (places: readonly Place[]): boolean =>
+    places.some((place) =>
+      'port' in place ? place.port === failed.port : place.path === failed.address,
+    )
+  const [, flags = '--listen-client-urls'] =
+    (
+      [
+        [listening.listenPeers, '--listen-peer-urls and --initial-advertise-peer-urls'],
+        [listening.listenMetrics, '--listen-metrics-urls'],
+        [listening.listenHttp, '--listen-client-http-urls'],
+      ] as const
+    ).find(([places]) => isAmong(places)) ?? []
+  return isTaken(failed)
+    ? `; is this member running already? change the port with ${flags}`
+    : `; change the address with ${flags}`
 }
 
 /** The message of a system error, such as `permission denied`. */
@@ -52,15 +61,18 @@ export function reasonOf(error: unknown): string {
   return words ?? (error instanceof Error ? error.message : String(error))
 }
 
-interface Taken extends Error {
+interface ListenError extends Error {
   readonly address: string
   readonly port: number
 }
 
-function isTaken(error: Error): error is Taken {
+function isOfListening(error: Error): error is ListenError {
+  return 'port' in error && 'address' in error && 'syscall' in error && error.syscall === 'listen'
+}
+
+function isTaken(error: ListenError): boolean {
   // A Unix socket has port -1; the message contains its path.
-  const hasPort = 'port' in error && 'address' in error && Number(error.port) > 0
-  return hasPort && 'code' in error && error.code === 'EADDRINUSE'
+  return error.port > 0 && 'code' in error && error.code === 'EADDRINUSE'
 }
 
 /** The error and its causes, outermost first. */

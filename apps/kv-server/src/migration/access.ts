@@ -3,7 +3,7 @@ import type { ClientTls, User } from '@coracle/etcd-client'
 import { askPassword } from '../command-line/password.ts'
 import { UsageError } from '../command-line/usage.ts'
 import { endpointOf } from '../config/discovery.ts'
-import { readAuthorities, readPair } from '../tls/files.ts'
+import { blameFlags, readAuthorities, readPair } from '../tls/files.ts'
 
 export interface AccessFlags {
   readonly from?: string
@@ -43,13 +43,20 @@ async function tlsOf(flags: AccessFlags, side: Side): Promise<ClientTls | undefi
     side === 'from'
       ? [flags.cacert, flags.cert, flags.key]
       : [flags.destCacert, flags.destCert, flags.destKey]
+  const prefix = side === 'from' ? '' : 'dest-'
   if ((certFile === undefined) !== (keyFile === undefined))
-    throw new UsageError('a client certificate needs its key, and a key its certificate')
+    throw new UsageError(
+      `a client certificate needs its key, and a key its certificate: set both --${prefix}cert and --${prefix}key`,
+    )
   const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
   if (caFile === undefined && pair === null) return undefined
   return {
-    ...(caFile === undefined ? {} : { ca: await readAuthorities(caFile) }),
-    ...(pair === null ? {} : await readPair(pair)),
+    ...(caFile === undefined
+      ? {}
+      : { ca: await readAuthorities(caFile).catch(blameFlags(`${prefix}cacert`)) }),
+    ...(pair === null
+      ? {}
+      : await readPair(pair).catch(blameFlags(`${prefix}cert`, `${prefix}key`))),
   }
 }
 

@@ -16,30 +16,54 @@ export interface Comparison extends Omit<AskOptions, 'timeoutMs'> {
   readonly stateMachine: KvStateMachine
 }
 
-/**
- * The hashes of this member and the others at the present revision. Omits members that do not respond, have
- * not applied this revision yet, or are compacted at another revision.
- */
+/** What the members hold at one revision. */
+export interface Findings {
+  readonly revision: number
+  readonly compactRevision: number
+  /** This member comes first. */
+  readonly holdings: readonly Holding[]
+  /** The peers that did not answer. */
+  readonly silent: readonly string[]
+  /** The peers that have not applied the revision yet, or are compacted at another one. */
+  readonly incomparable: readonly string[]
+}
+
+/** Asks the peers for their hashes at this member's present revision. Null if it has no hash of its own. */
 export async function compareWith(
   id: string,
   peers: readonly Peer[],
   { stateMachine, ...asking }: Comparison,
-): Promise<readonly Holding[]> {
+): Promise<Findings | null> {
   const own = await stateMachine.cooperative(systemEnvironment()).hashKv(0)
-  if (own.type === 'failure') return []
+  if (own.type === 'failure') return null
+  const { hashRevision: revision, compactRevision } = own
   const options = { ...asking, timeoutMs: ANSWER_TIMEOUT_MS }
+  const others = peers.filter((peer) => peer.id !== id)
   const answers = await Promise.all(
-    peers
-      .filter((peer) => peer.id !== id)
-      .map(async (peer): Promise<Holding | null> => {
-        const theirs = await askHash(urlsOfAddress(peer.address), own.hashRevision, options)
-        if (theirs === null || 'refused' in theirs) return null
-        return theirs.compactRevision === own.compactRevision
-          ? { id: peer.id, hash: theirs.hash }
-          : null
-      }),
+    others.map(({ address }) => askHash(urlsOfAddress(address), revision, options)),
   )
-  return [{ id, hash: own.hash }, ...answers.filter((answer) => answer !== null)]
+  const holdings = [{ id, hash: own.hash }]
+  const silent: string[] = []
+  const incomparable: string[] = []
+  for (const [at, peer] of others.entries()) {
+    const theirs = answers[at] ?? null
+    if (theirs === null) silent.push(peer.id)
+    else if ('refused' in theirs || theirs.compactRevision !== compactRevision)
+      incomparable.push(peer.id)
+    else holdings.push({ id: peer.id, hash: theirs.hash })
+  }
+  return { revision, compactRevision, holdings, silent, incomparable }
+}
+
+/** All that an operator needs to tell which member is wrong, and to repeat the check with `etcdctl endpoint hashkv`. */
+export function formatFindings(findings: Findings): string {
+  const { revision, compactRevision, holdings, silent, incomparable } = findings
+  const compacted = compactRevision > 0 ? ` (compacted at ${compactRevision})` : ''
+  return [
+    `at revision ${revision}${compacted}, ${holdings.map(({ id, hash }) => `${id} has hash ${hash}`).join(', ')}`,
+    ...(silent.length > 0 ? [`no answer from ${silent.join(', ')}`] : []),
+    ...(incomparable.length > 0 ? [`no hash of that history at ${incomparable.join(', ')}`] : []),
+  ].join('; ')
 }
 
 /**

@@ -7,6 +7,15 @@ export function attributesOf({ member, advertiseClientUrls }: ServerConfig): Mem
   return { id: member.nodeId, name: member.name, clientUrls: advertiseClientUrls }
 }
 
+/** Throws if the node would refuse the attributes for their size: {@link publishMember} would retry for ever. */
+export function checkPublishable(config: ServerConfig): void {
+  const { length } = encodeCommand({ type: 'publish-member', request: attributesOf(config) })
+  if (length > config.maxRequestBytes)
+    throw new RangeError(
+      `--max-request-bytes=${config.maxRequestBytes} is too small: the name and the client URLs of this member take ${length} bytes`,
+    )
+}
+
 /**
  * Proposes the attributes, and retries until the proposal is applied; it is idempotent. Resolves with true
  * once there is a leader and this member has applied its log up to here; with false if the signal aborts

@@ -1,6 +1,7 @@
 /** Composes a member of a storage, a transport, a state machine, a Raft node and the client API. */
 import { etcdMetrics, type RunningEtcdServer } from '@coracle/etcd-api'
 import {
+  isFromEtcd,
   type DurableKvStateMachine,
   type KvOnDisk,
   type KvResult,
@@ -22,11 +23,11 @@ import type { Log } from '../log/log.ts'
 import { logEvents } from '../log/raft-events.ts'
 import { remindOfMigration } from '../migration/reminder.ts'
 import { foundersOf } from '../peers/addresses.ts'
-import { compareWith, type Comparison, differing } from '../peers/corruption.ts'
+import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
-import { attributesOf, publishMember } from './publish.ts'
+import { attributesOf, checkPublishable, publishMember } from './publish.ts'
 
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage
@@ -57,11 +58,7 @@ export interface Server extends AsyncDisposable {
 /** Resolves when clients and peers can connect, before there is a leader. */
 export async function startServer(config: ServerConfig, parts: ServerParts): Promise<Server> {
   const { log, storage, transport, peers, address = null, signal } = parts
-  const { autoCompaction } = config
-  log.info(
-    { ...autoCompaction },
-    autoCompaction === null ? 'auto-compaction disabled' : 'auto-compaction enabled',
-  )
+  checkPublishable(config)
   const environment = systemEnvironment()
   const durable = parts.stateMachine?.cooperative(environment)
   const stateMachine = parts.stateMachine ?? kvStateMachine()
@@ -152,9 +149,11 @@ async function checkInitialCorruption(
   node: RaftNode<KvResult>,
   comparison: Comparison,
 ): Promise<void> {
-  const holdings = await compareWith(node.id, node.status().membership.peers, comparison)
-  if (holdings.some(({ hash }) => hash !== holdings[0]?.hash))
-    throw new DirectoryError(`${node.id} found data inconsistency with peers`)
+  const findings = await compareWith(node.id, node.status().membership.peers, comparison)
+  if (findings !== null && new Set(findings.holdings.map(({ hash }) => hash)).size > 1)
+    throw new DirectoryError(
+      `${node.id} found data inconsistency with peers: ${formatFindings(findings)}. --initial-corrupt-check keeps it from starting; replace the member that differs from the others`,
+    )
 }
 
 interface MemberParts {
@@ -205,9 +204,13 @@ class Member implements Server {
     const { id, role, membership } = this.node.status()
     if (role !== 'leader') return
     const stateMachine = this.#stateMachine
-    const holdings = await compareWith(id, membership.peers, { ...asking, stateMachine })
-    for (const member of differing(holdings, membership.peers.length)) {
-      this.#log.error({ 'member-id': member }, 'found data inconsistency')
+    const findings = await compareWith(id, membership.peers, { ...asking, stateMachine })
+    if (findings === null) return
+    for (const member of differing(findings.holdings, membership.peers.length)) {
+      this.#log.error(
+        { 'member-id': member, hashes: formatFindings(findings) },
+        'found data inconsistency',
+      )
       this.#api.raiseAlarm('corrupt', member)
     }
   }
@@ -217,9 +220,26 @@ class Member implements Server {
     const isPublished = await publishMember(this.node, attributesOf(config), { signal })
     if (!isPublished) return false
     this.#api.endInitialSync()
+    this.#logCompaction(config.autoCompaction)
     const addresses = config.listenClients.map(formatEndpoint)
     this.#log.info({ addresses }, 'ready to serve client requests')
     return true
+  }
+
+  /** A member that joins knows only now whether its cluster came from etcd. */
+  #logCompaction(policy: ServerConfig['autoCompaction']): void {
+    if (policy === null) this.#log.info({}, 'auto-compaction disabled')
+    else if (
+      policy.mode !== 'periodic' ||
+      !policy.unlessFromEtcd ||
+      !isFromEtcd(this.#stateMachine)
+    )
+      this.#log.info({ ...policy, unlessFromEtcd: undefined }, 'auto-compaction enabled')
+    else
+      this.#log.warn(
+        {},
+        'auto-compaction disabled: this cluster was moved from etcd, and keeps all history as etcd does. Set --auto-compaction-retention to a time such as 1h, or to 0 to go on keeping it',
+      )
   }
 
   async #dispose(): Promise<void> {

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { trustAuthorities } from '@coracle/etcd-client'
 import type { Log } from '../log/log.ts'
-import { CertificateError, readAuthorities, readPair, readRevoked } from './files.ts'
+import { blameFlags, CertificateError, readAuthorities, readPair, readRevoked } from './files.ts'
 import type { Revoked } from './revoked.ts'
 import { ensureSelfSigned } from './self-signed.ts'
 import type { TlsConfig } from './tls-config.ts'
@@ -134,21 +134,39 @@ async function marksOf(config: TlsConfig): Promise<string> {
   return (await Promise.all(marks)).join('\n')
 }
 
+const FLAGS = {
+  clients: { pair: ['cert-file', 'key-file'], ca: 'trusted-ca-file', crl: 'client-crl-file' },
+  members: {
+    pair: ['peer-cert-file', 'peer-key-file'],
+    ca: 'peer-trusted-ca-file',
+    crl: 'peer-crl-file',
+  },
+} as const
+
 async function readMaterial(config: TlsConfig): Promise<Material> {
   const { minVersion, maxVersion, ciphers, side, trustedCaFile, crlFile } = config
+  const flags = FLAGS[side]
   const shared = {
     minVersion,
     maxVersion,
-    ...(trustedCaFile === null ? {} : trustAuthorities(await readAuthorities(trustedCaFile))),
+    ...(trustedCaFile === null
+      ? {}
+      : trustAuthorities(await readAuthorities(trustedCaFile).catch(blameFlags(flags.ca)))),
     ...(ciphers === null ? {} : { ciphers }),
   }
-  const pair = await readPair(config)
+  const pair = await readPair(config).catch(blameFlags(...flags.pair))
   const listening = { ...shared, ...pair }
-  const callingPair = config.calling === null ? pair : await readPair(config.calling)
+  const callingPair =
+    config.calling === null
+      ? pair
+      : await readPair(config.calling).catch(
+          blameFlags('peer-client-cert-file', 'peer-client-key-file'),
+        )
   const calling = { ...shared, ...callingPair }
   check(listening, `TLS for ${side}`)
   check(calling, `TLS for ${side}`)
-  const { revoked, nextUpdate } = crlFile === null ? NO_LIST : await readRevoked(crlFile)
+  const { revoked, nextUpdate } =
+    crlFile === null ? NO_LIST : await readRevoked(crlFile).catch(blameFlags(flags.crl))
   const isOld = nextUpdate !== null && nextUpdate.getTime() < Date.now()
   const remarks = [
     ...remarksOn(new X509Certificate(pair.cert), {

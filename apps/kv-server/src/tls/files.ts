@@ -9,6 +9,15 @@ export class CertificateError extends Error {
   override readonly name = 'CertificateError'
 }
 
+/** For `catch`: adds the flags that have named the files to a {@link CertificateError}. */
+export function blameFlags(...flags: readonly string[]): (cause: unknown) => never {
+  return (cause) => {
+    if (!(cause instanceof CertificateError)) throw cause
+    const names = flags.map((flag) => `--${flag}`).join(' and ')
+    throw new CertificateError(`${cause.message}; see ${names}`, { cause })
+  }
+}
+
 export interface PairFiles {
   readonly certFile: string
   readonly keyFile: string

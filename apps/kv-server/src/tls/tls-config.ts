@@ -179,10 +179,14 @@ function commonOf(
   const least = settings['tls-min-version'] || 'TLS1.2'
   const most = settings['tls-max-version'] || 'TLS1.3'
   if (least > most)
-    throw new UsageError(`min version (${least}) is greater than max version (${most})`)
+    throw new UsageError(
+      `min version (${least}) is greater than max version (${most}): see --tls-min-version and --tls-max-version`,
+    )
   const suites = settings['cipher-suites']
   if (suites.length > 0 && least === 'TLS1.3')
-    throw new UsageError('cipher suites cannot be configured when only TLS1.3 is enabled')
+    throw new UsageError(
+      'cipher suites cannot be configured when only TLS1.3 is enabled: remove --cipher-suites or --tls-min-version',
+    )
   return {
     minVersion: nodeVersion(least),
     maxVersion: nodeVersion(most),
@@ -196,7 +200,7 @@ function ciphersOf(suites: readonly string[]): string | null {
     const name = openSslName(suite)
     if (name !== null) return [name]
     if (isTooWeak(suite)) return []
-    throw new UsageError(`unexpected TLS cipher suite "${suite}"`)
+    throw new UsageError(`unexpected TLS cipher suite "${suite}" in --cipher-suites`)
   })
   if (names.length > 0) return names.join(':')
   throw new UsageError(`--cipher-suites: all suites are too weak: ${suites.join(', ')}`)

@@ -6,10 +6,14 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { freePorts, isInstalled } from '@coracle/tooling-test-support'
+import {
+  findSnapshotTool,
+  freePorts,
+  isEtcdAtLeast,
+  isInstalled,
+} from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { planCluster } from '../../src/processes/index.ts'
-import { etcdctl } from '../etcdctl.ts'
 import { builtProgram, TestMember } from '../members.ts'
 import { startEtcd } from '../real-etcd.ts'
 import { contentOf, writeAllKinds } from './data.ts'
@@ -48,7 +52,9 @@ async function etcd(source?: Side): Promise<Side> {
   if (source) {
     const file = join(directory, 'snapshot.db')
     await writeFile(file, source.client.snapshot())
-    await etcdctl(source.address, ['snapshot', 'restore', file, `--data-dir=${dataDir}`])
+    const env = { ...process.env, ETCDCTL_API: '3' }
+    const args = ['snapshot', 'restore', file, `--data-dir=${dataDir}`]
+    await promisify(execFile)(findSnapshotTool(), args, { env })
   }
   const [clientPort = 0, peerPort = 0] = await freePorts(2)
   return sideOf(clientPort, await startEtcd([{ name: 'default', dataDir, clientPort, peerPort }]))
@@ -101,6 +107,8 @@ test('a move with authentication is unfinished until the old cluster is stopped'
   expect((await migrate(...both, '--finish')).stderr).toContain('The move is finished')
   expect((await next.client.status()).errors).toEqual([])
 
+  await next.member.logged(({ msg }) => msg === 'auto-compaction enabled')
+
   await using clone = await coracle(next)
   await clone.client.put('without --follow', 'a copy accepts writes')
 })
@@ -121,7 +129,9 @@ describe.runIf(isInstalled('etcd'))('with a real etcd, clients move', () => {
     await using next = await coracle(old)
     const { stderr } = await migrate(`--from=${old.address}`, `--to=${next.address}`, '--compare')
     expect(stderr).toContain('the same keys at revision 3')
-    await move(old, next)
+    const again = await migrate(...(await move(old, next)), '--switch')
+    expect(again.stderr.includes('NOSPACE')).toBe(!isEtcdAtLeast('etcd', '3.6'))
+    await next.member.logged(({ msg }) => msg.includes('keeps all history as etcd does'))
   })
 
   test('to etcd, and the old cluster stops renewing their leases', async () => {

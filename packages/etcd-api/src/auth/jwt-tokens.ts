@@ -63,6 +63,15 @@ export interface JwtTokensOptions {
   readonly environment: AuthEnvironment
 }
 
+/**
+ * Throws what a server would about these keys, before one is started.
+ *
+ * @internal
+ */
+export function checkJwtKeys(options: JwtOptions): void {
+  keysOf(options)
+}
+
 /** Throws a TypeError for keys that cannot be read or are not of the method's kind. */
 export function jwtTokens(options: JwtTokensOptions): Tokens {
   const { ttlMs = 300_000 } = options.jwt

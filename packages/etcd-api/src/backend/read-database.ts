@@ -47,6 +47,8 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       users: await all(entriesOf(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
     },
     alarms: (await all(entriesOf(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
+    // A backup of this server names no members.
+    isFromEtcd: (await smallBucket(buckets, 'members')).size > 0,
     async leases() {
       const leases = await all(entriesOf(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),

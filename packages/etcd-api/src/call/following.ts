@@ -3,14 +3,22 @@ import { freezeOf } from '@coracle/etcd-protocol'
 import { type KvStateMachine, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
 import * as errors from '../protocol/errors.ts'
 import type { Call } from './call.ts'
+import type { ServiceContext } from './context.ts'
 
 /** The metadata by which `coracle migrate` identifies itself. */
 const PERMIT = 'coracle-migration'
 
-/** Throws an EtcdError if the cluster follows another one, unless `coracle migrate` calls. */
-export function checkWritable(stateMachine: KvStateMachine, call: Call): void {
-  const isFollowing = stateMachine.member(MIGRATION_RECORDS.following) !== null
-  if (isFollowing && call.metadata(PERMIT) === undefined) throw errors.following
+/**
+ * Throws an EtcdError if the cluster follows another one, unless `coracle migrate` calls. With users
+ * enabled, only root can claim to be that.
+ */
+export function checkWritable({ options, authorizer }: ServiceContext, call: Call): void {
+  const { stateMachine } = options
+  if (stateMachine.member(MIGRATION_RECORDS.following) === null) return
+  if (call.metadata(PERMIT) === undefined) throw errors.following
+  const refusal = stateMachine.accessOf(authorizer.identityOf(call)).root()
+  if (refusal !== null)
+    throw refusal === 'PERMISSION_DENIED' ? errors.following : errors.kvError(refusal)
 }
 
 /** Throws an EtcdError if the leases were copied to a cluster that cannot keep them from expiring. */

@@ -2,11 +2,14 @@
  * Removes the published attributes and the alarms of removed members: the members themselves can no
  * longer do it. The leader retries until it succeeds, whichever leader removed the member.
  */
-import { encodeCommand, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
+import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
 import type { NodeId } from '@coracle/raft-core'
 import type { ServiceContext } from '../call/context.ts'
 
-const NOT_MEMBERS: ReadonlySet<string> = new Set(Object.values(MIGRATION_RECORDS))
+const NOT_MEMBERS: ReadonlySet<string> = new Set([
+  ...Object.values(MIGRATION_RECORDS),
+  FROM_ETCD.id,
+])
 
 /** Checks once per election timeout for data of former members. */
 export function removeMemberData(context: ServiceContext): Disposable {

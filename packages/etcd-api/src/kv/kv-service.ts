@@ -88,7 +88,7 @@ function rangeStream(context: ServiceContext, store: CooperativeKvStateMachine) 
 
 function put(context: ServiceContext, backendQuota: Quota): Handler<'etcdserverpb.KV/Put'> {
   return (request, call) => {
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     backendQuota.check(putCost(request))
     const command = encodeCommand({ type: 'put', request: putRequest(request) })
     return context
@@ -104,7 +104,7 @@ function put(context: ServiceContext, backendQuota: Quota): Handler<'etcdserverp
 /** Deletions are allowed when the quota is exceeded, since they free space. */
 function deleteRange(context: ServiceContext): Handler<'etcdserverpb.KV/DeleteRange'> {
   return (request, call) => {
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     const converted = deleteRangeRequest(request)
     const command = encodeCommand({ type: 'delete-range', request: converted })
     return context
@@ -135,7 +135,7 @@ function txn(
         })
       return isSerializable(request) ? respond() : context.readBarrier(call).then(respond)
     }
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     const command = encodeCommand({ type: 'txn', request: converted })
     return context
       .propose(command, call)
@@ -153,7 +153,7 @@ function compact(
   store: CooperativeKvStateMachine,
 ): Handler<'etcdserverpb.KV/Compact'> {
   return (request, call) => {
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     const revision = toSafeInteger(request.revision)
     const command = encodeCommand({ type: 'compact', request: { revision } })
     return context.propose(command, call).then(async (applied) => {

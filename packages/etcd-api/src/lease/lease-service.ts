@@ -65,7 +65,7 @@ function grant(context: ServiceContext, ids: LeaseIds) {
     request: wire.LeaseGrantRequest,
     call: Call,
   ): Promise<Init<wire.LeaseGrantResponse>> => {
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     backendQuota.check(LEASE_COST_BYTES)
     const requestedTtl = toSafeInteger(request.TTL)
     if (requestedTtl > MAX_TTL) throw errors.leaseTtlTooLarge
@@ -89,7 +89,7 @@ function revoke(context: ServiceContext) {
     request: wire.LeaseRevokeRequest,
     call: Call,
   ): Promise<Init<wire.LeaseRevokeResponse>> => {
-    checkWritable(context.options.stateMachine, call)
+    checkWritable(context, call)
     const requestedTtl = { id: toBigInt(request.ID), renewal: 0 }
     const command = encodeCommand({ type: 'lease-revoke', request: requestedTtl })
     const { revision } = outcome(await context.propose(command, call), 'lease-revoke')

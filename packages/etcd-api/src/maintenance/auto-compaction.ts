@@ -3,13 +3,18 @@
  * proposes compactions through the log, like any client. Every member keeps track of the target
  * revision, so that a new leader continues where the last one stopped.
  */
-import { encodeCommand } from '@coracle/kv-state-machine'
+import { encodeCommand, isFromEtcd } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../call/context.ts'
 import { isCopy } from '../call/following.ts'
 
 /** The history to retain: a period, or a number of revisions. */
 export type AutoCompaction =
-  | { readonly mode: 'periodic'; readonly retentionMs: number }
+  | {
+      readonly mode: 'periodic'
+      readonly retentionMs: number
+      /** Whether a cluster that was restored from data of etcd keeps all history, as etcd does. Default: false. */
+      readonly unlessFromEtcd?: boolean
+    }
   | { readonly mode: 'revision'; readonly retention: number }
 
 /** Frequent small compactions disturb other requests less than rare large ones. */
@@ -41,6 +46,7 @@ export function autoCompactor(context: ServiceContext, policy: AutoCompaction): 
     const { leader } = context.leadership
     if (leader === null || leader !== context.options.node.status().id || isRunning) return
     if (revision <= Math.max(stateMachine.compactRevision, 0) || isCopy(stateMachine)) return
+    if (policy.mode === 'periodic' && policy.unlessFromEtcd && isFromEtcd(stateMachine)) return
     // If it fails, the next check compacts as much and more.
     compact(revision).catch(() => {})
   }

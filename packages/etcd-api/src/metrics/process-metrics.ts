@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import type { Registry } from 'prom-client'
-import { counter, gauge, gauges, type Sample } from './collect.ts'
+import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
 
 export function processMetrics(registry: Registry): void {
   const startedAt = performance.timeOrigin / 1_000
@@ -31,6 +31,23 @@ export function processMetrics(registry: Registry): void {
   optional(registry, ['process_virtual_memory_max_bytes'], 'Maximum virtual memory in bytes.', () =>
     limitOf('address space'),
   )
+  for (const [verb, field] of Object.entries({ receive: 'InOctets', transmit: 'OutOctets' })) {
+    const help = `${field} of the network namespace of the process.`
+    counters(registry, { name: `process_network_${verb}_bytes_total`, help }, () =>
+      readTraffic(field),
+    )
+  }
+}
+
+/** As in Prometheus's client for Go: Linux does not count by process. */
+function readTraffic(field: string): readonly Sample[] {
+  try {
+    const lines = readFileSync('/proc/self/net/netstat', 'utf8').match(/^IpExt:.*/gm) ?? []
+    const [names = [], values = []] = lines.map((line) => line.split(' '))
+    return names.includes(field) ? [[Number(values[names.indexOf(field)])]] : []
+  } catch {
+    return []
+  }
 }
 
 /** Metrics that the operating system does not provide have no value. */
@@ -72,7 +89,8 @@ const VIRTUAL_MEMORY = 20
 /** Reported for "unlimited", as by programs in Go. */
 const UNLIMITED = 2 ** 64
 
-function limitOf(name: string): number | null {
+/** A soft limit of the process by its name in `/proc`; null if it is unknown. */
+export function limitOf(name: string): number | null {
   try {
     const limits = readFileSync('/proc/self/limits', 'utf8')
     const [, soft] = new RegExp(`^Max ${name}\\s+(\\d+|unlimited)`, 'm').exec(limits) ?? []

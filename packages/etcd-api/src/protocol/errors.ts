@@ -84,8 +84,8 @@ export function proposalError(error: unknown, context: FailureContext): EtcdErro
   if (code === 'STOPPED') return etcd.stopped
   if (code !== 'PROPOSAL_DROPPED' && code !== 'NOT_LEADER') return unexpected(error)
   // Not applied: there was no leader, a new leader replaced the entry, or the leader is overloaded.
-  if (!context.hasLeader) return timeoutError(context)
-  return context.leaderChanged ? etcd.leaderChanged : etcd.tooManyRequests
+  // etcd keeps "leader changed" for reads, so its clients do not expect that text of a write.
+  return context.hasLeader && !context.leaderChanged ? etcd.tooManyRequests : timeoutError(context)
 }
 
 /** The error for a failed linearizable read. Reads have no effect, so clients may always retry. */

@@ -24,6 +24,8 @@ export interface KvContents {
   readonly alarms: readonly Alarm[]
   /** The phase of a migration in which a cluster with these contents begins. Default: none. */
   readonly migration?: 'copied' | 'following' | undefined
+  /** Whether etcd wrote these contents. A cluster that begins with them remembers it. Default: false. */
+  readonly isFromEtcd?: boolean | undefined
   /** Ordered by id. */
   leases(): MaybePromise<readonly Lease[]>
   /**

@@ -3,7 +3,12 @@ import { authBlocks, loadAuthBlock } from '../auth/auth-snapshot.ts'
 import { AuthStore, loadAuth } from '../auth/auth-store.ts'
 import { ByteQueue } from '../bytes/byte-queue.ts'
 import { crc32c } from '../bytes/crc32c.ts'
-import { byMember, type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
+import {
+  byMember,
+  type ClusterState,
+  EMPTY_CLUSTER,
+  publishMember,
+} from '../cluster/cluster-state.ts'
 import {
   readAlarm,
   readLease,
@@ -16,6 +21,7 @@ import type { Alarm, Lease } from '../commands/types.ts'
 import { keyOf } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
 import type { Store } from '../engine/mvcc/store.ts'
+import { FROM_ETCD } from '../migration/from-etcd.ts'
 import { NO_MIGRATION, withMigration } from '../migration/migration-state.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { pause, type Task } from '../tasks/task.ts'
@@ -74,10 +80,11 @@ export async function* encodeSnapshot(
   const leases = await contents.leases()
   const renewals = leases.reduce((most, { renewal }) => Math.max(most, renewal), 0)
   const { migration: phase, revision } = contents
+  const empty = contents.isFromEtcd ? publishMember(EMPTY_CLUSTER, FROM_ETCD) : EMPTY_CLUSTER
   const start =
     phase === undefined
-      ? EMPTY_CLUSTER
-      : withMigration(EMPTY_CLUSTER, { ...NO_MIGRATION, phase, revision, copiedRenewal: renewals })
+      ? empty
+      : withMigration(empty, { ...NO_MIGRATION, phase, revision, copiedRenewal: renewals })
   const cluster = { ...start, alarms: contents.alarms.toSorted(byMember) }
   const checked = { ...contents, leases: () => leases, changes: () => checkedChanges(contents) }
   yield* writeSnapshot(checked, { cluster, renewals }, synchronous)

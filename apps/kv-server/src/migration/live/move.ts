@@ -9,6 +9,7 @@ import { HOW_TO_FINISH } from './endings.ts'
 import { Follower } from './follower.ts'
 import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
+import { fetchFreezeWarning } from './old-etcd.ts'
 import { Progress } from './progress.ts'
 import { follow, revisionsOf, type Standing, standingOf } from './standing.ts'
 import { switchOver } from './switch.ts'
@@ -28,6 +29,8 @@ export async function moveClients(clusters: Clusters, options: MoveOptions): Pro
     throw new MigrationError(
       'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
     )
+  const warning = await fetchFreezeWarning(clusters.source)
+  if (warning !== null) say(warning)
   const move = standing.phase === 'switched' ? null : new Move(clusters, standing, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
