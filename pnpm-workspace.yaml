@@ -32,6 +32,7 @@ catalog:
   esbuild: ^0.27.7
   etcd3: ^1.1.2
   fast-check: ^4.10.2
+  fastify: ^5.6.0
   jose: ^6.2.17
   knip: ^6.44.2
   koffi: ^3.3.4
@@ -55,6 +56,10 @@ catalog:
   yaml: ^2.9.1
   yauzl: ^3.2.0
   zod: ^4.6.7
+
+# Fastify's, in demo-shop. Later ones depend on a cookie that needs Node 22.
+overrides:
+  light-my-request: ~6.6.0
 
 # The root has what a server needs and no more, since npm installs it by its URL. What configurations
 # and scripts of all packages take from there belongs to tooling/tasks.

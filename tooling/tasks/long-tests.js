@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 export const LONG_TESTS = [
   'apps/demo-booking/test/demo.test.ts',
   'apps/demo-jobs/test/demo.test.ts',
+  'apps/demo-shop/test/demo.test.ts',
   'apps/kv-server/test/archives.test.ts',
   'apps/kv-server/test/backups.test.ts',
   'apps/kv-server/test/catch-up.test.ts',
@@ -24,6 +25,7 @@ export const LONG_TESTS = [
   'apps/kv-server/test/restoring.test.ts',
   'apps/kv-server/test/state-on-disk.test.ts',
   'apps/kv-server/test/tables/faults.test.ts',
+  'apps/kv-server/test/tables/moving.test.ts',
   'apps/kv-server/test/tables/servers.test.ts',
   'apps/kv-server/test/tls.test.ts',
   'apps/playground/test/playground.browser.test.ts',

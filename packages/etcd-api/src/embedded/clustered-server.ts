@@ -20,6 +20,15 @@ export interface ClusteredServerOptions<Started extends StartedMember>
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
   ) => Promise<Started>
+  /**
+   * For `@coracle/embedded`, which disposes the state machine after the server.
+   *
+   * @internal
+   */
+  readonly parts?: Pick<EtcdServerOptions, 'stateMachine' | 'forward' | 'statistics'> & {
+    /** In the member list. Default: the id. */
+    readonly name: string | undefined
+  }
 }
 
 /** Without `reset` and `advanceTime`, which would end the locks of other processes. */
@@ -32,12 +41,12 @@ export interface ClusteredServer<Started extends StartedMember>
 export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {
-  const { cluster, listen = [], ...others } = options
+  const { cluster, listen = [], parts, ...others } = options
   checkFunction('cluster', cluster)
   if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
   const { environment = systemEnvironment() } = options
   const metrics = etcdMetrics(others)
-  const stateMachine = kvStateMachine()
+  const stateMachine = parts?.stateMachine ?? kvStateMachine()
   const started = await cluster({
     stateMachine: stateMachine.cooperative(environment),
     trace: metrics.trace,
@@ -57,6 +66,7 @@ export async function startClusteredServer<Started extends StartedMember>(
     const { electionTicks, tickMs } = await node.reconfigure({})
     server = await serveEtcd({
       ...others,
+      ...parts,
       node,
       stateMachine,
       metrics,
@@ -65,9 +75,10 @@ export async function startClusteredServer<Started extends StartedMember>(
       cluster: { id: clusterId([]) },
       member: { id: memberIdOf(node.id) },
       electionTimeoutMs: electionTicks * tickMs,
+      tickMs,
     })
     const member = { node, stateMachine, server, close }
-    await publishUntilKnown(member)
+    await publishUntilKnown(member, parts?.name ?? node.id)
     const connect: Controls['connect'] = (how) =>
       clients.connect([{ name: 'in-process', member }], how)
     return {
@@ -85,14 +96,14 @@ export async function startClusteredServer<Started extends StartedMember>(
 }
 
 /** Publishing is idempotent, and a change of the leader must not fail a start. */
-async function publishUntilKnown(member: Member): Promise<void> {
+async function publishUntilKnown(member: Member, name: string): Promise<void> {
   try {
-    await publish(member, member.node.id)
+    await publish(member, name)
   } catch (error) {
     const code = error instanceof RaftError ? error.code : null
     if (code !== 'OUTCOME_UNKNOWN' && code !== 'PROPOSAL_DROPPED') throw error
     // Rejects if the majority is gone.
     await member.node.read()
-    await publishUntilKnown(member)
+    await publishUntilKnown(member, name)
   }
 }

@@ -109,8 +109,8 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
 
 /** Ignoring one of these would lose the data with the process, or listen nowhere. */
 const MISTAKEN = {
-  dataDir: 'storage',
-  location: 'storage',
+  dataDir: 'storage, or startEmbedded of @coracle/embedded',
+  location: 'storage, or startEmbedded of @coracle/embedded',
   port: 'listen',
   members: 'startCluster',
 }

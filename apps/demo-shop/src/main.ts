@@ -1,0 +1,115 @@
+/** Runs the shop under load, through kills and a deployment. Then it checks the books. */
+import { deepEqual, equal } from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { freeAddresses, until } from '@coracle/tooling-test-support'
+import { Customers } from './customers.ts'
+import { Instance } from './instance.ts'
+import { MailService } from './mail-service.ts'
+import type { Shop } from './shop.ts'
+
+type Books = Awaited<ReturnType<Shop['readBooks']>>
+
+const STOCK = {
+  anchor: { priceCents: 8_900, count: 25 },
+  lantern: { priceCents: 2_450, count: 100_000 },
+  paddle: { priceCents: 3_200, count: 100_000 },
+  rope: { priceCents: 1_150, count: 100_000 },
+}
+
+const { values } = parseArgs({
+  options: { kills: { type: 'string', default: '4' }, stay: { type: 'boolean' } },
+})
+const kills = Number(values.kills)
+if (!Number.isSafeInteger(kills) || kills < 0)
+  throw new RangeError('--kills must be a whole number')
+
+const directory = mkdtempSync(join(tmpdir(), 'coracle-shop-'))
+const [founders, web, admin] = [
+  await freeAddresses(3),
+  await freeAddresses(3),
+  await freeAddresses(3),
+]
+const mail = new MailService()
+const shared = {
+  FOUNDERS: founders.join(),
+  SECRET: randomBytes(32).toString('hex'),
+  MAIL_URL: await mail.start(),
+}
+const instances = founders.map(
+  (ADDRESS, at) =>
+    new Instance(`http://${web[at]}`, {
+      ...shared,
+      ADDRESS,
+      ADMIN_ADDRESS: admin[at],
+      DATA: join(directory, `${at}`),
+    }),
+)
+const [first] = instances as [Instance]
+process.on('exit', () => rmSync(directory, { recursive: true, maxRetries: 5 }))
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
+
+await Promise.all(instances.map((instance) => instance.start(1)))
+for (const [name, item] of Object.entries(STOCK)) await first.call(`/stock/${name}`, item)
+const urls = instances.map(({ url }) => url)
+const customers = new Customers(urls, Object.keys(STOCK))
+console.log(
+  `The live page: ${urls.join(' ')}\nThe cluster:   pnpm coracle status --endpoints ${admin[0]}\n`,
+)
+
+/** Says what has happened, once the shop has taken some orders after it. */
+async function report(step: string): Promise<void> {
+  const goal = customers.orders.length + 20
+  await until('orders are accepted', () => customers.orders.length >= goal)
+  console.log(`${`${customers.orders.length}`.padStart(5)} orders  ${step}`)
+}
+
+await report('three processes serve version 1')
+for (let kill = 1; kill <= kills; kill++) {
+  const wantsLeader = kill % 2 === 1
+  const victim = await until('there is a leader', async () => {
+    const roles = await Promise.all(instances.map((instance) => instance.isLeader()))
+    return instances[roles.indexOf(wantsLeader)] ?? null
+  })
+  await victim.stop('SIGKILL')
+  await victim.start(1)
+  await report(`${wantsLeader ? 'the leader' : 'a follower'} was killed, and is back`)
+}
+for (const instance of instances) {
+  await instance.stop('SIGTERM')
+  await instance.start(2)
+  await report(`${instance.url} has restarted with version 2`)
+}
+if (values.stay) {
+  console.log('\nThe customers go on. Press Enter to check the books.')
+  await new Promise((resolve) => process.stdin.once('data', resolve))
+  process.stdin.destroy()
+}
+
+await customers.stop()
+const books = await until('all mails are sent', async () => {
+  const now = await first.call<Books>('/books')
+  return now.unsentMails === 0 && now
+})
+await Promise.all(instances.map((instance) => instance.stop('SIGTERM')))
+
+// Version 2 lists the orders through its new index, so this also checks that none is missing there.
+const accepted = customers.orders.toSorted()
+deepEqual(books.orders.map(({ key }) => key).sort(), accepted)
+for (const { key, value } of books.stock) {
+  const sold = books.orders.reduce(
+    (sum, order) => sum + (order.value.item === key ? order.value.count : 0),
+    0,
+  )
+  equal(value.count + sold, STOCK[key as keyof typeof STOCK].count)
+}
+equal(new Set(books.customers.map(({ value }) => value.email)).size, books.customers.length)
+deepEqual([...mail.sent.values()].sort(), accepted)
+deepEqual([books.deadMails, books.orders.filter(({ value }) => !value.isConfirmed)], [0, []])
+console.log(
+  `\nStock and orders add up: ${accepted.length} orders of ${books.customers.length} customers, after ${customers.retries} repeated requests.\n` +
+    `Every order got one mail; the mail service dropped ${mail.repetitions} repetitions.`,
+)

@@ -1,0 +1,91 @@
+/** One process of the shop: a member of the cluster, a web server, and a worker for the mails. */
+import { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startEmbedded } from '@coracle/embedded'
+import { TablesError } from '@coracle/tables'
+import { fastify } from 'fastify'
+import { z } from 'zod'
+import { PAGE } from './page.ts'
+import { Item, openShop, Purchase, SoldOut } from './shop.ts'
+
+const env = z
+  .object({
+    DATA: z.string(),
+    ADDRESS: z.string(),
+    FOUNDERS: z.string(),
+    SECRET: z.string(),
+    ADMIN_ADDRESS: z.string(),
+    MAIL_URL: z.url(),
+    PORT: z.coerce.number(),
+    VERSION: z.coerce.number(),
+  })
+  .parse(process.env)
+
+const server = await startEmbedded({
+  location: env.DATA,
+  address: env.ADDRESS,
+  founders: env.FOUNDERS.split(','),
+  secret: env.SECRET,
+  listenClients: [env.ADMIN_ADDRESS],
+  log() {},
+})
+const shop = openShop(server.client, env.VERSION)
+const app = fastify({ forceCloseConnections: true })
+
+app.get('/', (_, reply) => reply.type('text/html').send(PAGE))
+app.get('/books', () => shop.readBooks())
+app.get('/health', () => server.member.health())
+
+app.put<{ Params: { name: string } }>('/stock/:name', async ({ params, body }) => {
+  await shop.restock(params.name, Item.parse(body))
+  return {}
+})
+
+app.post('/orders', async ({ body, headers }) => ({
+  id: await shop.placeOrder(Purchase.parse(body), z.string().parse(headers['idempotency-key'])),
+}))
+
+app.get('/events', (_, reply) => {
+  const closed = new AbortController()
+  reply.raw.on('close', () => closed.abort())
+  async function* events(): AsyncGenerator<string> {
+    for await (const front of shop.watchFront(closed.signal)) {
+      yield `data: ${JSON.stringify({ ...front, version: env.VERSION })}\n\n`
+      // A live query skips what changes meanwhile, so this limits the work for each page.
+      await sleep(100)
+    }
+  }
+  return reply.type('text/event-stream').send(Readable.from(events()))
+})
+
+app.setErrorHandler((error: Error, _, reply) =>
+  reply.code(toStatus(error)).send({ error: error.message }),
+)
+
+function toStatus(error: Error): number {
+  if (error instanceof SoldOut) return 409
+  if (error instanceof z.ZodError) return 400
+  const mayRetry =
+    error instanceof TablesError &&
+    ['TIMEOUT', 'OUTCOME_UNKNOWN', 'BUSY', 'CLOSED'].includes(error.code)
+  return mayRetry ? 503 : ((error as { statusCode?: number }).statusCode ?? 500)
+}
+
+const mailing = shop.sendMails(async (mail, id, signal) => {
+  const request = {
+    method: 'POST',
+    headers: { 'idempotency-key': id },
+    body: JSON.stringify(mail),
+    signal,
+  }
+  const { ok, status } = await fetch(env.MAIL_URL, request)
+  if (!ok) throw new Error(`the mail service answered ${status}`)
+})
+await app.listen({ host: '127.0.0.1', port: env.PORT })
+
+const terminated = new Promise<null>((resolve) => process.once('SIGTERM', () => resolve(null)))
+const failure = await Promise.race([terminated, server.member.stopped, mailing])
+await app.close()
+await shop.close()
+await server.close()
+if (failure) throw failure

@@ -1,0 +1,129 @@
+/** The tables and the transactions of the shop. Version 2 adds a discount, a field and an index. */
+import { randomUUID } from 'node:crypto'
+import type { Embedded } from '@coracle/embedded'
+import { database, queue, table } from '@coracle/tables'
+import { z } from 'zod'
+
+export const Item = z.object({ priceCents: z.int().min(0), count: z.int().min(0) })
+export const Purchase = z.object({ email: z.email(), item: z.string(), count: z.int().min(1) })
+
+const Order = z.object({
+  customer: z.uuid(),
+  item: z.string(),
+  count: z.int(),
+  totalCents: z.int(),
+  placedAt: z.int(),
+  isConfirmed: z.boolean(),
+})
+const Mail = z.object({ to: z.email(), order: z.uuid() })
+
+const FIRST = {
+  stock: table({ schema: Item }),
+  customers: table({
+    schema: z.object({ email: z.email() }),
+    indexes: { byEmail: { on: ['email'], unique: true } },
+  }),
+  orders: table({ schema: Order, indexes: { byTime: { on: ['placedAt'] } } }),
+  mails: queue({ schema: Mail }),
+}
+
+const SECOND = {
+  ...FIRST,
+  orders: table({
+    schema: Order.extend({ discountCents: z.int().optional() }),
+    indexes: { byTime: { on: ['placedAt'] }, byItem: { on: ['item'] } },
+  }),
+}
+
+export class SoldOut extends Error {}
+
+export type Shop = ReturnType<typeof openShop>
+
+/** A real service has one version in its source. This one has both, so that one build can show a deployment. */
+export function openShop(etcd: Embedded['client'], version: number) {
+  const tables = version === 1 ? (FIRST as unknown as typeof SECOND) : SECOND
+  const db = database(etcd, {
+    prefix: 'shop/',
+    tables,
+    onError: ({ message }) => console.error(`       ${message}`),
+  })
+
+  const placeOrder = ({ email, item, count }: z.infer<typeof Purchase>, idempotencyKey: string) =>
+    db.transaction(
+      async ({ stock, customers, orders, mails }) => {
+        const [shelf, known] = await Promise.all([stock.get(item), customers.byEmail.get(email)])
+        if (shelf === undefined || shelf.count < count) throw new SoldOut(`${item} is sold out`)
+        stock.put(item, { ...shelf, count: shelf.count - count })
+
+        const customer = known?.key ?? randomUUID()
+        if (known === undefined) customers.put(customer, { email })
+
+        const id = randomUUID()
+        const priceCents = count * shelf.priceCents
+        const order = {
+          customer,
+          item,
+          count,
+          totalCents: priceCents,
+          placedAt: Date.now(),
+          isConfirmed: false,
+        }
+        const discountCents = count >= 3 ? Math.round(priceCents / 10) : 0
+        orders.put(
+          id,
+          version === 1
+            ? order
+            : { ...order, totalCents: priceCents - discountCents, discountCents },
+        )
+        mails.add({ to: email, order: id })
+        return id
+      },
+      { idempotencyKey: `${email} ${idempotencyKey}` },
+    )
+
+  const sendMails = (
+    send: (mail: z.infer<typeof Mail>, id: string, signal: AbortSignal) => Promise<void>,
+  ) =>
+    db.work(
+      'mails',
+      async (mail, { id, signal, finish }) => {
+        await send(mail, id, signal)
+        await finish(async ({ orders }) => {
+          const order = await orders.get(mail.order)
+          if (order !== undefined) orders.put(mail.order, { ...order, isConfirmed: true })
+        })
+      },
+      { concurrency: 8, backoffMs: 200, ttl: 3 },
+    )
+
+  const watchFront = (signal: AbortSignal) =>
+    db.watch(
+      async ({ stock, orders }) => ({
+        stock: await stock.list(),
+        orders: await orders.byTime.list([], { reverse: true, limit: 10 }),
+      }),
+      { signal },
+    )
+
+  /** Everything at one revision. */
+  const readBooks = async () => {
+    await db.ready()
+    return await db.read(async ({ stock, customers, orders, mails }) => ({
+      stock: await stock.list(),
+      customers: await customers.list(),
+      orders: await (version === 1 ? orders.list() : orders.byItem.list()),
+      unsentMails: (await mails.list()).length,
+      deadMails: (await mails.listDead()).length,
+    }))
+  }
+
+  return {
+    restock: (name: string, item: z.infer<typeof Item>) =>
+      db.transaction(({ stock }) => stock.put(name, item)),
+    placeOrder,
+    sendMails,
+    watchFront,
+    readBooks,
+    close: () => db.close(),
+  }
+}

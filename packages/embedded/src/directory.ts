@@ -1,0 +1,57 @@
+/** The directory of a member: the log in `raft` and the keys in `state`, as `coracle serve` has them. */
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
+import { RaftError, systemEnvironment } from '@coracle/raft-core'
+import { checkString } from '@coracle/raft-core/checks'
+import { fileStateFiles, isFileStorage } from '@coracle/storage-file'
+
+export interface Keys extends AsyncDisposable {
+  readonly stateMachine: DurableKvStateMachine
+}
+
+const LOG = 'raft'
+const KEYS = 'state'
+
+/** The folder of the log. Rejects for a directory with data in which a member would start as a new one. */
+export async function locateLog(location: string): Promise<string> {
+  checkString('location', location)
+  if (location === '') throw new RangeError('location must not be empty')
+  const log = join(location, LOG)
+  const refuse = (what: string, advice: string): RaftError =>
+    new RaftError('WRONG_STORAGE', `${location} ${what}, and is unchanged: ${advice}`)
+  if (['member.json', 'member'].some((name) => existsSync(join(location, name))))
+    throw refuse('is the data directory of coracle serve or of etcd', 'choose another')
+  if (await isFileStorage(location))
+    throw refuse(
+      'has the log of another member',
+      `if that is of startServer({ cluster }), move its files into ${log}`,
+    )
+  if (hasKeys(location) && !(await isFileStorage(log)))
+    throw refuse(
+      'has keys but no log',
+      'use an empty directory, to join the cluster again or to restore a backup',
+    )
+  return log
+}
+
+/** The folder is created, and locked, at the first use. */
+export function openKeys(location: string): Keys {
+  const files = fileStateFiles({ location: join(location, KEYS) })
+  const stateMachine = durableKvStateMachine(files, {
+    eventLoop: systemEnvironment(),
+    deferValues: true,
+  })
+  return {
+    stateMachine,
+    async [Symbol.asyncDispose]() {
+      await using _ = files
+      await stateMachine[Symbol.asyncDispose]()
+    },
+  }
+}
+
+function hasKeys(location: string): boolean {
+  const folder = join(location, KEYS)
+  return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith('checkpoint'))
+}

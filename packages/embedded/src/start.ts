@@ -1,0 +1,115 @@
+/** Composes a member of a cluster, a key-value store on disk and etcd's services. */
+import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
+import { type ClusteredServer, type EtcdServerOptions, startServer } from '@coracle/etcd-api'
+import type { KvResult } from '@coracle/kv-state-machine'
+import { checkArray, checkObject } from '@coracle/raft-core/checks'
+import { type Keys, locateLog, openKeys } from './directory.ts'
+import { Forwarding } from './forwarding.ts'
+
+/** The options of a member of `@coracle/cluster`, and those of its server. */
+export interface EmbeddedOptions
+  extends
+    Omit<ClusterOptions, (typeof UNSUPPORTED)[number] | 'location'>,
+    Pick<EtcdServerOptions, 'auth'> {
+  /** The data directory. An empty one makes a new member. */
+  readonly location: string
+  /**
+   * Addresses for clients in other processes, such as `coracle status`: `127.0.0.1:2379`. They have no
+   * TLS, and `secret` does not protect them. Default: none.
+   */
+  readonly listenClients?: readonly string[]
+  /** The history to keep, or null for all. Default: five minutes. */
+  readonly autoCompaction?: NonNullable<EtcdServerOptions['autoCompaction']> | null
+  /** The same on all members. Default: etcd's, but a quota of 8 GiB. */
+  readonly limits?: NonNullable<EtcdServerOptions['limits']>
+}
+
+/** A running member. `client` reaches its server without sockets; `member` has its health and backups. */
+export type Embedded = Pick<
+  ClusteredServer<RunningMember<KvResult>>,
+  'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
+>
+
+const UNSUPPORTED = ['storage', 'environment', 'waitForMajority', 'lockTimeoutMs'] as const
+const RETENTION_MS = 300_000
+const QUOTA_BYTES = 8 * 1024 ** 3
+
+/**
+ * Starts a member with its keys on disk: alone, or with `address`, `founders` and `secret` as one of a
+ * cluster. Resolves when it has caught up, and waits for a majority until `signal` aborts. Rejects as
+ * `startMember` of `@coracle/cluster` does.
+ *
+ * @example
+ * await using server = await startEmbedded({ location: './data' })
+ * await server.client.put('greeting', 'hello')
+ */
+export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded> {
+  checkObject('options', options)
+  const {
+    listenClients = [],
+    autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
+    limits = {},
+    auth = {},
+    ...member
+  } = options
+  for (const name of UNSUPPORTED)
+    if (name in options) throw new TypeError(`an embedded server has no option ${name}`)
+  checkArray('listenClients', listenClients)
+  checkObject('limits', limits)
+  const location = await locateLog(member.location)
+  const keys = openKeys(member.location)
+  const forwarding = new Forwarding()
+  try {
+    const server = await startServer({
+      listen: listenClients,
+      limits: { quotaBackendBytes: QUOTA_BYTES, ...limits },
+      auth,
+      ...(autoCompaction === null ? {} : { autoCompaction }),
+      parts: {
+        name: member.address,
+        stateMachine: keys.stateMachine,
+        forward: forwarding.forward,
+        statistics: listenClients.length > 0,
+      },
+      cluster: (parts) =>
+        startMember({
+          ...(limits.maxRequestBytes === undefined
+            ? {}
+            : { maxCommandBytes: limits.maxRequestBytes }),
+          ...member,
+          ...parts,
+          location,
+          wrapNetwork: forwarding.wrapNetwork,
+          trace(event) {
+            parts.trace?.(event)
+            member.trace?.(event)
+          },
+        }),
+    })
+    forwarding.server = server
+    return toEmbedded(server, keys)
+  } catch (error) {
+    await keys[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+function toEmbedded(server: ClusteredServer<RunningMember<KvResult>>, keys: Keys): Embedded {
+  let closed: Promise<void> | undefined
+  const stop = async (): Promise<void> => {
+    await using _ = keys
+    await server.close()
+  }
+  const close = (): Promise<void> => (closed ??= stop())
+  const { client, member, addresses } = server
+  // A member that has left, was removed or has failed frees the rest too. `close` reports a failure of that.
+  member.stopped.then(close).catch(() => {})
+  return {
+    client,
+    connect: (options) => server.connect(options),
+    member,
+    addresses,
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}

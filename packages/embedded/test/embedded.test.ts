@@ -1,0 +1,123 @@
+import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { startMember } from '@coracle/cluster'
+import { startServer } from '@coracle/etcd-api'
+import { eventually, freeAddresses } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  type Embedded,
+  type EmbeddedOptions,
+  recoverEmbedded,
+  restoreEmbedded,
+  startEmbedded,
+} from '../src/index.ts'
+
+const QUIET = { log() {} }
+
+async function newDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-embedded-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+async function start(options: EmbeddedOptions): Promise<Embedded> {
+  const server = await startEmbedded({ ...QUIET, ...options })
+  onTestFinished(server.close)
+  return server
+}
+
+async function listKeys({ client }: Pick<Embedded, 'client'>): Promise<string[]> {
+  return (await client.range({ prefix: '' })).pairs.map(({ keyText }) => keyText)
+}
+
+/** Leaves `a` in the files of the keys, with no entry in the log, and `b` only in the log. */
+async function fill(server: Pick<Embedded, 'client' | 'member'>): Promise<void> {
+  await server.client.put('a', '1')
+  await server.member.node.reconfigure({ keepEntries: 0 })
+  await server.member.node.snapshot()
+  await server.client.put('b', '2')
+}
+
+test('keys outlive a restart, and a backup restores them', async () => {
+  const [location, other] = [await newDirectory(), await newDirectory()]
+  const first = await start({ location })
+  await fill(first)
+  await expect(startEmbedded({ ...QUIET, location })).rejects.toMatchObject({ code: 'LOCKED' })
+  await first.close()
+  const second = await start({ location })
+  expect(second.member.health().isReady).toBe(true)
+  const backup = await buffer(second.member.backup())
+  await second.close()
+  await expect(restoreEmbedded(backup, { location })).rejects.toMatchObject({
+    code: 'WRONG_STORAGE',
+  })
+  await restoreEmbedded(backup, { location: other })
+  expect(await listKeys(await start({ location: other }))).toEqual(['a', 'b'])
+})
+
+test('the directory of a server that had its keys in memory opens as the folder raft', async () => {
+  const location = await newDirectory()
+  const earlier = await startServer({
+    cluster: (parts) => startMember({ ...parts, ...QUIET, location }),
+  })
+  await fill(earlier)
+  await earlier.close()
+  await expect(start({ location })).rejects.toThrow('move its files into')
+  const moved = await newDirectory()
+  await rename(location, join(moved, 'raft'))
+  await mkdir(location)
+  expect(await listKeys(await start({ location: moved }))).toEqual(['a', 'b'])
+})
+
+test('a directory that has lost its log is refused', async () => {
+  const location = await newDirectory()
+  const server = await start({ location })
+  await fill(server)
+  await server.close()
+  await rm(join(location, 'raft'), { recursive: true })
+  await expect(start({ location })).rejects.toMatchObject({
+    code: 'WRONG_STORAGE',
+  })
+})
+
+test('the history is compacted', async () => {
+  const autoCompaction = { mode: 'periodic', retentionMs: 50 } as const
+  const { client } = await start({ location: await newDirectory(), autoCompaction })
+  const { revision } = await client.put('a', '1')
+  await client.put('a', '2')
+  await eventually(() => expect(client.get('a', { revision })).rejects.toThrow('compacted'))
+})
+
+test('a member reports on its peers, and a survivor can be recovered', async () => {
+  const founders = await freeAddresses(2)
+  const locations = [await newDirectory(), await newDirectory()]
+  const options = founders.map((address, at) => ({
+    address,
+    founders,
+    secret: 's'.repeat(32),
+    location: locations[at]!,
+  }))
+  const [a, b] = (await Promise.all(options.map(start))) as [Embedded, Embedded]
+  await eventually(() => fill(a))
+  const id = (await b.client.raw.call('etcdserverpb.Maintenance/Status', {})).header!.member_id
+  const { status } = await a.client.raw.call('coracle.Inspection/Report', { member_id: id })
+  expect(status?.header?.member_id).toEqual(id)
+  await Promise.all([a.close(), b.close()])
+  await recoverEmbedded({ location: locations[0]! })
+  expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
+})
+
+test('wrong options and the directory of a server are refused', async () => {
+  const location = await newDirectory()
+  await expect(startEmbedded({} as never)).rejects.toThrow('location must be a string')
+  await expect(startEmbedded({ location, storage: {} } as never)).rejects.toThrow(
+    'no option storage',
+  )
+  await expect(startEmbedded({ location, founder: [] } as never)).rejects.toThrow(
+    'unknown option founder',
+  )
+  await writeFile(join(location, 'member.json'), '{}')
+  await expect(startEmbedded({ location })).rejects.toThrow('data directory of coracle serve')
+})
