@@ -8,7 +8,7 @@ import { anyOf, hasCode, isAbortOf } from './waiting.ts'
 
 /** Resolves with the ticket that holds the lock. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
-  return enqueue(lock, options, async (ticket, signal) => {
+  return enqueue(lock, 'wait', options, async (ticket, signal) => {
     // A predecessor that leaves may only have given up, so the queue is read again.
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
@@ -25,7 +25,7 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
 export async function tryAcquire(lock: Lock, options: LeadOptions): Promise<Ticket | null> {
   options.signal?.throwIfAborted()
   if (isRequested(lock)) return null
-  return await enqueue(lock, options, async (ticket, signal) => {
+  return await enqueue(lock, 'try', options, async (ticket, signal) => {
     if ((await ticket.predecessor(signal)) === null) return ticket
     await ticket.release(options.signal)
     return null
@@ -72,12 +72,15 @@ async function runConfirmed<Result>(
 /** A ticket that is lost before `advance` resolves has protected nothing yet, and is replaced. */
 function enqueue<Result>(
   lock: Lock,
-  { signal, value = '' }: LeadOptions,
+  kind: 'wait' | 'try',
+  options: LeadOptions,
   advance: (ticket: Ticket, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  return inTurn(lock, signal, async () => {
+  const { value = '' } = options
+  const call = { terms: `${kind} ${lock.ttl} ${value}`, signal: options.signal }
+  return inTurn(lock, call, async (signal) => {
     for (;;) {
-      signal?.throwIfAborted()
+      signal.throwIfAborted()
       const ticket = new Ticket(lock, await lock.etcd.lease(lock.ttl, { signal }))
       using waiting = anyOf(signal, ticket.ended)
       try {

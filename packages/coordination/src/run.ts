@@ -19,14 +19,15 @@ type Ending = 'finished' | 'finished-if-held' | 'interrupted'
 
 /**
  * A job that returns may have given up early because of its signal, or have had its writes refused
- * because of `held`. To count that as finished would lose a tick. A job that never took them cannot have.
+ * because of `held` or `token`. To count that as finished would lose a tick. A job that never took them
+ * cannot have.
  */
 export async function runJob(
   lock: Lock,
   job: (run: ScheduledRun) => unknown,
   run: ScheduledRun,
 ): Promise<Ending> {
-  const { signal, held } = run
+  const { signal, held, token } = run
   const time = run.tick.toISOString()
   let mayHaveStopped = false
   let mayBeRefused = false
@@ -40,6 +41,10 @@ export async function runJob(
       get held() {
         mayBeRefused = true
         return held
+      },
+      get token() {
+        mayBeRefused = true
+        return token
       },
     })
   } catch (error) {

@@ -14,7 +14,7 @@ export type ScheduleOptions = Timetable &
      * `at-least-once` the next leader repeats it, with `at-most-once` nobody does.
      *
      * A job that returns has finished, even after a loss or the signal, unless it may have been cut
-     * short: it has read `signal` and that has aborted, or has read `held` and that no longer holds.
+     * short: it has read `signal` and that has aborted, or has read `held` or `token` and no longer leads.
      */
     readonly runs: 'at-most-once' | 'at-least-once'
     /** Default `latest`. */

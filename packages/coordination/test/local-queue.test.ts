@@ -4,10 +4,12 @@ import { LocalQueue } from '../src/local-queue.ts'
 
 test('a call past the limit of the queue is refused, until another has left', async () => {
   const queue = new LocalQueue(1)
-  const first = queue.wait('a', undefined)
-  await expect(queue.wait('a', undefined)).rejects.toMatchObject({ code: Code.RESOURCE_EXHAUSTED })
+  const first = queue.wait('a', { terms: '' })
+  await expect(queue.wait('a', { terms: '' })).rejects.toMatchObject({
+    code: Code.RESOURCE_EXHAUSTED,
+  })
   queue.admitNext()
-  const third = queue.wait('a', undefined)
+  const third = queue.wait('a', { terms: '' })
   expect([queue.admitNext(), queue.admitNext()]).toEqual([true, false])
   await Promise.all([first, third])
 })

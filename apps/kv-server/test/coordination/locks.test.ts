@@ -122,7 +122,36 @@ describe('lock', () => {
     await release()
     await Promise.all(calls)
     expect(order).toEqual([1, 251, 501, 751])
-    expect(lease).toHaveBeenCalledTimes(5)
+    expect(lease).toHaveBeenCalledTimes(4)
+  })
+
+  test('a call that gives up leaves its place to the next one of its client', async () => {
+    const release = await take()
+    const giveUp = new AbortController()
+    const order: string[] = []
+    const first = locks.lock('a', { signal: giveUp.signal }, () => order.push('first'))
+    const second = locks.lock('a', () => order.push('second'))
+    await queued(2)
+    const other = over({}).lock('a', () => order.push('other'))
+    await queued(3)
+    giveUp.abort()
+    await expect(first).rejects.toBe(giveUp.signal.reason)
+    await Promise.all([release(), second, other])
+    expect(order).toEqual(['second', 'other'])
+  })
+
+  test('a place is not left to a call with another value', async () => {
+    const release = await take()
+    const giveUp = new AbortController()
+    let shown: string | undefined
+    const first = locks.lead('a', { signal: giveUp.signal, value: 'first' }, () => {})
+    const second = locks.lead('a', { value: 'second' }, async () => {
+      shown = (await locks.leader('a'))?.value
+    })
+    await queued(2)
+    giveUp.abort()
+    await Promise.all([first, release(), second])
+    expect(shown).toBe('second')
   })
 
   test('calls that wait in one client learn of an outage together', async () => {
@@ -349,6 +378,11 @@ describe('schedule', () => {
       'writes under held after a loss',
       'is repeated',
       ({ key, held }) => revoke(key).then(() => etcd.txn({ compare: [held] })),
+    ],
+    [
+      'writes with its token after a loss',
+      'is repeated',
+      ({ key, token }) => revoke(key).then(() => token),
     ],
     [
       'returns because of its signal',
