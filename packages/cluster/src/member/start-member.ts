@@ -76,8 +76,6 @@ async function start<Result>(
   const data = await loadData(options, settings, lifetime)
   const self = { id: await data.identify(environment), address }
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
-  if (isAlone && !data.isEmpty && data.atStart.membership.peers.length !== 1)
-    throw new TypeError('the storage belongs to a cluster of several members: address is required')
 
   const presence = new Presence(self, settings, data)
   let stage: { reply(request: Request): Reply | Promise<Reply> } = {
@@ -111,6 +109,8 @@ async function start<Result>(
     }),
   )
   lifetime.spawn(node.stopped.then((cause) => lifetime.end(cause)))
+  if (isAlone && node.status().membership.peers.length !== 1)
+    throw new TypeError('the storage belongs to a cluster of several members: address is required')
   presence.node = node
   presence.phase = 'starting'
 
