@@ -3,6 +3,16 @@
  *
  * @packageDocumentation
  */
+export {
+  type BackupInfo,
+  type BackupSource,
+  formatMetrics,
+  type Health,
+  type Leadership,
+  recoverMember,
+  restoreBackup,
+  toMetrics,
+} from '@coracle/cluster'
 export type { CallOptions, Calls } from './calls.ts'
 export { ReplicaError, type ReplicaErrorCode } from './errors.ts'
 export {
@@ -22,8 +32,10 @@ export type {
   MemberStatus,
   Replica,
   ReplicaStatus,
+  RunningReplica,
   StateIn,
 } from './replica/replica.ts'
+export { readBackup } from './replica/read-backup.ts'
 export { startReplica } from './replica/start-replica.ts'
 export type { Schema, SchemaResult } from './schema.ts'
 export { type TestOptions, testReplicas, type TestReplicas } from './testing/test-replicas.ts'

@@ -1,5 +1,5 @@
 /** The options of a replica, with their defaults. */
-import { type ClusterOptions, consoleLog, type Log } from '@coracle/cluster'
+import { type ClusterOptions, consoleLog, guardLog, type Log } from '@coracle/cluster'
 import {
   type Environment,
   type NodeOptions,
@@ -78,6 +78,7 @@ export function resolveSettings(options: ReplicaOptions): {
   // eslint-disable-next-line no-restricted-globals -- the default of an injected clock
   const { onDivergence, wallClock = Date.now, ...others } = options
   const { environment = systemEnvironment(), log = consoleLog } = options
+  checkFunction('log', log)
   checkFunction('wallClock', wallClock)
   if (onDivergence !== undefined && onDivergence !== 'stop' && onDivergence !== 'alarm')
     throw new RangeError("onDivergence must be 'stop' or 'alarm', or be left out to heal")
@@ -102,7 +103,7 @@ export function resolveSettings(options: ReplicaOptions): {
       node,
       electionMs,
       environment,
-      log,
+      log: guardLog(log),
       stamp,
     },
     cluster,

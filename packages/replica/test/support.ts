@@ -12,6 +12,7 @@ import {
   type Machine,
   type Replica,
   type ReplicaOptions,
+  type RunningReplica,
   startReplica,
 } from '../src/index.ts'
 
@@ -29,7 +30,7 @@ export const counter: Machine<Count, { add: (context: Context<Count>, by: number
 export async function start<State extends object, Own>(
   machine: Machine<State, Own>,
   options: ReplicaOptions,
-): Promise<Replica<State, Own>> {
+): Promise<RunningReplica<State, Own>> {
   const replica = await startReplica(machine, { tickMs: 10, log() {}, ...options })
   onTestFinished(() => replica.close())
   return replica

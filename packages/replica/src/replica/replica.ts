@@ -1,4 +1,4 @@
-import type { Member } from '@coracle/cluster'
+import type { Member, Operations } from '@coracle/cluster'
 import type { LogIndex, NodeId, Peer, ReadOptions, Role, Waiting } from '@coracle/raft-core'
 import type { Calls } from '../calls.ts'
 import type { Alarm } from '../local/alarms.ts'
@@ -56,6 +56,10 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
   close(): Promise<void>
 }
 
+/** The result of `startReplica`: a replica with health, backups and work on the leader. */
+export interface RunningReplica<State, Own = CommandsIn<State>>
+  extends Replica<State, Own>, Operations {}
+
 export interface ReplicaStatus {
   readonly id: NodeId
   readonly role: Role
@@ -81,4 +85,7 @@ export interface MemberStatus extends Peer {
   readonly isVoter: boolean
   /** The newest version in its code; null until it has started. */
   readonly version: number | null
+  /** The entries that it lacks, and the time since its last reply. Only the leader knows them. */
+  readonly lag?: number
+  readonly silentMs?: number
 }

@@ -1,4 +1,4 @@
-import type { Member } from '@coracle/cluster'
+import type { Health, Leadership, RunningMember } from '@coracle/cluster'
 import { RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
 import type { CallOptions } from '../calls.ts'
 import { isSame, type Packed, unpack } from '../codec/packed.ts'
@@ -26,7 +26,7 @@ const DRAIN_TIMEOUTS = 5
 /** A running replica, from the registration of its session to its end. */
 export class Runtime {
   readonly stopped: Promise<Error | null>
-  readonly #member: Member<LocalResult>
+  readonly #member: RunningMember<LocalResult>
   readonly #local: LocalState
   readonly #settings: Settings
   readonly #parts: Parts
@@ -36,13 +36,15 @@ export class Runtime {
   readonly #reads: Reads
   readonly #selections: Selections
   readonly #ticks = new Notifier()
+  readonly #closing = new AbortController()
   #session: Session | null = null
   #isOpen = false
+  #earlyCalls = 0
   #isClosing = false
   #isStopped = false
   #failure: Error | null = null
 
-  constructor(member: Member<LocalResult>, local: LocalState, settings: Settings) {
+  constructor(member: RunningMember<LocalResult>, local: LocalState, settings: Settings) {
     this.#member = member
     this.#local = local
     this.#settings = settings
@@ -73,8 +75,21 @@ export class Runtime {
     this.#isOpen = true
   }
 
+  /** Opens when there is a majority. Until then, calls wait and only local reads succeed. */
+  openLater(versions: Versions): void {
+    const open = async (): Promise<void> => {
+      while (!this.#isStopped && !this.#member.health().isReady) await this.#ticks.next()
+      await this.open(versions, {})
+    }
+    open().catch((error: Error) => {
+      if (!this.#isClosing) this.#fail(error)
+    })
+  }
+
   submit(call: Call, options: CallOptions | undefined): Promise<unknown> {
-    if (this.#isClosing || this.#session === null) throw this.#refusal()
+    if (this.#isClosing) throw this.#refusal()
+    if (this.#session === null || !this.#isOpen)
+      return this.#awaitOpening(options?.signal).then(() => this.submit(call, options))
     const [name, , key] = call
     const { size, interpreter } = this.#local
     const { format, version, sessions, keys } = interpreter.replicated
@@ -119,12 +134,34 @@ export class Runtime {
     if (this.#failure !== null) throw this.#refusal()
   }
 
+  /** Adds to the health of the member what the replica knows. */
+  qualify(health: Health): Health {
+    const { isTrusted, alarms } = this.#local
+    return {
+      ...health,
+      isReady: health.isReady && this.#isOpen && !this.#isClosing && isTrusted,
+      warnings: [...health.warnings, ...alarms.raised.map(({ message }) => message)],
+    }
+  }
+
+  /** The work ends before the replica begins to refuse its calls. */
+  lead(work: (leadership: Leadership) => unknown, { signal }: Waiting): Promise<void> {
+    const ends = [this.#closing.signal, ...(signal ? [signal] : [])]
+    return this.#member.lead(work, { signal: AbortSignal.any(ends) })
+  }
+
   status(): LocalStatus {
     const { id, role, leader, membership, appliedIndex } = this.#member.node.status()
     const { interpreter, size, alarms } = this.#local
     const { version, sessions } = interpreter.replicated
+    const known = role === 'leader' ? this.#member.health().members : []
+    const findProgress = (member: string): { lag?: number; silentMs?: number } => {
+      const { lag = null, silentMs = null } = known.find((each) => each.id === member) ?? {}
+      return lag === null || silentMs === null ? {} : { lag, silentMs }
+    }
     const members = membership.peers.map((peer) => ({
       ...peer,
+      ...findProgress(peer.id),
       isVoter: membership.voters.includes(peer.id),
       version: sessionOf(sessions, peer.id)?.version ?? null,
     }))
@@ -148,12 +185,31 @@ export class Runtime {
     const { environment, electionMs } = this.#settings
     const deadlineMs = environment.now() + DRAIN_TIMEOUTS * electionMs
     this.#isClosing = true
+    this.#closing.abort(this.#refusal())
     while (this.#isBusy && environment.now() < deadlineMs) await this.#ticks.next()
     try {
       await end()
       await this.stopped
     } finally {
       this.#isClosing = this.#isStopped
+    }
+  }
+
+  async #awaitOpening(signal: AbortSignal | undefined): Promise<void> {
+    const { environment, timeoutMs, maxPendingCalls } = this.#settings
+    const deadlineMs = environment.now() + timeoutMs
+    this.#earlyCalls += 1
+    try {
+      while (!this.#isOpen && !this.#isClosing) {
+        if (environment.now() >= deadlineMs || this.#earlyCalls > maxPendingCalls)
+          throw new ReplicaError(
+            'UNAVAILABLE',
+            'the call was not applied: the replica has had no majority since its start',
+          )
+        await this.#ticks.next(signal)
+      }
+    } finally {
+      this.#earlyCalls -= 1
     }
   }
 
@@ -177,13 +233,13 @@ export class Runtime {
 
   #tick(): void {
     this.#ticks.notify()
+    this.#reads.retry()
     const session = this.#session
     if (session === null) return
     const status = this.#member.node.status()
     if (!this.#isOpen) this.#local.changes.notify()
     session.retry(status)
     this.#parts.tasks.start('receipts', 0, () => session.sendReceipts())
-    this.#reads.retry()
     this.#maintenance.run(status)
     this.#checks.run(status)
     this.#upgrades.run(status)

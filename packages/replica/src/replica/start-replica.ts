@@ -5,7 +5,7 @@ import { LocalState } from '../local/local-state.ts'
 import { type Machine, Versions } from '../machine.ts'
 import { type ReplicaOptions, resolveSettings } from '../options.ts'
 import { describeRelease } from '../state/release.ts'
-import type { Replica } from './replica.ts'
+import type { RunningReplica } from './replica.ts'
 import { Runtime } from './runtime.ts'
 
 /**
@@ -23,7 +23,7 @@ import { Runtime } from './runtime.ts'
 export async function startReplica<State extends object, Own>(
   machine: Machine<State, Own>,
   options: ReplicaOptions,
-): Promise<Replica<State, Own>> {
+): Promise<RunningReplica<State, Own>> {
   const versions = new Versions(machine)
   const newest = versions.get(versions.newest)
   const { settings, cluster } = resolveSettings({ ...options })
@@ -34,7 +34,8 @@ export async function startReplica<State extends object, Own>(
   const leave = (waiting?: Waiting): Promise<void> => runtime.shutDown(() => member.leave(waiting))
   try {
     const { signal } = options
-    await runtime.open(versions, signal === undefined ? {} : { signal })
+    if (options.waitForMajority === false && !member.health().isReady) runtime.openLater(versions)
+    else await runtime.open(versions, signal === undefined ? {} : { signal })
   } catch (error) {
     await close()
     throw (await runtime.stopped) ?? error
@@ -45,6 +46,10 @@ export async function startReplica<State extends object, Own>(
     read: (selector, how = {}) => runtime.read(selector, how),
     watch: (selector, waiting = {}) => runtime.watch(selector, waiting),
     status: () => runtime.status(),
+    health: () => runtime.qualify(member.health()),
+    fetchHealth: async (waiting) => runtime.qualify(await member.fetchHealth(waiting)),
+    lead: (work, waiting = {}) => runtime.lead(work, waiting),
+    backup: (how) => member.backup(how),
     stopped: runtime.stopped,
     remove: (id, waiting) => (id === member.node.id ? leave(waiting) : member.remove(id, waiting)),
     leave,

@@ -1,0 +1,54 @@
+import { buffer } from 'node:stream/consumers'
+import { inProcessNetwork } from '@coracle/cluster'
+import { memoryDisk } from '@coracle/storage-memory'
+import { until } from '@coracle/tooling-test-support'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, test } from 'vitest'
+import { readBackup, type ReplicaOptions, restoreBackup } from '../src/index.ts'
+import { counter, directory, start } from './support.ts'
+
+test('a backup is read without a cluster, and restored with its idempotency keys', async () => {
+  const original = await start(counter, { location: await directory() })
+  const key = { idempotencyKey: 'first' }
+  await original.commands.add(5, key)
+  const backup = await buffer(original.backup())
+  expect((await readBackup(counter, backup)).state).toEqual({ count: 5 })
+  const location = await directory()
+  await restoreBackup(backup, { location })
+  const { commands } = await start(counter, { location })
+  expect([await commands.add(5, key), await commands.add(1)]).toEqual([5, 6])
+})
+
+test('the work of a leader ends with a close, before its calls are refused', async () => {
+  const replica = await start(counter, { location: await directory() })
+  const leading = replica.lead(async () => {
+    for (;;) await replica.commands.add(1)
+  })
+  await until('it works', () => replica.read(({ count }) => count > 0))
+  await replica.close()
+  await expect(leading).resolves.toBeUndefined()
+})
+
+test('without a majority, a replica can start for local reads, and its calls wait', async () => {
+  const shared = { network: inProcessNetwork(memoryNetwork()), founders: ['a', 'b'], tickMs: 10 }
+  const disks = { a: memoryDisk(), b: memoryDisk() }
+  const startAt = (address: 'a' | 'b', options: ReplicaOptions = {}) => {
+    disks[address].crash()
+    return start(counter, { ...shared, address, storage: disks[address].open(), ...options })
+  }
+  const first = await Promise.all([startAt('a'), startAt('b')])
+  await first[0].commands.add(5)
+  for (const replica of first) await replica.close()
+
+  const a = await startAt('a', { waitForMajority: false })
+  expect(await a.read(({ count }) => count, { consistency: { atLeast: 0 } })).toBe(5)
+  expect(a.health().isReady).toBe(false)
+  const [count] = await Promise.all([a.commands.add(1), startAt('b')])
+  expect(count).toBe(6)
+  await until('it is ready', () => a.health().isReady)
+})
+
+test('a misspelt option is a TypeError', async () => {
+  const options = { location: await directory(), timeout: 1 }
+  await expect(start(counter, options)).rejects.toThrow('unknown option timeout')
+})
