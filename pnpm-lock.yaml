@@ -281,9 +281,16 @@ importers:
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../../packages/linearizability
+      '@coracle/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   apps/console:
     devDependencies:

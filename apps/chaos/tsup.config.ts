@@ -1,3 +1,7 @@
 import { application } from '@coracle/tooling-tsup'
 
-export default application({ main: 'src/main.ts', move: 'src/move/main.ts' })
+export default application({
+  main: 'src/main.ts',
+  move: 'src/move/main.ts',
+  deploy: 'src/deploy/main.ts',
+})

@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url'
 
 /** The files of `pnpm test:long`: browsers, and long runs of processes. */
 export const LONG_TESTS = [
+  'apps/chaos/test/deploy.test.ts',
   'apps/demo-booking/test/demo.test.ts',
   'apps/demo-jobs/test/demo.test.ts',
   'apps/demo-shop/test/demo.test.ts',

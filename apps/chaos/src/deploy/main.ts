@@ -1,0 +1,34 @@
+/** Random deployments of a service with replicas: `pnpm chaos:deploy --runs 30 --seed 1 --port 21000`. */
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { randomFrom } from '../random.ts'
+import { deploy, DEPLOYMENTS, found } from './deployments.ts'
+import { Fleet } from './fleet.ts'
+
+const { values } = parseArgs({
+  options: {
+    runs: { type: 'string', default: '30' },
+    seed: { type: 'string', default: '1' },
+    port: { type: 'string', default: '21000' },
+  },
+})
+const [runs = 0, seed = 0, firstPort = 0] = [values.runs, values.seed, values.port].map((text) => {
+  if (!/^\d+$/.test(text)) throw new TypeError(`${text} is not a whole number`)
+  return Number(text)
+})
+
+const random = randomFrom(seed)
+let port = firstPort
+await using fleet = await Fleet.create(
+  fileURLToPath(new URL('..', import.meta.url)),
+  async () => port++,
+)
+await found(fleet)
+// Every kind comes once before any comes again.
+const names: string[] = []
+while (names.length < runs) names.push(...random.shuffled(Object.keys(DEPLOYMENTS)))
+for (const [at, name] of names.slice(0, runs).entries()) {
+  process.stdout.write(`${at + 1}. ${name}: `)
+  await deploy(fleet, name, random.pick(fleet.machines))
+  process.stdout.write(`the count is exact at ${fleet.tickets}\n`)
+}
