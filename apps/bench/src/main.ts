@@ -1,5 +1,12 @@
 import { benchClient } from './client.ts'
-import { benchCapacity, benchCleaning, benchEtcd, benchObjects, benchScale } from './etcd/bench.ts'
+import {
+  benchCapacity,
+  benchCleaning,
+  benchEtcd,
+  benchFailover,
+  benchObjects,
+  benchScale,
+} from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchProtocol } from './protocol.ts'
@@ -16,6 +23,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   client: benchClient,
   etcd: benchEtcd,
   objects: benchObjects,
+  failover: benchFailover,
   capacity: benchCapacity,
   scale: benchScale,
   cleaning: benchCleaning,

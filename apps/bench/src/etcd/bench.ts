@@ -1,6 +1,7 @@
 /** Our server beside the etcd on the path, if there is one: three members each, with fsync, on one machine. */
 import type { Bench, Row } from '../report.ts'
 import { measureCleaning } from './cleaning.ts'
+import { measureFailover } from './failover.ts'
 import { goClient, loadGenerator } from './generator.ts'
 import { measureObjects } from './objects.ts'
 import { measureOutage, measureStart } from './restarts.ts'
@@ -32,6 +33,10 @@ export async function* benchObjects(progress: (what: string) => void): AsyncGene
   progress('50,000 values of 2 kB')
   yield* measureObjects(clusters.all)
 }
+
+/** The pause and the failed puts when the leader is killed. */
+export const benchFailover: Bench = async (progress) =>
+  measureFailover(await findProducts(progress))
 
 /** Watchers, leases and much data. */
 export const benchCapacity: Bench = async function* benchCapacity(progress) {

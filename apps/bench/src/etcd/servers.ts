@@ -91,6 +91,8 @@ export interface Cluster extends AsyncDisposable {
   diskBytes(): Promise<number>
   /** Adds a learner and starts it. Disposal removes it. */
   join(): Promise<Learner>
+  /** Ends the first member with SIGKILL. Resolves with the function that starts it again. */
+  killLeader(): Promise<() => void>
   /** Ends all members with this signal, and starts them again. Does not wait until they are ready. */
   restart(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
 }
@@ -146,6 +148,12 @@ export async function startCluster(
           await remove()
           await rm(learner.dataDir, { recursive: true })
         },
+      }
+    },
+    async killLeader() {
+      await members[0]?.end('SIGKILL')
+      return () => {
+        members = members.with(0, product.start(flagsOf(plan, plan.members[0] as MemberPlan)))
       }
     },
     async restart(signal) {
