@@ -30,7 +30,7 @@ export interface ReplicaLimits {
   readonly maxStateBytes?: number
   /**
    * A call with a larger encoded result is applied, but rejects. A result that is a Map or a Set may
-   * take a thirty-second of this. Default 1 MiB.
+   * take a thirty-second of this, and each entry counts at least 32 bytes. Default 1 MiB.
    */
   readonly maxResultBytes?: number
 }

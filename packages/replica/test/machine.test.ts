@@ -173,6 +173,8 @@ test('a result has a limit, which is lower for a collection', async () => {
   const fill = (bytes: number) => running(({ state }) => state.box.set('a', 'x'.repeat(bytes)))()
   expect(await fill(30_000)).toBeInstanceOf(Map)
   await expect(fill(33_000)).rejects.toThrow('run was applied, but its result has more than 32768')
+  const numbers = running(() => new Set(Array(1_025).keys()))
+  await expect(numbers()).rejects.toThrow('more than 1024 entries')
   expect(await running(() => 'x'.repeat(1_000_000))()).toHaveLength(1_000_000)
   await expect(running(() => 'é'.repeat(600_000))()).rejects.toThrow('raise maxResultBytes')
 })

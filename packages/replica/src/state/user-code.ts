@@ -14,6 +14,8 @@ import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.
 
 /** The share of the limit for a result that is a Map or a Set: `set` and `add` return one by accident. */
 const COLLECTION_SHARE = 1 / 32
+/** Each of its entries counts at least this, so that a collection that keeps growing costs nothing. */
+const ENTRY_BYTES = 32
 
 /**
  * The changes before a `throw` stay, alike on all replicas. Without `maxResultBytes`, results are
@@ -85,7 +87,10 @@ function packResult(result: unknown, limit: number): Packed {
   if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
   const isCollection = types.isMap(result) || types.isSet(result)
   const maxBytes = isCollection ? Math.ceil(limit * COLLECTION_SHARE) : limit
+  const maxEntries = Math.ceil(maxBytes / ENTRY_BYTES)
   try {
+    if (isCollection && result.size > maxEntries)
+      throw new TooLarge(`result has more than ${maxEntries} entries`)
     return pack(result, 'result', { maxBytes })
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error
