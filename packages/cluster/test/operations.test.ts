@@ -142,6 +142,18 @@ test('lead ends as its work does while the member leads, or by its signal', asyn
   expect(work).toHaveBeenCalledOnce()
 })
 
+test('lead waits while the reads of others fill the queue', async () => {
+  const { node, lead } = await start({ maxPendingReads: 1 })
+  const { index } = await node.propose(COMMAND)
+  const reading = node.read({ consistency: { atLeast: index + 1 } })
+  const work = vi.fn()
+  const leading = lead(work)
+  await expect(node.read()).rejects.toThrow('already pending')
+  await node.propose(COMMAND)
+  await Promise.all([reading, leading])
+  expect(work).toHaveBeenCalledOnce()
+})
+
 test('a backup has the acknowledged writes, and founds another cluster', async () => {
   const { members } = await startThree()
   const { result } = await eventually(() => members[0]!.node.propose(COMMAND))
@@ -198,6 +210,27 @@ test('a durable state machine is backed up, restored and recovered', async () =>
   const { node } = await start({ location, stateMachine: durableCounter(state) })
   expect((await node.propose(COMMAND)).result).toBe(2)
 })
+
+test.each([0, 1])(
+  'a restored member refuses the durable state of the original, %i snapshots later',
+  async (later) => {
+    const state = { count: 0 }
+    const original = await start({ stateMachine: durableCounter(state) })
+    const backup = await buffer(original.backup())
+    for (let taken = 0; taken < later; taken += 1) {
+      await original.node.propose(COMMAND)
+      await original.node.snapshot()
+    }
+    await original.close()
+    const location = await directory()
+    await restoreBackup(backup, { location })
+    await expect(start({ location, stateMachine: durableCounter(state) })).rejects.toMatchObject({
+      code: 'WRONG_STORAGE',
+    })
+    const { node } = await start({ location, stateMachine: durableCounter({ count: 0 }) })
+    expect((await node.propose(COMMAND)).result).toBe(1)
+  },
+)
 
 test('without a majority, a member can start, serve local reads and be backed up', async () => {
   const { members, shared, disks } = await startThree()

@@ -8,12 +8,14 @@ import {
   type NodeId,
   type Owner,
   type Position,
+  RaftError,
   type SnapshotMeta,
   type StateMachine,
   type Storage,
   type Stored,
 } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
+import { mayBeSameCluster } from '../protocol/identity.ts'
 
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
@@ -81,7 +83,8 @@ export class MemberData {
 
   /**
    * A durable state machine keeps the newest snapshot, and with it perhaps the only membership.
-   * Returns the state machine for the node, which expects to be the first to load that.
+   * Returns the state machine for the node, which expects to be the first to load that. Rejects with
+   * `WRONG_STORAGE` if a backup was restored into the storage, and the state machine is not empty.
    */
   async loadSnapshot<Result>(
     machine: Machine<Result>,
@@ -89,6 +92,13 @@ export class MemberData {
   ): Promise<Machine<Result>> {
     if (!('persist' in machine)) return machine
     const own = await machine.loadSnapshot({ signal })
+    const stored = this.#stored.snapshot
+    if (own !== null && stored !== null && !mayBeSameCluster(own.membership, stored.membership))
+      throw new RaftError(
+        'WRONG_STORAGE',
+        'the state machine has the state of another cluster than the storage, and both are unchanged: ' +
+          'after restoring a backup, start with an empty state machine',
+      )
     if ((own?.position.index ?? 0) > (this.#snapshot?.position.index ?? 0)) this.#snapshot = own
     const snapshotBase = machine.snapshotBase?.bind(machine)
     return {

@@ -1,5 +1,5 @@
 import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
-import { succeeds } from './parts.ts'
+import { type Parts, succeeds } from './parts.ts'
 
 /** One term as the leader. */
 export interface Leadership {
@@ -12,6 +12,7 @@ export interface Leadership {
 /** Runs `work` in each term of this node as the leader, one run at a time, until it ends by itself. */
 export async function lead(
   node: RaftNode,
+  { settings, lifetime }: Parts,
   work: (leadership: Leadership) => unknown,
   signal: AbortSignal,
 ): Promise<void> {
@@ -24,7 +25,11 @@ export async function lead(
     const watching = endWithTerm(node, term, ended)
     try {
       // The work must see all that earlier leaders have committed (§8).
-      if (!(await succeeds(node.read({ signal: ended.signal })))) continue
+      if (!(await succeeds(node.read({ signal: ended.signal })))) {
+        // A full queue refuses at once, and empties only if the event loop runs.
+        await lifetime.sleep(settings.node.tickMs)
+        continue
+      }
       await work({ signal: ended.signal, term })
       if (!hasEnded(node, term, ended.signal)) return
     } catch (error) {

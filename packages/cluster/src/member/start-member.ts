@@ -135,7 +135,7 @@ async function start<Result>(
     async lead(work, waiting = {}) {
       checkFunction('work', work)
       const ends = [signal, closing.signal, ...(waiting.signal ? [waiting.signal] : [])]
-      await lead(node, work, AbortSignal.any(ends))
+      await lead(node, parts, work, AbortSignal.any(ends))
     },
   }
 }

@@ -6,9 +6,13 @@ import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from '
 export function isSameCluster(a: MemberReply, b: MemberReply): boolean {
   const [ours, theirs] = [a.from?.clusterId, b.from?.clusterId]
   if (ours !== undefined && theirs !== undefined) return ours === theirs
-  // Ids of members are random and never reused, so two clusters have none in common.
-  const ids = new Set(everyMember(a.membership).map(({ id }) => id))
-  const others = everyMember(b.membership)
+  return mayBeSameCluster(a.membership, b.membership)
+}
+
+/** Ids of members are random and never reused, so two clusters have none in common. */
+export function mayBeSameCluster(a: Membership, b: Membership): boolean {
+  const ids = new Set(everyMember(a).map(({ id }) => id))
+  const others = everyMember(b)
   return ids.size === 0 || others.length === 0 || others.some(({ id }) => ids.has(id))
 }
 
