@@ -403,30 +403,36 @@ describe('flow control (RFC 9113, 6.9)', () => {
       .filter((each) => each.type === DATA && each.streamId === streamId)
       .reduce((sum, { payload }) => sum + payload.length, 0)
 
+  /** The answer to a PING goes before data that leaves in the same write; that to the next one after it. */
+  const flushed = async (client: RawClient): Promise<void> => {
+    await client.answered()
+    await client.answered()
+  }
+
   test('the server respects the stream window, which SETTINGS can make negative', async () => {
     using client = await start(join(PREFACE, frame(SETTINGS_FRAME, 0, 0, setting(4, 1_000))))
     client.send(headers(1, LARGE), data(1, message(new Uint8Array(0))))
-    await client.answered()
+    await flushed(client)
     expect(sentOn(client, 1)).toBe(1_000)
     client.send(frame(SETTINGS_FRAME, 0, 0, setting(4, 400)))
     client.send(frame(WINDOW_UPDATE, 0, 1, uint32(600)))
-    await client.answered()
+    await flushed(client)
     expect(sentOn(client, 1)).toBe(1_000)
     client.send(frame(WINDOW_UPDATE, 0, 1, uint32(50)))
-    await client.answered()
+    await flushed(client)
     expect(sentOn(client, 1)).toBe(1_050)
     client.send(frame(SETTINGS_FRAME, 0, 0, setting(4, 500)))
-    await client.answered()
+    await flushed(client)
     expect(sentOn(client, 1)).toBe(1_150)
   })
 
   test('the server respects the connection window, and streams share it round-robin', async () => {
     using client = await start(join(PREFACE, frame(SETTINGS_FRAME, 0, 0, setting(4, 1 << 20))))
     for (const id of [1, 3]) client.send(headers(id, LARGE), data(id, message(new Uint8Array(0))))
-    await client.answered()
+    await flushed(client)
     expect(sentOn(client, 1) + sentOn(client, 3)).toBe(65_535)
     client.send(frame(WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
-    await client.answered()
+    await flushed(client)
     expect([sentOn(client, 1), sentOn(client, 3)]).toEqual([100_005, 100_005])
     const order = client.received.filter(({ type }) => type === DATA).map((each) => each.streamId)
     expect(order.lastIndexOf(1)).toBeGreaterThan(order.indexOf(3))
