@@ -19,7 +19,7 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   readonly timeoutMs?: number
   /** For how many seconds an idempotency key is remembered, at least. Default 86,400: a day. */
   readonly idempotencyTtl?: number
-  /** The server's limits, if they are not etcd's defaults: 128 operations (at least 16) and 1.5 MiB. */
+  /** The server's limits, if they are not etcd's defaults: 128 operations and 1.5 MiB. At least 16 and 16 KiB. */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
    * Receives the failures that reject no call: a handler that threw, an index that cannot be filled.
@@ -79,7 +79,7 @@ export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: Ab
   checkOptions('limits', limits, ['maxTxnOps', 'maxRequestBytes'])
   const { maxTxnOps = 128, maxRequestBytes = 1_572_864 } = limits
   checkInteger('limits.maxTxnOps', maxTxnOps, 16)
-  checkInteger('limits.maxRequestBytes', maxRequestBytes, 4_096)
+  checkInteger('limits.maxRequestBytes', maxRequestBytes, 16_384)
   checkType('onError', onError, 'function')
   return {
     etcd,

@@ -205,3 +205,8 @@ test('a job that has killed all its workers is dead without another attempt', as
   expect(handler).not.toHaveBeenCalled()
   await Promise.all([db.close(), working])
 })
+
+test('a job is refused if it could not be written again with an error', async () => {
+  const add = server.open(TABLES).transaction(({ jobs }) => jobs.add('x'.repeat(1_571_000)))
+  await expect(add).rejects.toMatchObject({ code: 'TOO_LARGE' })
+})

@@ -9,6 +9,9 @@ import { validate } from '../tables/schema.ts'
 import type { Job, Queue, QueueDefinition } from './definition.ts'
 import { parseJob, QueueLayout } from './jobs.ts'
 
+/** A job that fails is written again with its error, which must fit too. */
+const SPARE_BYTES = 8_192
+
 let origin: string | undefined
 let count = 0
 
@@ -56,7 +59,7 @@ export class QueueHandle implements Queue {
 
   async retry(id: string): Promise<boolean> {
     const job = await this.#takeDead(id)
-    if (job !== undefined) this.#enqueue({ ...job, attempts: 0 }, 0)
+    if (job !== undefined) this.#enqueue({ id, payload: job.payload, attempts: 0 }, 0)
     return job !== undefined
   }
 
@@ -66,7 +69,7 @@ export class QueueHandle implements Queue {
 
   #enqueue(job: Job, delayMs: number): void {
     const key = this.#layout.job(Math.ceil(Date.now() + delayMs), job.id)
-    write(this.#context, key, formatValue(this.#context.store, this.#name, job))
+    write(this.#context, key, formatValue(this.#context.store, this.#name, job, SPARE_BYTES))
   }
 
   async #takeDead(id: string): Promise<Job | undefined> {

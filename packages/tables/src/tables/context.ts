@@ -38,11 +38,12 @@ export function write(
   attempt.set(key, value)
 }
 
-/** The value as JSON that fits into a commit. */
-export function formatValue(store: Store, subject: string, value: unknown): string {
+/** The value as JSON that fits into a commit, and leaves `spareBytes` there. */
+export function formatValue(store: Store, subject: string, value: unknown, spareBytes = 0): string {
   const text = formatJson(subject, value)
   const bytes = Buffer.byteLength(text)
-  if (bytes <= store.maxRequestBytes) return text
-  const message = `${subject} has ${bytes} bytes, and maxRequestBytes is ${store.maxRequestBytes}`
+  if (bytes + spareBytes <= store.maxRequestBytes) return text
+  const spare = spareBytes === 0 ? '' : ` and needs ${spareBytes} more`
+  const message = `${subject} has ${bytes} bytes${spare}, and maxRequestBytes is ${store.maxRequestBytes}`
   throw new TablesError('TOO_LARGE', message)
 }
