@@ -8,6 +8,11 @@ test('a cluster survives its operator', async () => {
   }
 }, 180_000)
 
+test('three of five voters close in quick succession, and the majority stays', async () => {
+  for (const seed of [1_441, 2_034])
+    expect((await simulateOperator({ seed, traceLines: 0 })).violation).toBeNull()
+})
+
 test('a seed replays', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())

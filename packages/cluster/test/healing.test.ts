@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { resolveSettings } from '../src/options.ts'
-import { nextRepair, type Policy } from '../src/protocol/healing.ts'
+import { awaitedInRollout, nextRepair, type Policy } from '../src/protocol/healing.ts'
 import type { Sender } from '../src/protocol/messages.ts'
 import type { Standing } from '../src/protocol/roster.ts'
 
@@ -63,6 +63,14 @@ test('a cluster does not rest at two voters, unless it is told to', () => {
   expect(repair(asking('ab'), rested)).toEqual(['demote-voter b'])
   expect(repair(asking('ab'), { ...rested, founders: ['a', 'b'] })).toEqual([])
   expect(repair(asking('aB', 2, 2))).toEqual(['promote-learner B'])
+})
+
+test('one of five voters closes only when a majority of the others has answered since', () => {
+  const closing = member('a', { phase: 'closing', phaseMs: 200 })
+  const awaited = (more: Partial<Standing>) =>
+    awaitedInRollout('a', [closing, ...asking('bc'), member('d', more), member('e', more)], policy)
+  expect(awaited({})).toBeUndefined()
+  expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')
 })
 
 test('a second member of release 0.2 gets the vote for which its start waits', () => {

@@ -60,17 +60,24 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
   const member = roster.find((each) => each.id === id)
   if (member === undefined) return undefined
   const repairs = nextRepair(roster, policy).map(({ type }) => type)
+  // A voter that ended just before this start or close still looks responsive.
+  const hasAnswered = ({ isResponsive, silentMs }: Standing): boolean =>
+    isResponsive && silentMs + policy.node.tickMs <= member.phaseMs
   if (member.phase === 'closing') {
+    if (!member.isVoter) return undefined
     const isDue = listCandidates(roster).length > 0 || repairs.includes('demote-voter')
-    return member.isVoter && isDue ? 'another member to take its vote' : undefined
+    if (isDue) return 'another member to take its vote'
+    // A leader that was just elected does not know yet whether absent voters must lose their votes.
+    const voters = listVoters(roster)
+    const others = voters.filter((voter) => !isClosing(voter))
+    const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
+    const keepsMajority = 2 * others.filter(hasAnswered).length > voters.length
+    return mayShrink && !keepsMajority ? 'a majority of the other voters to answer' : undefined
   }
   if (member.isVoter) return undefined
   if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
   if (repairs.includes('promote-learner') || isBesideVoter(member, roster)) return 'its promotion'
   if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
-  // A voter that ended just before this start still looks responsive.
-  const hasAnswered = ({ isResponsive, silentMs }: Standing): boolean =>
-    isResponsive && silentMs + policy.node.tickMs <= member.phaseMs
   return listVoters(roster).every(hasAnswered)
     ? undefined
     : 'a voter to answer, or to lose its vote'
