@@ -8,8 +8,8 @@ test('a cluster survives its operator', async () => {
   }
 }, 180_000)
 
-test('three of five voters close in quick succession, and the majority stays', async () => {
-  for (const seed of [1_441, 2_034])
+test('voters close right after an election, and the majority stays', async () => {
+  for (const seed of [1_441, 2_034, 2_432])
     expect((await simulateOperator({ seed, traceLines: 0 })).violation).toBeNull()
 })
 

@@ -67,7 +67,11 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
     if (!member.isVoter) return undefined
     const isDue = listCandidates(roster).length > 0 || repairs.includes('demote-voter')
     if (isDue) return 'another member to take its vote'
-    // A leader that was just elected does not know yet whether absent voters must lose their votes.
+    // A leader that was just elected does not know yet which learners run, and which voters are gone.
+    const mayRun = (each: Standing): boolean =>
+      !each.isResponsive && each.silentMs < policy.electionMs
+    if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
+      return 'a learner to answer'
     const voters = listVoters(roster)
     const others = voters.filter((voter) => !isClosing(voter))
     const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
