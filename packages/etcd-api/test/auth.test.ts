@@ -284,6 +284,20 @@ describe('authorization', () => {
     expect(await outcomeOf(server.client.call('Maintenance/Status'))).toEqual(NOBODY)
   })
 
+  test('is not refused during a failover if its permission has yet to arrive', async () => {
+    const time = stagedTime()
+    const { tokens, node, stateMachine } = await start({ environment: time })
+    node.changeStatus({ leader: null, isLeaderDown: true })
+    node.hold()
+    const range = { key: text('z'), serializable: true }
+    const metadata = { token: tokens.ann }
+    const waiting = outcomeOf(server.client.call('KV/Range', range, { metadata }))
+    await Promise.race([node.holding(1), waiting])
+    change(stateMachine, { type: 'user-grant-role', user: 'ann', role: 'root' })
+    node.release()
+    expect(await waiting).toBe('answered')
+  })
+
   test('checks each request of a stream, in order', async () => {
     const { tokens } = await start()
     using watch = server.client.duplex('Watch/Watch', { token: tokens.ann })

@@ -3,7 +3,12 @@
  * Each member has the real lease service.
  */
 import { kvStateMachine, type KvResult, type KvStateMachine } from '@coracle/kv-state-machine'
-import { bootstrapMembership, type Environment, type NodeStatus } from '@coracle/raft-core'
+import {
+  bootstrapMembership,
+  type Environment,
+  type NodeStatus,
+  RaftError,
+} from '@coracle/raft-core'
 import { decodeCommand, type KvCommand } from '@coracle/kv-state-machine'
 import { serviceContext } from '../src/call/context.ts'
 import { resolveOptions } from '../src/options.ts'
@@ -122,7 +127,9 @@ class Cluster implements FakeCluster {
     await settle()
   }
 
-  async propose(data: Uint8Array): Promise<KvResult[]> {
+  /** A change of leader loses the proposals that are held: only those still wanted are repeated. */
+  async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
+    const { term } = this
     this.inFlight += 1
     this.mostInFlight = Math.max(this.mostInFlight, this.inFlight)
     try {
@@ -131,6 +138,8 @@ class Cluster implements FakeCluster {
         else this.held.push(resolve)
       })
       if (this.failure !== null) throw this.failure
+      if (term !== this.term && isWanted?.() === false)
+        throw new RaftError('PROPOSAL_DROPPED', 'no longer wanted')
       this.log.push(decodeCommand(data))
       const command = { index: this.log.length, term: this.term, data }
       return [...this.#members.values()].map((member) => member.apply(command))
@@ -224,9 +233,9 @@ class Member implements FakeMember, AsyncDisposable {
     })
     const watchers = this.#watchers
     return {
-      propose: async (data) => {
+      propose: async (data, options) => {
         // All members have the same result for a command.
-        const [result] = await this.#cluster.propose(data)
+        const [result] = await this.#cluster.propose(data, options?.isWanted)
         if (result === undefined) throw new Error('no result')
         return { index: 1, term: 1, result }
       },

@@ -160,7 +160,7 @@ describe('a change of leader', () => {
     expect(cluster.mostInFlight).toBe(16)
     cluster.elect('b')
     await cluster.release()
-    expect(countOf(cluster, 'lease-revoke')).toBe(16)
+    expect(countOf(cluster, 'lease-revoke')).toBe(0)
   })
 })
 

@@ -163,7 +163,7 @@ class CallAuthorizer implements Authorizer {
     const { leadership } = this.#context
     const refusal = await this.#refusalOf(check, request, call)
     if (typeof refusal === 'number') return refusal
-    if (leadership.leader === null) throw refusal
+    if (leadership.isLeaderless) throw refusal
     await this.#context.readBarrier(call)
     const confirmed = await this.#refusalOf(check, request, call)
     if (typeof confirmed === 'number') return confirmed

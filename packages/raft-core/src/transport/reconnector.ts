@@ -15,6 +15,7 @@ const PROBES = 3
 
 /** The errors of an address at which nothing listens. Some libraries have them only in their text. */
 const NOBODY_LISTENS = /\bconnect (ECONNREFUSED|ENOENT)\b/
+const SILENCE = /\bconnect ETIMEDOUT\b/
 
 /** What a {@link Reconnector} tells its transport of a peer, and asks it. */
 export interface PeerReports {
@@ -179,8 +180,13 @@ export class Reconnector {
   }
 }
 
-/** Node reports the failures of a name with several IP addresses as one error. */
+/**
+ * Node reports the failures of a name with several IP addresses as one error. Some may be unusable
+ * from here; but the peer may listen at one that is silent.
+ */
 function isRefusal(reason: unknown): boolean {
-  if (reason instanceof AggregateError) return reason.errors.some(isRefusal)
-  return NOBODY_LISTENS.test(String(reason))
+  const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)
+  return (
+    failures.some((why) => NOBODY_LISTENS.test(why)) && !failures.some((why) => SILENCE.test(why))
+  )
 }

@@ -66,6 +66,38 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     )
   })
 
+  test('although the next leader has a receipt from before a restart of the follower', async () => {
+    await using world = await World.of(ids)
+    world.loses = fromLeaderToB
+    propose(world, 'b', 'before')
+    await world.settle()
+    await world.restart('b')
+    world.loses = (message) =>
+      message.type === 'propose' || (fromLeaderToB(message) && message.type !== 'heartbeat')
+    const outcome = propose(world, 'b', 'after')
+    await world.tick(2)
+    expect(only(world.sent, 'propose')).toHaveLength(2)
+    await killLeader(world)
+    expect(outcome.value()).toMatchObject({ result: 'after is number 2' })
+  })
+
+  test('although a leader in between lacked it, and the one after commits it (Fig. 8)', async () => {
+    await using world = await World.of([...ids, 'd', 'e'])
+    world.loses = ({ from, to }) => from === 'a' && to !== 'e'
+    const outcome = propose(world, 'b', 'x')
+    await world.settle()
+    world.loses = ({ type, from, to }) =>
+      type === 'append-entries' || [from, to].some((id) => id === 'a' || id === 'e')
+    await world.elect('c')
+    await world.tick(2)
+    expect([world.at('b').node.status().leader, outcome.state()]).toEqual(['c', 'waiting'])
+    world.isolate('a', 'c')
+    await world.tick(40)
+    expect(world.at('b').node.status().leader).toBe('e')
+    expect(outcome.value()).toMatchObject({ result: 'x is number 1' })
+    expect(world.at('b').machine.state).toEqual(['x'])
+  })
+
   test('in the order of the proposals', async () => {
     await using world = await World.of(ids)
     for (const lost of ['propose', 'append-entries']) {

@@ -153,6 +153,12 @@ describe('a peer is reported as down', () => {
     expect(down).toEqual(['b'])
   })
 
+  test('not if one IP address of its name refuses, and another is silent', () => {
+    const { reconnector, down } = ended('b:1')
+    reconnector.failed(new AggregateError([new Error('connect ETIMEDOUT 10.0.0.2:1'), refused]))
+    expect(down).toEqual([])
+  })
+
   test('not while it has a connection to this node', () => {
     let isHeard = true
     const { reconnector, down } = ended('b:1', () => isHeard)
