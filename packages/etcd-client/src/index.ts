@@ -5,7 +5,13 @@
  */
 export { Code } from '@coracle/etcd-protocol'
 export type { Access, Auth, Permission, Roles, Users } from './admin/auth.ts'
-export type { Alarm, Alarms, Maintenance, Status } from './admin/maintenance.ts'
+export {
+  type Alarm,
+  type Alarms,
+  type Maintenance,
+  type Status,
+  verifySnapshot,
+} from './admin/maintenance.ts'
 export type {
   AddMemberOptions,
   ListMembersOptions,

@@ -87,12 +87,12 @@ test.each<[string, number, Behavior]>([
   expect(seen.requests).toBe(3)
 })
 
-test('a snapshot with a wrong digest fails at its end', async () => {
+test('a snapshot with a wrong digest fails in place of that digest', async () => {
   const { etcd } = await clientOf(
     respond(framed(codecOf('etcdserverpb.SnapshotResponse').encode({ blob: new Uint8Array(64) }))),
   )
   const chunks = etcd.snapshot()[Symbol.asyncIterator]()
-  await chunks.next()
+  expect((await chunks.next()).value).toHaveLength(32)
   await expect(chunks.next()).rejects.toMatchObject({ code: Code.DATA_LOSS })
 })
 

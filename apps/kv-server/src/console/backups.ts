@@ -5,7 +5,9 @@
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
 import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
+import { verifySnapshot } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
 import { ConsoleError } from './failure.ts'
 import { refuse, type Response } from './http.ts'
 import type { Caller } from './operations/operation.ts'
@@ -41,13 +43,13 @@ export class Backups {
       if (this.#links.delete(url)) stop.abort()
     }, LINK_MS)
     expiry.unref()
-    async function* all(): AsyncIterable<Uint8Array> {
-      for (let next = first; !next.done; next = await pieces.next()) yield next.value.blob
+    async function* all(): AsyncIterable<SnapshotResponse> {
+      for (let next = first; !next.done; next = await pieces.next()) yield next.value
     }
     const { blob, remaining_bytes } = first.value
     this.#links.set(url, {
       bytes: blob.length + toSafeInteger(remaining_bytes) + SNAPSHOT_DIGEST_BYTES,
-      sendTo: (response) => pipeline(all(), response).finally(() => stop.abort()),
+      sendTo: (response) => pipeline(verifySnapshot(all()), response).finally(() => stop.abort()),
     })
     return { url }
   }

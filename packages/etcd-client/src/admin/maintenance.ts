@@ -56,7 +56,7 @@ export function maintenance(caller: Caller): Maintenance {
     status: async (options) =>
       statusOf(await caller.call('etcdserverpb.Maintenance/Status', {}, options)),
     snapshot: (options) =>
-      verified(caller.stream('etcdserverpb.Maintenance/Snapshot', {}, options)),
+      verifySnapshot(caller.stream('etcdserverpb.Maintenance/Snapshot', {}, options)),
     async defragment(options) {
       await caller.call('etcdserverpb.Maintenance/Defragment', {}, options)
     },
@@ -111,21 +111,28 @@ function statusOf(response: wire.StatusResponse): Status {
 
 const DIGEST_BYTES = 32
 
-/** A snapshot ends with the SHA-256 of all that came before. */
-async function* verified(
+/**
+ * The bytes of a snapshot, which ends with the SHA-256 of all that came before. That digest is passed on
+ * only if it matches, so a reader that counts bytes cannot take a damaged snapshot for a whole one.
+ *
+ * @internal
+ */
+export async function* verifySnapshot(
   responses: AsyncIterable<wire.SnapshotResponse>,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
   let tail = Buffer.alloc(0)
   for await (const { blob } of responses) {
     const unhashed = Buffer.concat([tail, blob])
-    hash.update(unhashed.subarray(0, -DIGEST_BYTES))
+    const content = unhashed.subarray(0, -DIGEST_BYTES)
+    hash.update(content)
     tail = unhashed.subarray(-DIGEST_BYTES)
-    yield blob
+    if (content.length > 0) yield content
   }
   if (!hash.digest().equals(tail))
     throw new ClientError({
       code: Code.DATA_LOSS,
       message: 'the snapshot does not match its digest; take another one',
     })
+  yield tail
 }

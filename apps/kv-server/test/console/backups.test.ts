@@ -1,0 +1,40 @@
+/** A browser keeps a download that has its announced length, so only a verified backup may reach it. */
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, test } from 'vitest'
+import { Backups } from '../../src/console/backups.ts'
+import type { Caller } from '../../src/console/operations/operation.ts'
+
+const CONTENT = Buffer.alloc(1024, 'content')
+const DIGEST = createHash('sha256').update(CONTENT).digest()
+
+/** Downloads the backup of a member that sends {@link CONTENT} and this digest. */
+async function download(digest: Uint8Array): Promise<Buffer> {
+  async function* stream() {
+    yield { blob: CONTENT.subarray(0, 512), remaining_bytes: 512 }
+    yield { blob: CONTENT.subarray(512), remaining_bytes: 0 }
+    yield { blob: digest, remaining_bytes: 0 }
+  }
+  const backups = new Backups()
+  const { url } = await backups.start({ etcd: { raw: { stream } } } as unknown as Caller)
+  const server = createServer((_request, response) => {
+    backups.download(url, response).catch(() => response.destroy())
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  try {
+    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+    return Buffer.from(await response.arrayBuffer())
+  } finally {
+    server.close().closeAllConnections()
+  }
+}
+
+test('a backup that matches its digest arrives whole', async () => {
+  expect(await download(DIGEST)).toEqual(Buffer.concat([CONTENT, DIGEST]))
+})
+
+test('a backup that does not match its digest breaks off', async () => {
+  await expect(download(Buffer.alloc(32))).rejects.toThrow(/terminated|fetch failed/)
+})
