@@ -63,11 +63,16 @@ async function runUnder(
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
   using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
-  for (const name of PASSED_ON) process.on(name, () => family.kill(name))
+  let isAskedToEnd = false
+  for (const name of PASSED_ON)
+    process.on(name, () => {
+      isAskedToEnd ||= name !== 'SIGHUP'
+      family.kill(name)
+    })
   const lost = signal.aborted ? null : once(signal, 'abort').then(() => null)
   const exited = await Promise.race([exit, lost])
   if (exited === null) family.kill('SIGTERM')
-  if (exited === null || exited.isBySignal) await killAfterGrace(family)
+  if (exited === null || exited.isBySignal || isAskedToEnd) await killAfterGrace(family)
   return (await exit).code
 }
 

@@ -269,6 +269,15 @@ describe('lock', () => {
     expect((await holder.ended).stdout).toContain('ended')
   })
 
+  test('holds the lock until the step has ended, if a script handles SIGTERM and exits', async () => {
+    const cleanUp = 'sleep 0.5; kill -0 $0 && echo still held; exit'
+    const step = `sh -c 'trap "${cleanUp}" TERM; echo runs; while :; do sleep 0.05; done' $PPID`
+    const holder = start('lock /x/a -- sh -c', `trap 'exit 3' TERM; ${step} & wait`)
+    await holder.printed('runs')
+    holder.child.kill('SIGTERM')
+    expect(await holder.ended).toMatchObject({ code: 3, stdout: 'runs\nstill held\n' })
+  })
+
   test('says that a program is missing', async () => {
     expect(await run('lock /x/a -- nowhere')).toMatchObject(failure(1, 'no such program'))
   })
