@@ -9,6 +9,7 @@ export const LONG_TESTS = [
   'apps/kv-server/test/archives.test.ts',
   'apps/kv-server/test/backups.test.ts',
   'apps/kv-server/test/catch-up.test.ts',
+  'apps/kv-server/test/chains.test.ts',
   'apps/kv-server/test/client/calls.test.ts',
   'apps/kv-server/test/client/faults.test.ts',
   'apps/kv-server/test/console/console.browser.test.ts',

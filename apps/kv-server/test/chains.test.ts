@@ -1,4 +1,4 @@
-/** The server, its peers and the client accept the chains that Go accepts, and no others. */
+/** The server, its peers and the client accept the chains that Go or a release accepts, and no others. */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -15,14 +15,17 @@ import { type Certificates, openCertificates } from '../src/tls/certificates.ts'
 import { clientSecurity, peerSecurity } from '../src/tls/connections.ts'
 import { peerTlsOf } from '../src/tls/tls-config.ts'
 import { Authority } from './authority.ts'
-import { ACCEPTED, type Chain, chainForNames, REFUSED } from './chains.ts'
+import { ACCEPTED, type Chain, chainForNames, REFUSED, TOLERATED } from './chains.ts'
 import { etcdctl } from './etcdctl.ts'
+import { builtProgram } from './members.ts'
+import { startProgram } from './program.ts'
 
 const folder = new Authority()
 afterAll(() => folder[Symbol.dispose]())
 
 const CHAINS = [
   ...Object.entries(ACCEPTED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
+  ...Object.entries(TOLERATED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
   ...Object.entries(REFUSED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
 ]
 
@@ -76,7 +79,7 @@ const byPeer = (options: ConnectionOptions) => (port: number) => {
   return once(socket.once('secureConnect', () => socket.end('hello')).resume(), 'close')
 }
 
-describe.each(CHAINS)('trust in $name is $isAccepted', ({ chain, isAccepted }) => {
+describe.each(CHAINS)('trust in $name is $isAccepted', ({ name, chain, isAccepted }) => {
   const anonymous = { cert: chain.cert, key: chain.key, rejectUnauthorized: false }
 
   test('for the client', async () => {
@@ -125,23 +128,44 @@ describe.each(CHAINS)('trust in $name is $isAccepted', ({ chain, isAccepted }) =
     expect(await call()).toBe(isAccepted)
   })
 
-  test.runIf(isInstalled('etcdctl'))('for etcdctl', async () => {
+  test.runIf(isInstalled('etcdctl'))('for etcdctl, unless it is only tolerated', async () => {
+    const isAcceptedByGo = name in ACCEPTED
     const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
     await using server = await startServer(options)
-    const patience = isAccepted ? '30s' : '100ms'
+    const patience = isAcceptedByGo ? '30s' : '100ms'
     const flags = [`--dial-timeout=${patience}`, `--command-timeout=${patience}`]
     const args = [`--cacert=${folder.write('ca', chain.ca)}`, ...flags, 'put', 'k', 'v']
     const printed = await etcdctl(`https://${server.addresses[0]}`, args).catch(() => '')
-    expect(printed).toBe(isAccepted ? 'OK\n' : '')
+    expect(printed).toBe(isAcceptedByGo ? 'OK\n' : '')
   })
 })
 
-test('a common name is no host name, for the client and for a member', async () => {
-  const chain = chainForNames([])
+test('without a root, a common name is no host name, for the client and for a member', async () => {
+  const chain = chainForNames([], 'middle')
   using certificates = await openChain(chain)
   const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
   expect(await isTrusted(chain, byPeer({ ...whenCalling, checkServerIdentity }))).toBe(false)
   expect(await isTrusted(chain, byClient(chain.ca))).toBe(false)
+})
+
+test('a member warns of a signer that it ignores', async () => {
+  using ignoring = await openChain(REFUSED['a signer that is no CA, but fit to sign']!)
+  expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
+})
+
+test('without a CA file, NODE_EXTRA_CA_CERTS counts', async () => {
+  const { ca, cert, key } = chainForNames(['127.0.0.1'])
+  const options = { listen: ['https://127.0.0.1:0'], tls: { cert, key } }
+  await using server = await startServer(options)
+  const { ended } = startProgram(process.execPath, [builtProgram('main'), 'put', 'k', 'v'], {
+    NODE_EXTRA_CA_CERTS: folder.write('extra', ca),
+    ETCDCTL_ENDPOINTS: `https://${server.addresses[0]}`,
+    ETCDCTL_CERT: folder.write('cert', cert),
+    ETCDCTL_KEY: folder.write('key', key),
+    ETCDCTL_COMMAND_TIMEOUT: '20s',
+    ETCDCTL_DIAL_TIMEOUT: '20s',
+  })
+  expect(await ended).toEqual({ code: 0, stdout: 'OK\n', stderr: '' })
 })
 
 test.each([
@@ -155,6 +179,7 @@ test.each([
   ['10.0.0.1', '10.0.0.1', true],
   ['*.0.0.1', '10.0.0.1', false],
 ])('a certificate for %s is valid for %s: %s', (name, host, isValid) => {
-  const certificate = new X509Certificate(chainForNames([name]).cert).toLegacyObject()
-  expect(checkHostName(host, certificate) === undefined).toBe(isValid)
+  const { ca, cert } = chainForNames([name], 'middle')
+  const certificate = new X509Certificate(cert).toLegacyObject()
+  expect(checkHostName(host, certificate, ca) === undefined).toBe(isValid)
 })

@@ -41,6 +41,9 @@ const MAY_SIGN = extension(
   id_ce_keyUsage,
   new KeyUsage(KeyUsageFlags.keyCertSign | KeyUsageFlags.digitalSignature),
 )
+const NO_CA = extension(id_ce_basicConstraints, new BasicConstraints({ cA: false }))
+/** Netscape's certificate type is a string of bits as well, and its `sslCA` the same bit. */
+const NETSCAPE_CA = extension('2.16.840.1.113730.1.1', new KeyUsage(KeyUsageFlags.keyCertSign))
 const FOR_CODE = extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_codeSigning]))
 const FOR_OTHER_NAMES = extension(
   id_ce_nameConstraints,
@@ -86,6 +89,7 @@ export const ACCEPTED: Readonly<Record<string, Chain>> = {
   'the certificate itself, which a CA has signed': itself(issue(middle, [HOST])),
   'the certificate itself, self-signed': itself(issue(null, [HOST])),
   'the certificate itself, self-signed and fit to sign': itself(issue(null, [HOST, MAY_SIGN])),
+  'the certificate itself, no CA but fit to sign': itself(issue(middle, [HOST, NO_CA, MAY_SIGN])),
 }
 
 export const REFUSED: Readonly<Record<string, Chain>> = {
@@ -101,12 +105,20 @@ export const REFUSED: Readonly<Record<string, Chain>> = {
   'the certificate itself, for signing code': itself(issue(middle, [HOST, FOR_CODE])),
   'a signer that is no CA': below(issue(root, [HOST])),
   'a signer that is no CA, but fit to sign': below(issue(root, [MAY_SIGN])),
-  'a root that is no CA, but fit to sign': below(issue(null, [MAY_SIGN])),
+  'a signer that says it is no CA, but is fit to sign': below(issue(null, [NO_CA, MAY_SIGN])),
+  'a signer that only Netscape takes for a CA': below(issue(root, [NETSCAPE_CA])),
 }
 
-/** A certificate with the common name `localhost` and these alternative names, below a root. */
-export function chainForNames(hosts: readonly string[]): Chain {
+/** Go refuses these, but version 0.2.0 accepted them. */
+export const TOLERATED: Readonly<Record<string, Chain>> = {
+  'a root without basic constraints': below(issue(null, [MAY_SIGN])),
+  'a root, for a host in the common name': chainForNames([]),
+}
+
+/** A certificate with the common name `localhost` and these alternative names, and trust in its issuer. */
+export function chainForNames(hosts: readonly string[], by: 'root' | 'middle' = 'root'): Chain {
+  const issuer = { root, middle }[by]
   const [notBefore, notAfter] = [new Date(Date.now() - DAY_MS), new Date(Date.now() + DAY_MS)]
-  const request = { commonName: 'localhost', hosts, issuer: root, notBefore, notAfter }
-  return chain(root, issueCertificate(request))
+  const request = { commonName: 'localhost', hosts, issuer, notBefore, notAfter }
+  return chain(issuer, issueCertificate(request))
 }

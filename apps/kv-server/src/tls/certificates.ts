@@ -8,7 +8,7 @@ import { blameFlags, CertificateError, readAuthorities, readPair, readRevoked } 
 import type { Revoked } from './revoked.ts'
 import { ensureSelfSigned } from './self-signed.ts'
 import type { TlsConfig } from './tls-config.ts'
-import { remarksOn } from './verdicts.ts'
+import { nameCertificate, remarksOn } from './verdicts.ts'
 
 export interface Material {
   /** For incoming connections. */
@@ -146,12 +146,13 @@ const FLAGS = {
 async function readMaterial(config: TlsConfig): Promise<Material> {
   const { minVersion, maxVersion, ciphers, side, trustedCaFile, crlFile } = config
   const flags = FLAGS[side]
+  const ignored: X509Certificate[] = []
+  const authorities =
+    trustedCaFile === null ? null : await readAuthorities(trustedCaFile).catch(blameFlags(flags.ca))
   const shared = {
     minVersion,
     maxVersion,
-    ...(trustedCaFile === null
-      ? {}
-      : trustAuthorities(await readAuthorities(trustedCaFile).catch(blameFlags(flags.ca)))),
+    ...(authorities === null ? {} : trustAuthorities(authorities, (each) => ignored.push(each))),
     ...(ciphers === null ? {} : { ciphers }),
   }
   const pair = await readPair(config).catch(blameFlags(...flags.pair))
@@ -179,6 +180,10 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
           file: config.calling.certFile,
           purposes: ['clientAuth'],
         })),
+    ...ignored.map(
+      (each) =>
+        `the certificate of ${nameCertificate(each)} in ${trustedCaFile} is not trusted: it may sign others, but has no basic constraints. Issue it again with them`,
+    ),
     ...(isOld
       ? [`revocation list ${crlFile} expired at ${nextUpdate.toISOString()}; it stays in use`]
       : []),

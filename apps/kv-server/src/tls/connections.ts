@@ -48,7 +48,7 @@ export function peerSecurity(
     // As in etcd, self-signed certificates are for encryption only, not for authentication.
     whenCalling: { ...calling, rejectUnauthorized: config.selfSigned === null },
     ...(config.serverName === null ? {} : { servername: config.serverName }),
-    checkServerIdentity: (host, certificate) => checkPeer(host, certificate, config),
+    checkServerIdentity: (host, certificate) => checkPeer(host, certificate, certificates),
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
       const objection =
@@ -58,8 +58,12 @@ export function peerSecurity(
   }
 }
 
-function checkPeer(host: string, shown: PeerCertificate, config: TlsConfig): Error | undefined {
-  const wrong = checkHostName(host, shown)
+function checkPeer(
+  host: string,
+  shown: PeerCertificate,
+  { config, material }: Certificates,
+): Error | undefined {
+  const wrong = checkHostName(host, shown, material.calling.ca)
   if (wrong !== undefined || config.selfSigned !== null) return wrong
   const objection = objectionTo(new X509Certificate(shown.raw), config)
   return objection === null ? undefined : new Error(objection)

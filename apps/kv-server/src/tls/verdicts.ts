@@ -39,7 +39,9 @@ function whatIsWrong(
   if (code === 'PATH_LENGTH_EXCEEDED') return 'has more intermediate CAs than one of them allows'
   if (/ISSUER|LEAF_SIGNATURE/.test(code))
     return `was not signed by a CA in ${authorities}, or came without its intermediate certificates`
-  if (/SELF_SIGNED|SIGNATURE_FAILURE/.test(code)) return `was not signed by a CA in ${authorities}`
+  if (/SELF_SIGNED/.test(code)) return `was not signed by a CA in ${authorities}`
+  if (/SIGNATURE_FAILURE/.test(code))
+    return `was not signed by a CA in ${authorities}, or has no authority key identifier to choose among CAs of one name`
   // Node's code for the verdicts of OpenSSL that it has no name for.
   if (code === 'UNSPECIFIED')
     return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'

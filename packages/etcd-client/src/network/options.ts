@@ -78,7 +78,9 @@ function parseTls(tls: ClientTls): ConnectionOptions {
       throw new TypeError(`tls.${name} must be the content of a PEM file, not its path`)
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw new TypeError('tls.cert and tls.key must be given together')
-  const { ca, allowPartialTrustChain = true, checkServerIdentity = checkHostName } = tls
-  const context = { ...tls, ...(ca ? trustAuthorities(ca) : {}), allowPartialTrustChain }
+  const { ca, allowPartialTrustChain = true } = tls
+  const { checkServerIdentity = (host, certificate) => checkHostName(host, certificate, ca) } = tls
+  // Not for the default CAs: with that option, Node 20 forgets those of NODE_EXTRA_CA_CERTS.
+  const context = ca ? { ...tls, ...trustAuthorities(ca), allowPartialTrustChain } : tls
   return { ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
 }
