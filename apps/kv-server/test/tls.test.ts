@@ -238,7 +238,7 @@ describe('certificates on disk', () => {
 
   test.each([
     ['missing', '/nowhere.pem', /^\/nowhere\.pem cannot be read: ENOENT/],
-    ['no certificates', null, /contains no certificate$/],
+    ['no certificates', null, /contains no certificate; see --cert-file/],
   ])('that are %s prevent the start: one line, exit code 1', async (_, path, why) => {
     const { keyFile } = authority.issue({ as: 'bad' })
     const certFile = path ?? authority.write('empty.pem', 'nothing')
