@@ -42,22 +42,25 @@ export class Payers {
     const world = this.#world
     this.#isStopped = true
     let agreed: readonly number[] | null = null
+    let acknowledged: readonly number[] = []
     const agree = async (): Promise<void> => {
       for (const host of this.#fleet.hosts)
         while (host.replica === null || !(await this.#pay(host.replica)))
           await world.clock.sleep(ELECTION_MS)
+      // A call that is still under way may be answered after the reads.
+      acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }
     world.spawn(agree())
     await world.eventually('all replicas serve the same state', () => agreed !== null)
-    this.#checkOutcomes(agreed ?? [])
+    this.#checkOutcomes(agreed ?? [], acknowledged)
   }
 
-  #checkOutcomes(ids: readonly number[]): void {
+  #checkOutcomes(ids: readonly number[], acknowledged: readonly number[]): void {
     const world = this.#world
     const wasTold = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
     if (this.#change !== null && !wasTold) world.violated('no silent change', this.#change)
-    const lost = this.#acknowledged.find((id) => !ids.includes(id))
+    const lost = acknowledged.find((id) => !ids.includes(id))
     if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
     const applied = this.#refused.find((id) => ids.includes(id))
     if (applied !== undefined)
