@@ -45,6 +45,12 @@ function replay(...entries: Entry[]) {
   }
 }
 
+test('before the first entry, selectors see the initial state', () => {
+  const versions = new Versions(defineMachine({ ...v1, version: 2 }))
+  const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
+  expect(interpreter.view()).toEqual({ count: 0 })
+})
+
 test('a session keeps only the outcomes that are awaited', () => {
   const { interpreter, results } = replay(
     batch(1, 0),

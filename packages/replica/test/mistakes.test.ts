@@ -118,6 +118,14 @@ describe('a single replica with edited code', () => {
     expect(await read((state) => state)).toEqual({ limits: { a: 1, b: 2 }, tags: new Set(['new']) })
   })
 
+  test('gets the new fields of a version that has no migration', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    await (await run('a', counter)).commands.add(1)
+    const initial = (): Count & { tags?: string[] } => ({ count: 0, tags: [] })
+    const next = defineMachine({ version: 2, previous: counter, initial, commands: {} })
+    expect(await (await run('a', next)).read((state) => state)).toEqual({ count: 1, tags: [] })
+  })
+
   test('mends by a migration a state that cannot be encoded', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const previous = defineMachine({

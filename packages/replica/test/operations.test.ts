@@ -48,6 +48,13 @@ test('without a majority, a replica can start for local reads, and its calls wai
   await until('it is ready', () => a.health().isReady)
 })
 
+test('a replica that could not leave can lead again', async () => {
+  const replica = await start(counter, { storage: memoryDisk().open() })
+  await expect(replica.leave()).rejects.toThrow('the last member')
+  await replica.lead(() => replica.commands.add(1))
+  expect(await replica.read(({ count }) => count)).toBe(1)
+})
+
 test('a misspelt option is a TypeError', async () => {
   const options = { location: await directory(), timeout: 1 }
   await expect(start(counter, options)).rejects.toThrow('unknown option timeout')

@@ -37,8 +37,11 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
 
 /** Not those that the state lacks, which a command may have deleted: those that no release has had. */
 function listAdditions({ local }: Parts, versions: Versions): readonly Addition[] {
-  const releases = [...local.interpreter.replicated.sessions.values()].flatMap(
-    ({ version, release }) => (version === versions.newest && release) || [],
+  const { sessions, version: running } = local.interpreter.replicated
+  // A migration that is still to come decides what the new fields hold.
+  if ([...versions.all].some(([version, { migrate }]) => version > running && migrate)) return []
+  const releases = [...sessions.values()].flatMap(
+    ({ version, release }) => (version <= versions.newest && release) || [],
   )
   const known = new Set(releases.flatMap(({ fields }) => fields))
   if (releases.length === 0 || local.release.fields.every((path) => known.has(path))) return []

@@ -36,7 +36,7 @@ export class Runtime {
   readonly #reads: Reads
   readonly #selections: Selections
   readonly #ticks = new Notifier()
-  readonly #closing = new AbortController()
+  #closing = new AbortController()
   #session: Session | null = null
   #isOpen = false
   #earlyCalls = 0
@@ -192,6 +192,7 @@ export class Runtime {
       await this.stopped
     } finally {
       this.#isClosing = this.#isStopped
+      if (!this.#isStopped) this.#closing = new AbortController()
     }
   }
 

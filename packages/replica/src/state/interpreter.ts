@@ -122,6 +122,9 @@ export class Interpreter {
 
   /** The state of the newest version. Throws if a migration fails, and changes nothing. */
   *migrateToNewest(): Work<object> {
+    // Without a majority, a replica may not know that the first registration is committed.
+    if (this.#replicated.version === 0)
+      return initialState(this.#versions.get(this.#versions.newest))
     let { state } = this.#replicated
     for (let next = this.#replicated.version + 1; next <= this.#versions.newest; next++)
       state = yield* migratedState(this.#versions.get(next), state)
@@ -218,7 +221,7 @@ export class Interpreter {
     if (replicated.format === 1) return register(replicated.sessions, entry, index)
     // A process of format 1 has stopped at the switch, after it had sent this.
     if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
-    if (entry.version === replicated.version)
+    if (entry.version >= replicated.version)
       for (const addition of entry.additions ?? []) {
         addField(replicated.state, addition)
         this.#changed(index)
