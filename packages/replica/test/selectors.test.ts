@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { memoryStorage } from '@coracle/storage-memory'
 import { expect, test } from 'vitest'
 import { pack, unpack } from '../src/codec/packed.ts'
@@ -44,6 +45,8 @@ test.each<Selector>([
   ({ users }) => [new Map(users), Object.fromEntries(users), [...users.keys()]],
   ({ users }) => JSON.stringify(users.get('ada')) + users.get('ada')!.since.getTime(),
   ({ users }) => structuredClone(users),
+  ({ users, ranks }) => isDeepStrictEqual(users, ranks),
+  ({ admins }) => isDeepStrictEqual(admins, createState().admins),
   ({ users }) => [...users.get('ada')!.tags].sort().concat(users.get('ada')!.tags),
   ({ scores }) => scores.reduce((sum, score) => sum + score),
   ({ limits, bytes }) => [limits.nested, bytes.toString('hex')],

@@ -29,7 +29,7 @@ export function selectReadOnly(state: object, selector: (state: never) => unknow
     // The view may be the cause, as for structuredClone. An error of the selector comes again below.
   }
   if (guard.refusal !== null) throw guard.refusal
-  if (selected !== null && !guard.isSpent) return selected
+  if (selected !== null && guard.isFaithful) return selected
   return { value: selector(state as never), resolve: (each) => each }
 }
 
@@ -40,9 +40,12 @@ class Guard {
   readonly #views = new Map<object, object>()
   readonly #originals = new Map<object, object>()
   #steps = 0
+  /** Code that asks for the type of a collection, as a deep comparison does, sees that a view is none. */
+  #wasInspected = false
 
-  get isSpent(): boolean {
-    return this.#steps > MAX_STEPS
+  /** The selector has given what it would on the state itself. */
+  get isFaithful(): boolean {
+    return this.#steps <= MAX_STEPS && !this.#wasInspected
   }
 
   resolve(value: object): object {
@@ -120,6 +123,7 @@ class Guard {
           for (const [key, value] of entries()) visit.call(self, value, key, view)
         }
       default:
+        this.#wasInspected ||= name === Symbol.toStringTag
         return Reflect.get(target, name)
     }
   }
