@@ -22,7 +22,7 @@ import {
 import type { WorkOptions } from './queues/definition.ts'
 import { QueueHandle } from './queues/queue-handle.ts'
 import { type Handler, Worker, type Workplace } from './queues/worker.ts'
-import { type Context, formatValue } from './tables/context.ts'
+import { checkFormat, type Context, formatValue } from './tables/context.ts'
 import type { IndexOptions } from './tables/definition.ts'
 import { maintainIndexes } from './tables/entries.ts'
 import { type DeclaredIndex, declareIndexes, dropIndex, fillIndex } from './tables/indexing.ts'
@@ -168,19 +168,28 @@ export class OpenDatabase {
   }
 
   async #runBody(attempt: Attempt, body: UserBody): Promise<unknown> {
-    const context = { store: this.#store, attempt, mayWrite: true }
+    const context: Context = { store: this.#store, attempt, mayWrite: true }
     let result: unknown
     try {
       result = await body(this.#createHandles(context))
     } finally {
       context.mayWrite = false
+      checkFormat(context)
     }
+    // Code that the body has not awaited may still try to write. Half of a body must not commit.
+    await attempt.finishReads()
     if (attempt.writes.size > 0) await maintainIndexes(context)
+    if (context.refusal) throw context.refusal
     return result
   }
 
-  #runQuery(attempt: Attempt, query: UserBody): unknown {
-    return query(this.#createHandles({ store: this.#store, attempt, mayWrite: false }))
+  async #runQuery(attempt: Attempt, query: UserBody): Promise<unknown> {
+    const context = { store: this.#store, attempt, mayWrite: false }
+    try {
+      return await query(this.#createHandles(context))
+    } finally {
+      checkFormat(context)
+    }
   }
 
   #createHandles(context: Context): Handles {

@@ -1,4 +1,5 @@
 /** One run of a body: what it has read, what it wants to write, and how it ended. */
+import { setImmediate } from 'node:timers/promises'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import type { ScanOptions, Snapshot, Stored } from './snapshot.ts'
 
@@ -34,6 +35,7 @@ export class Attempt {
   /** Null while the body runs. */
   outcome: Outcome | null = null
   #failure: Outcome | null = null
+  #openReads = 0
 
   constructor(snapshot: Snapshot, earlier: Writes = NO_WRITES) {
     this.snapshot = snapshot
@@ -62,7 +64,7 @@ export class Attempt {
     this.#checkRunning()
     const isEarlier = this.earlier.has(key)
     if (!isEarlier && this.snapshot.peek(key) === undefined)
-      await this.snapshot.load(key).catch((error: unknown) => this.#fail(error))
+      await this.#read(this.snapshot.load(key))
     const value = isEarlier ? this.earlier.get(key) : this.snapshot.peek(key)?.value
     if (this.outcome === null) this.reads.set(key, value)
     return value
@@ -84,9 +86,9 @@ export class Attempt {
     if (limit === 0 || compareKeys(range.from, range.to) >= 0) return []
     const written = new Map([...this.earlier, ...own].filter(([key]) => contains(range, key)))
     // Each write may hide a stored key.
-    const stored = await this.snapshot
-      .scan(range, { limit: limit + written.size, reverse })
-      .catch((error: unknown) => this.#fail(error))
+    const stored = await this.#read(
+      this.snapshot.scan(range, { limit: limit + written.size, reverse }),
+    )
     const visible = [
       ...new Map([...stored.map(({ key, value }) => [key, value] as const), ...written]),
     ].filter((pair): pair is [string, string] => pair[1] !== undefined)
@@ -107,6 +109,11 @@ export class Attempt {
   set(key: string, value: string | undefined): void {
     this.#checkRunning()
     this.writes.set(key, value)
+  }
+
+  /** Resolves when the reads under way have ended, and the code that awaits them has run. */
+  async finishReads(): Promise<void> {
+    while (this.#openReads > 0) await this.snapshot.fetches.settled().then(() => setImmediate())
   }
 
   dependsOn(key: string): boolean {
@@ -141,9 +148,16 @@ export class Attempt {
     return true
   }
 
-  #fail(error: unknown): never {
-    this.#failure ??= { type: 'failed', error }
-    throw error
+  async #read<Result>(reading: Promise<Result>): Promise<Result> {
+    this.#openReads++
+    try {
+      return await reading
+    } catch (error) {
+      this.#failure ??= { type: 'failed', error }
+      throw error
+    } finally {
+      this.#openReads--
+    }
   }
 
   #checkRunning(): void {

@@ -1,6 +1,6 @@
 /** The database at one revision, read on demand. */
 import type { Operation, Pair } from '@coracle/etcd-client'
-import { hasMessage } from '../base/errors.ts'
+import { hasMessage, TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import type { Range } from '../format/keys.ts'
 import { TURN_LOCK } from '../format/layout.ts'
@@ -37,7 +37,7 @@ export class Snapshot {
   readonly #known = new Map<string, Stored>()
   readonly #requested = new Map<string, Promise<void>>()
   /** The request that is still collecting keys. */
-  #next: (Deferred<void> & { readonly keys: string[] }) | null = null
+  #next: (Deferred<void> & { readonly keys: string[]; bytes: number }) | null = null
   #first: Promise<void> | null = null
 
   constructor(store: Store) {
@@ -62,9 +62,20 @@ export class Snapshot {
   load(key: string): Promise<void> {
     const requested = this.#requested.get(key)
     if (requested !== undefined) return requested
+    // A request that the server refuses would fail all calls that share it.
+    const [bytes, maxBytes] = [Buffer.byteLength(key), Math.floor(this.#store.maxRequestBytes / 2)]
+    if (bytes > maxBytes) {
+      const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
+      return Promise.reject(new TablesError('TOO_LARGE', message))
+    }
     // The first request also asks for the catalog and the queue of the turn.
-    if (this.#next === null || this.#next.keys.length === this.#store.maxTxnOps - 2) {
-      const next = (this.#next = { ...deferred(), keys: [] })
+    const maxKeys = this.#store.maxTxnOps - 2
+    if (
+      this.#next === null ||
+      this.#next.keys.length === maxKeys ||
+      this.#next.bytes + bytes > maxBytes
+    ) {
+      const next = (this.#next = { ...deferred(), keys: [], bytes: 0 })
       this.fetches.add(next.promise)
       process.nextTick(() => {
         if (this.#next === next) this.#next = null
@@ -72,6 +83,7 @@ export class Snapshot {
       })
     }
     this.#next.keys.push(key)
+    this.#next.bytes += bytes
     this.#requested.set(key, this.#next.promise)
     return this.#next.promise
   }

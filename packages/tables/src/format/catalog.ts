@@ -13,7 +13,7 @@ export interface StoredIndex {
 
 export type Catalog = readonly StoredIndex[]
 
-/** The version of the whole layout. Every commit reads it, so a later one shuts this code out. */
+/** The version of the whole layout. Every call reads it, so a later one shuts this code out. */
 const FORMAT = 1
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {

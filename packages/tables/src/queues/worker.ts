@@ -208,17 +208,25 @@ export class Worker<Tables> {
       )
     }
     let isFinished = false
-    const finish = async <Result>(
+    const finishing = new Set<Promise<unknown>>()
+    const finish = <Result>(
       body: (tables: Tables) => Result | PromiseLike<Result>,
     ): Promise<Result> => {
-      checkType('body', body, 'function')
-      const result = await this.#place.transact((attempt) => this.#remove(attempt, placed), body)
-      isFinished = true
-      return result as Result
+      const commit = async (): Promise<Result> => {
+        checkType('body', body, 'function')
+        const result = await this.#place.transact((attempt) => this.#remove(attempt, placed), body)
+        isFinished = true
+        return result as Result
+      }
+      const finished: Promise<Result> = commit().finally(() => finishing.delete(finished))
+      finishing.add(finished)
+      return finished
     }
     try {
       signal.throwIfAborted()
       await this.#handler(structuredClone(payload), { id, attempt: attempts, signal, finish })
+      // If the handler has not awaited `finish`, the job must not end without those writes.
+      await Promise.all(finishing)
     } catch (error) {
       if (isFinished)
         this.#place.store.report(

@@ -10,6 +10,8 @@ export interface Context {
   readonly attempt: Attempt
   /** False in a query, and once the body has returned. */
   mayWrite: boolean
+  /** Set by a write that was refused, whose error may never reach the body. */
+  refusal?: TypeError
 }
 
 /** The catalog rarely changes, and every transaction that writes reads it. */
@@ -20,7 +22,15 @@ const parsed = new WeakMap<
 
 /** As a read like any other, so that a commit fails if an index was added meanwhile. */
 export async function readCatalog({ store, attempt }: Context): Promise<Catalog> {
-  const text = await attempt.get(store.layout.catalog)
+  return recallCatalog(store, await attempt.get(store.layout.catalog))
+}
+
+/** Throws INCOMPATIBLE if the attempt has read from a later format. Every snapshot has the catalog. */
+export function checkFormat({ store, attempt }: Context): void {
+  recallCatalog(store, attempt.peek(store.layout.catalog))
+}
+
+function recallCatalog(store: Store, text: string | undefined): Catalog {
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
   const catalog = parseCatalog(store.layout.catalog, text)
@@ -28,14 +38,12 @@ export async function readCatalog({ store, attempt }: Context): Promise<Catalog>
   return catalog
 }
 
-export function write(
-  { attempt, mayWrite }: Context,
-  key: string,
-  value: string | undefined,
-): void {
-  if (!mayWrite)
-    throw new TypeError('only the body of a transaction can write, and only until it returns')
-  attempt.set(key, value)
+export function write(context: Context, key: string, value: string | undefined): void {
+  if (context.mayWrite) return context.attempt.set(key, value)
+  context.refusal ??= new TypeError(
+    'only the body of a transaction can write, and only until it returns: await all that it starts',
+  )
+  throw context.refusal
 }
 
 /** The value as JSON that fits into a commit, and leaves `spareBytes` there. */

@@ -1,6 +1,6 @@
 /** The life of an index: it enters the catalog, is filled with the rows before it, and is dropped. */
 import { coordination, LockLostError } from '@coracle/coordination'
-import { TablesError } from '../base/errors.ts'
+import { formatError, TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
@@ -118,8 +118,14 @@ async function fillSome(context: Context, name: string, limit: number): Promise<
   const rows = await attempt.scan(rest, { limit, reverse: false })
   const added = rows.flatMap(([stored, text]) => {
     const key = parseRowKey(space, stored)
-    const entry = toEntryKey(layout, index, key, parseJson(stored, text))
-    return entry === undefined ? [] : [{ key, entry }]
+    const row = parseJson(stored, text)
+    try {
+      const entry = toEntryKey(layout, index, key, row)
+      return entry === undefined ? [] : [{ key, entry }]
+    } catch (cause) {
+      const message = `the row at the key ${stored} cannot enter ${name}: ${formatError(cause)}`
+      throw new TablesError('UNREADABLE', message, { cause })
+    }
   })
   await addEntries(context, index, added, attempt.writes)
   const last = rows[limit - 1]?.[0]
