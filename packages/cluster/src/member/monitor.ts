@@ -41,7 +41,7 @@ export class Monitor {
     const { survey } = this.#supervisor
     const status = this.#node.status()
     const { id, term, commitIndex, appliedIndex, membership } = status
-    const leader = lifetime.signal.aborted ? null : survey.findLeader(status, 1)
+    const leader = lifetime.signal.aborted ? null : survey.findLeader(status)
     const progress = leader === null ? undefined : report?.progress
     const members = membership.peers.map((peer) => {
       const { lag = null, silentMs = null } = progress?.find((each) => each.id === peer.id) ?? {}

@@ -150,7 +150,7 @@ export class Supervisor {
   async #sendToLeader(): Promise<Reply | undefined> {
     const { self, settings, lifetime, contacts, presence } = this.#parts
     const status = this.#node.status()
-    const id = this.survey.findLeader(status, 1)
+    const id = this.survey.findLeader(status)
     const leader = id === self.id ? self : status.membership.peers.find((peer) => peer.id === id)
     if (leader === undefined) return undefined
     const own: Request = {
@@ -194,7 +194,7 @@ export class Supervisor {
   }
 
   #describeAwaited(status: NodeStatus): string | null {
-    return this.survey.findLeader(status, 1) === null
+    return this.survey.findLeader(status) === null
       ? awaitedByMember(status.membership, this.#parts.data.last, this.survey.replies)
       : this.#awaited
   }

@@ -14,8 +14,13 @@ import type { Steward } from './steward.ts'
 
 /** The intervals at which an address is asked, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
+/** For a process that may only be slow, since each request costs it a handshake. Founders listen longer. */
+const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
 const IDLE_TIMEOUTS = 30
+
+/** A request to a machine that is gone takes its whole timeout, so one alone could miss its successor. */
+const MAX_PENDING = 2
 
 /**
  * The questions of a running member. The leader asks all members and contacts, and so does a member
@@ -29,6 +34,8 @@ export class Survey {
   readonly #parts: Parts
   readonly #steward: Steward
   readonly #askedAtMs = new Map<string, number>()
+  /** The requests in flight, by address. */
+  readonly #pending = new Map<string, number>()
   #resolvedAtMs: number
 
   constructor(node: RaftNode, parts: Parts, steward: Steward, checked: Replies) {
@@ -49,12 +56,12 @@ export class Survey {
     return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
   }
 
-  /** The leader, if it is this member or was heard within `timeouts` election timeouts. */
-  findLeader({ id, leader }: NodeStatus, timeouts: number): string | null {
+  /** The leader, if it is this member or was heard within an election timeout. */
+  findLeader({ id, leader }: NodeStatus): string | null {
     const { links, settings } = this.#parts
     const { electionMs, node } = settings
     if (leader === null || leader === id) return leader
-    const patienceMs = Math.max(timeouts * electionMs, 2 * node.heartbeatTicks * node.tickMs)
+    const patienceMs = Math.max(electionMs, 2 * node.heartbeatTicks * node.tickMs)
     return links.silentMs(leader) <= patienceMs ? leader : null
   }
 
@@ -62,7 +69,7 @@ export class Survey {
   askWhoIsDue(): void {
     const { self, settings, contacts, lifetime, presence } = this.#parts
     const status = this.#node.status()
-    const leader = this.findLeader(status, URGENT_TIMEOUTS)
+    const leader = this.findLeader(status)
     const own = presence.reply
     const newest = this.#findNewest(own)
     const listed = findAddress(self.id, newest) ?? self.address
@@ -89,7 +96,11 @@ export class Survey {
     const mayMove = isMoving && this.replies.has(listed)
     for (const address of addresses) {
       const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
-      if (!isDue(this.#askedAtMs.get(address), timeouts)) continue
+      const pending = this.#pending.get(address) ?? 0
+      const least = pending === 0 ? 0 : PATIENT_TIMEOUTS
+      if (pending >= MAX_PENDING) continue
+      if (!isDue(this.#askedAtMs.get(address), Math.max(timeouts, least))) continue
+      this.#pending.set(address, pending + 1)
       this.#askedAtMs.set(address, nowMs)
       const reply = contacts.send(address, mayMove ? { type: 'announce' } : PROBE)
       lifetime.spawn(reply.then((each) => this.#receive(address, each)))
@@ -109,7 +120,7 @@ export class Survey {
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    if (isSilent) return URGENT_TIMEOUTS
+    if (isSilent) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#steward.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
@@ -118,6 +129,9 @@ export class Survey {
 
   #receive(address: string, reply: Reply): void {
     const { self, settings, contacts, presence } = this.#parts
+    const pending = (this.#pending.get(address) ?? 1) - 1
+    if (pending === 0) this.#pending.delete(address)
+    else this.#pending.set(address, pending)
     if (!this.#askedAtMs.has(address)) return
     const wasStranger = this.#isStranger(this.replies.get(address))
     this.replies.set(address, reply)
