@@ -18,7 +18,7 @@ export class Addresses {
   readonly services: Map<string, () => readonly string[]> = new Map()
   /** Names that lead to another address than their own. */
   readonly staleNames: Map<string, string> = new Map()
-  /** The requests that members have sent: each would be a TLS handshake. */
+  /** The requests that have reached a member: each would be a TLS handshake. */
   requests = 0
   readonly #world: World
   readonly #listeners = new Map<string, Listener>()
@@ -108,7 +108,6 @@ export class Addresses {
 
   #request(own: Listener, address: string, request: string): Promise<string> {
     const { clock, plan } = this.#world
-    this.requests += 1
     return new Promise((resolve, reject) => {
       const answer = (ms: number, settle: () => void): void =>
         clock.after(ms, () => this.#isListening(own) && settle())
@@ -117,6 +116,7 @@ export class Addresses {
       clock.after(this.#delay(), () => {
         const receiver = this.#reach(own, address)
         if (receiver === undefined) return plan.hasBlackHoles ? undefined : refuse('refused')
+        this.requests += 1
         receiver.endpoint.reply(request).then(
           (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
           (error: Error) => refuse(error.message),
