@@ -226,11 +226,12 @@ export class Host {
 
   /**
    * Replaces the files of this stopped node by the newest snapshot of a running one. Nothing changes if
-   * that is behind, if a disk fails, or if this node starts meanwhile.
+   * that is behind, if a disk fails, if its crash takes files away, or if this node starts meanwhile.
    */
   async copyStateFrom(source: Host): Promise<void> {
     const { workload, files } = this.#parts
-    const from = source.node === null ? undefined : source.#running?.onFiles
+    const sender = source.node === null ? null : source.#running
+    const from = sender?.onFiles
     if (this.isOn || from === undefined || this.#state.headers.size === 0) return
     const copy = files.sibling()
     this.#copying = copy
@@ -243,6 +244,8 @@ export class Host {
       this.#state.headers.set(index, header)
       files.replaceBy(copy)
     } catch (error) {
+      // A process that has ended reads nothing, and its successor may have removed the files.
+      if (sender?.isAlive === false) return
       if (!isDiskError(error) && !source.#parts.files.explains(error)) this.#parts.failed(error)
     }
   }
