@@ -6,7 +6,7 @@ export interface Health {
   readonly id: NodeId
   /** The same on all members, and another one after a restore. Null until the first election. */
   readonly clusterId: ClusterId | null
-  /** It has its place in the cluster, hears from a leader, and has nearly applied the log. */
+  /** It has its place in the cluster, hears from a leader, and has nearly applied the entries that it has. */
   readonly isReady: boolean
   /** Null if this member hears from none. */
   readonly leader: NodeId | null

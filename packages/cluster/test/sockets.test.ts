@@ -43,6 +43,13 @@ describe.each([
   })
 })
 
+test('a newcomer joins through another name of a founder', async () => {
+  const [founder = '', address = ''] = await freeAddresses(2)
+  const { node } = await start({ address: founder, founders: [founder], secret: OLD })
+  await start({ address, founders: [founder.replace('127.0.0.1', 'localhost')], secret: OLD })
+  expect(node.status().membership.peers).toHaveLength(2)
+})
+
 test('a secret gives the same certificate in every release', () => {
   expect(
     new X509Certificate(tlsFromSecrets([OLD]).cert as string).fingerprint,

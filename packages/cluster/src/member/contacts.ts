@@ -69,11 +69,10 @@ export class Contacts {
 
   /** Never rejects. */
   async send(address: string, question: Question): Promise<Reply> {
-    const { name, founders } = this.#settings
+    const { name } = this.#settings
     const from = this.#presence.sender
     const { type, peer = { id: from.id, address: from.address } } = question
-    const isAlias = this.#resolved.includes(address) && !founders.includes(address)
-    const to = isAlias ? undefined : address
+    const to = this.#mayBeAlias(address) ? undefined : address
     const clusterId = question.clusterId ?? from.clusterId
     try {
       const request = formatRequest({ type, cluster: name, clusterId, to, from, peer })
@@ -82,6 +81,15 @@ export class Contacts {
     } catch (error) {
       return { state: 'unreachable', why: (error as Error).message }
     }
+  }
+
+  /**
+   * Any name of a member will do to join through it. Only among founders does an address say who is
+   * meant, because their votes are counted by that list.
+   */
+  #mayBeAlias(address: string): boolean {
+    const { founders, address: own } = this.#settings
+    return founders.includes(address) ? !founders.includes(own) : this.#resolved.includes(address)
   }
 
   #others(addresses: readonly string[]): readonly string[] {
