@@ -41,7 +41,7 @@ ${table(
 
 Durations are written as \`300ms\`, \`90s\` or \`1h30m\`. Certificates, keys and revocation lists are PEM or DER,
 text files UTF-8 or UTF-16. The default of \`--data-dir\` is \`<name>.coracle\`, that of
-\`--auto-compaction-retention\` is \`1h\` in the mode \`periodic\`.
+\`--auto-compaction-retention\` is \`1h\` in the mode \`periodic\`, except in a cluster that was [moved from etcd](../operate/moving.md#history).
 
 ## URLs
 
@@ -99,6 +99,7 @@ etcdctl --endpoints=http://10.0.0.9:2379 put /_etcd/registry/TOKEN/_config/size 
 - As in etcd, only the serial numbers of a revocation list are checked. An expired list is a warning at the start.
 - The scheme of a peer URL selects TLS, so a cluster can migrate one member at a time: set the \`--peer-*\` files on
   all members, then update the peer URL of each member and restart it.
+- A chain may end at an intermediate CA, as in Go. [Certificates](certificates.md) has the rules and the exceptions.
 
 ## Flags without an effect
 
