@@ -3,6 +3,7 @@ import type { MethodSchema } from '@coracle/etcd-protocol'
 import type { TxnRequest } from '@coracle/etcd-protocol/wire'
 import type { Registry } from 'prom-client'
 import type { Rpc } from '../call/method.ts'
+import { EtcdError } from '../protocol/errors.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { SHORT_SECONDS } from './histograms.ts'
 
@@ -28,6 +29,8 @@ export function requestTimes(registry: Registry, now: () => number): (rpc: Rpc) 
     if (type === null || rpc.kind !== 'unary') return rpc
     const usual = observerFor(type)
     const call: typeof rpc.call = (request, context) => {
+      // A request that could not be decoded arrives as its refusal.
+      if (request instanceof EtcdError) return rpc.call(request, context)
       const observe = type === 'Txn' && onlyReads(request as TxnRequest) ? readOnlyTxns : usual
       const startedAt = now()
       let answer: object | Promise<object>
