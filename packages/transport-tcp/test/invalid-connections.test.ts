@@ -241,7 +241,9 @@ describe('a connection', () => {
     const a = await startNode('a', { keepaliveMs: 20 })
     a.transport.setPeers([{ id: 'b', address }])
     await until(() => a.events.some(({ type }) => type === 'peer-unreachable'))
-    expect(a.events.map(({ type }) => type)).toEqual(['peer-connected', 'peer-unreachable'])
+    // It reconnects at once, so more events may follow.
+    const types = a.events.slice(0, 2).map(({ type }) => type)
+    expect(types).toEqual(['peer-connected', 'peer-unreachable'])
     expect(a.events[1]).toMatchObject({ why: 'keepalive timeout: no data from the peer' })
     await until(() => a.unreachable.includes('b'))
   })
