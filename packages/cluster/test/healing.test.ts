@@ -55,6 +55,19 @@ test('the number of voters changes only when no running member asks for it any m
   expect(repair([...asking('abcd', 3, 3, 3, 3), member('e', { sender: undefined })])).toEqual([])
 })
 
+test('a preferred newcomer takes no vote from a running member while another may have ended', () => {
+  const preferred = { sender: { isPreferred: true } as Sender }
+  const newcomer = member('D', { ...preferred, phase: 'starting', phaseMs: 150 })
+  const roster = (silentMs: number) => [
+    member('a', preferred),
+    member('b', { ...preferred, silentMs }),
+    member('c'),
+    newcomer,
+  ]
+  expect(repair(roster(200))).toEqual([])
+  expect(repair(roster(0))).toEqual(['promote-learner D', 'demote-voter c'])
+})
+
 test('a cluster does not rest at two voters, unless it is told to', () => {
   const rested = { twoVotersMs: policy.replaceAfterMs }
   expect(repair(asking('aB'))).toEqual([])

@@ -134,8 +134,9 @@ export class Supervisor {
     if (isChanging(status)) return 'the end of a membership change'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    if (voters.includes(id)) return null
+    // A voter reports too: the leader may still hold that it is closing, and would give its vote away.
     const reply = await this.#sendToLeader()
+    if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply of the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
     if (reply.from !== undefined)

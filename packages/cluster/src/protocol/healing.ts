@@ -60,9 +60,7 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
   const member = roster.find((each) => each.id === id)
   if (member === undefined) return undefined
   const repairs = nextRepair(roster, policy).map(({ type }) => type)
-  // A voter that ended just before this start or close still looks responsive.
-  const hasAnswered = ({ isResponsive, silentMs }: Standing): boolean =>
-    isResponsive && silentMs + policy.node.tickMs <= member.phaseMs
+  const hasAnswered = (voter: Standing): boolean => hasOutlasted(voter, member, policy)
   if (member.phase === 'closing') {
     if (!member.isVoter) return undefined
     const isDue = listCandidates(roster).length > 0 || repairs.includes('demote-voter')
@@ -151,12 +149,14 @@ function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
 }
 
 /** Otherwise votes would drift to the members that are the first to go when a cluster is scaled down. */
-function returnVoteToPreferred(roster: Roster): Changes {
+function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
   const spare = listSpares(roster).find(isPreferred)
   const holder = sortByExpendability(voters).find(({ sender }) => sender?.isPreferred === false)
   if (spare === undefined || holder === undefined) return []
-  return voters.every(({ isResponsive }) => isResponsive) ? [promote(spare), demote(holder)] : []
+  // The spare may be the successor of a voter that has just ended, and must then take that vote.
+  const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
+  return isWhole ? [promote(spare), demote(holder)] : []
 }
 
 function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
@@ -248,6 +248,14 @@ function isGone(member: Standing, ms: number, roster: Roster, { electionMs }: Po
     isSilent(member, electionMs) &&
     roster.some(({ address, isResponsive }) => isResponsive && address === member.address)
   )
+}
+
+/**
+ * The voter has answered since the member began to start, serve or close. One that ended just before
+ * that still looks responsive.
+ */
+function hasOutlasted(voter: Standing, { phaseMs }: Standing, { node }: Policy): boolean {
+  return voter.isResponsive && voter.silentMs + node.tickMs <= phaseMs
 }
 
 function isSilent({ isReceivingSnapshot, silentMs }: Standing, ms: number): boolean {
