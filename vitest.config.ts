@@ -5,8 +5,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     ...(mode === 'quick'
       ? quickTests()
-      : { projects: ['{packages,tooling,apps}/*/vitest.config.ts'] }),
-    maxWorkers: '100%',
+      : { projects: ['{packages,tooling,apps}/*/vitest.config.ts'], maxWorkers: '100%' }),
     // Compiled sources are kept between runs, by the hash of their content.
     experimental: { fsModuleCache: true },
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],

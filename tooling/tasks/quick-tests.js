@@ -4,6 +4,7 @@
  * except those that replace a module.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { basename, join } from 'node:path'
 import { defaultExclude } from 'vitest/config'
 import { LONG_TESTS } from './long-tests.js'
@@ -16,6 +17,8 @@ export function quickTests() {
     .filter((folder) => existsSync(join(folder, 'vitest.config.ts')))
   return {
     projects: folders.flatMap(projectsOf),
+    // One more than there are cores, since a file spends about a third of its time waiting.
+    maxWorkers: availableParallelism() + 1,
     // Node parses this file at each of the hundreds of starts, and these tests reach no other host.
     env: { NODE_EXTRA_CA_CERTS: '' },
   }
