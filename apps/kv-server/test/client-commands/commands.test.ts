@@ -263,8 +263,12 @@ describe('lock', () => {
   })
 
   test('a program does not outlive a holder that is killed', async () => {
-    const holder = start('lock /x/a -- sh -c', SCRIPT)
+    const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
+    const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
+    // The guard starts a moment after the program. Once a signal is passed on, it runs.
+    holder.child.kill('SIGINT')
+    await holder.printed('passed on')
     holder.child.kill('SIGKILL')
     expect((await holder.ended).stdout).toContain('ended')
   })
