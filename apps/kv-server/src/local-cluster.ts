@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The former program of `coracle cluster`, kept for compatibility. */
 import { fileURLToPath } from 'node:url'
-import { runCommand } from './command-line/run-command.ts'
+import { runCommand } from './run-command.ts'
 
 const program = fileURLToPath(new URL('main.js', import.meta.url))
 process.exit(await runCommand(['cluster', ...process.argv.slice(2)], { program }))

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Starts a member, or runs a command of `command-line/commands.ts`.
+ * Starts a member, or runs a command of `commands.ts`.
  *
  * | exit code | meaning |
  * |---|---|
@@ -29,7 +29,7 @@ const { enableCompileCache, flushCompileCache } = nodeModule as {
 }
 enableCompileCache?.(join(import.meta.dirname, '../compile-cache'))
 
-const { runCommand } = await import('./command-line/run-command.ts')
+const { runCommand } = await import('./run-command.ts')
 const program = fileURLToPath(import.meta.url)
 // Node saves the rest of the cache when it exits, but not after SIGKILL.
 process.exit(await runCommand(process.argv.slice(2), { program, onLoaded: flushCompileCache }))

@@ -1,8 +1,8 @@
 /** Port 0 selects a free port, which is also the advertised one. */
 import { expect, test } from 'vitest'
-import { resolveConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { withPorts } from '../src/listen/any-port.ts'
+import { resolveConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { withPorts } from '../src/member/listen/any-port.ts'
 
 async function configOf(...flags: readonly string[]): Promise<ReturnType<typeof resolveConfig>> {
   const line = parseCommandLine(flags, {})

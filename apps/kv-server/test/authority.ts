@@ -16,7 +16,7 @@ import {
   type Issued,
   pem,
   signatureOf,
-} from '../src/tls/x509.ts'
+} from '../src/member/tls/x509.ts'
 
 export interface Files {
   readonly certFile: string

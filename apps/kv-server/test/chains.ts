@@ -17,7 +17,7 @@ import {
   NameConstraints,
   SubjectAlternativeName,
 } from '@peculiar/asn1-x509'
-import { extension, issueCertificate, type Issued } from '../src/tls/x509.ts'
+import { extension, issueCertificate, type Issued } from '../src/member/tls/x509.ts'
 
 export interface Chain {
   /** The content of the CA file. */

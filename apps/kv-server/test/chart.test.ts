@@ -12,7 +12,7 @@ import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { memberClient } from '../src/deprecated.ts'
-import { type MemberProcess, startMember } from '../src/processes/index.ts'
+import { type MemberProcess, startMember } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
 import { builtProgram } from './members.ts'
 

@@ -1,6 +1,6 @@
 /** Errors for mistyped command lines, and the help. */
 import { describe, expect, test } from 'vitest'
-import { parseCommandLine } from '../src/flags/parse.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
 
 function refusalOf(...args: readonly string[]): string {
   try {

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { builtProgram } from './members.ts'
 
 let directory: string

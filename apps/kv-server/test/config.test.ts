@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import { describe, expect, test } from 'vitest'
-import { loadAuthToken } from '../src/config/auth-token.ts'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
+import { loadAuthToken } from '../src/member/config/auth-token.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
 
 function configOf(...args: string[]): ServerConfig {
   const line = parseCommandLine(args, {})

@@ -1,6 +1,6 @@
 /** The members that a data corruption check reports. */
 import { describe, expect, test } from 'vitest'
-import { differing } from '../src/peers/corruption.ts'
+import { differing } from '../src/member/peers/corruption.ts'
 import { adminOf } from './admin.ts'
 import { expectAllHold, startCluster, type TestMember } from './members.ts'
 

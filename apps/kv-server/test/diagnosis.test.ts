@@ -5,8 +5,8 @@ import {
   diagnose,
   type MemberFacts,
   type StatusFacts,
-} from '../src/health/diagnosis.ts'
-import { reportOf } from '../src/health/survey.ts'
+} from '../src/console/health/diagnosis.ts'
+import { reportOf } from '../src/console/health/survey.ts'
 
 const WELL: StatusFacts = {
   leaderId: '1',

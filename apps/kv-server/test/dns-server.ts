@@ -1,7 +1,7 @@
 /** A name server on the loopback that knows SRV records only (RFC 1035, RFC 2782). */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import type { Service } from '../src/discovery/dns.ts'
+import type { Service } from '../src/member/discovery/dns.ts'
 
 export interface DnsServer extends AsyncDisposable {
   /** As `Resolver.setServers` takes it. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseDuration } from '../src/config/duration.ts'
+import { parseDuration } from '../src/base/text/duration.ts'
 
 test.each([
   ['0', 0],

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
-import { COMMANDS } from '../src/command-line/commands.ts'
+import { COMMANDS } from '../src/commands.ts'
 
 const ENTRY_POINT = fileURLToPath(new URL('../deploy/image/coracle-entrypoint', import.meta.url))
 

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { kvStateMachine, type KvStateMachine } from '@coracle/kv-state-machine'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { withSnapshot } from '../src/snapshots/open.ts'
-import { restoreSnapshot } from '../src/snapshots/restore.ts'
+import { withSnapshot } from '../src/tools/snapshot/open.ts'
+import { restoreSnapshot } from '../src/tools/snapshot/restore.ts'
 
 const HASH_OF_KEYS = 329_032_884
 const COMPACTED = 10

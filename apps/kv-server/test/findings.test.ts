@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import type { Peer } from '@coracle/raft-core'
 import { expect, onTestFinished, test } from 'vitest'
-import { compareWith, formatFindings } from '../src/peers/corruption.ts'
+import { compareWith, formatFindings } from '../src/member/peers/corruption.ts'
 
 /** Null: it closes the connection. */
 async function startPeer(id: string, answer: object | null): Promise<Peer> {

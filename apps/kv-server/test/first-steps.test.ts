@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { firstSteps } from '../src/command-line/first-steps.ts'
-import { resolveConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
+import { firstSteps } from '../src/member/start/first-steps.ts'
+import { resolveConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
 
 test.each([
   [[], 'localhost:2379'],

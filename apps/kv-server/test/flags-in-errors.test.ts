@@ -1,12 +1,12 @@
 /** An error at the start names the flag that caused it. */
 import { afterAll, expect, test } from 'vitest'
-import { loadAuthToken } from '../src/config/auth-token.ts'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { explain, howToChangePort } from '../src/log/explain.ts'
-import { createLog } from '../src/log/log.ts'
-import { checkPublishable } from '../src/start/publish.ts'
-import { openSecurity } from '../src/tls/security.ts'
+import { loadAuthToken } from '../src/member/config/auth-token.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { explain, howToChangePort } from '../src/base/log/explain.ts'
+import { createLog } from '../src/base/log/log.ts'
+import { checkPublishable } from '../src/member/start/publish.ts'
+import { openSecurity } from '../src/member/tls/security.ts'
 import { Authority } from './authority.ts'
 
 const authority = new Authority()

@@ -1,7 +1,7 @@
 /** Command lines and environment variables of etcd start a member unchanged. */
 import { describe, expect, test } from 'vitest'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
 
 type Variables = Record<string, string>
 

@@ -1,9 +1,9 @@
 /** Generates apps/docs/reference/flags.md from the flags: `vitest -u` updates it. */
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { OLD_NAMES } from '../src/flags/old-names.ts'
-import { FLAGS } from '../src/flags/parse.ts'
-import { REFUSED, WITHOUT_MEANING } from '../src/flags/without-meaning.ts'
+import { OLD_NAMES } from '../src/member/flags/old-names.ts'
+import { FLAGS } from '../src/member/flags/parse.ts'
+import { REFUSED, WITHOUT_MEANING } from '../src/member/flags/without-meaning.ts'
 
 const PAGE = fileURLToPath(new URL('../../docs/reference/flags.md', import.meta.url))
 

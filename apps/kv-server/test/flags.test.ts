@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { parseCommandLine, type Settings } from '../src/flags/parse.ts'
+import { parseCommandLine, type Settings } from '../src/member/flags/parse.ts'
 
 interface Parsed {
   readonly settings: Settings

@@ -1,6 +1,6 @@
 import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
-import { hasMoved } from '../src/peers/moving.ts'
+import { hasMoved } from '../src/member/peers/moving.ts'
 
 test.each([
   ['commits later', 5, new Promise<null>(() => {}), true],

@@ -7,11 +7,11 @@ import { fileStorage } from '@coracle/storage-file'
 import { freePorts } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { resolveConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { createLog } from '../src/log/log.ts'
-import { addressOf, flagsOf, planCluster } from '../src/processes/index.ts'
-import { type Server, startServer } from '../src/start/server.ts'
+import { resolveConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { createLog } from '../src/base/log/log.ts'
+import { addressOf, flagsOf, planCluster } from '../src/tools/processes/index.ts'
+import { type Server, startServer } from '../src/member/start/server.ts'
 
 interface Member extends AsyncDisposable {
   readonly address: string

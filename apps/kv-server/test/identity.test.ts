@@ -4,15 +4,15 @@ import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import {
   claimDirectory,
   readIdentity,
   recordIdentity,
   sealIdentity,
-} from '../src/data-dir/identity.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { createLog } from '../src/log/log.ts'
+} from '../src/member/data-dir/identity.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { createLog } from '../src/base/log/log.ts'
 
 vi.mock('node:fs', { spy: true })
 

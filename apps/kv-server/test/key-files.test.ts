@@ -2,8 +2,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { readAuthorities, readPair, readRevoked } from '../src/tls/files.ts'
-import { isRevoked } from '../src/tls/revoked.ts'
+import { readAuthorities, readPair, readRevoked } from '../src/base/certificates/files.ts'
+import { isRevoked } from '../src/base/certificates/revoked.ts'
 import { Authority, type Files } from './authority.ts'
 
 let authority: Authority

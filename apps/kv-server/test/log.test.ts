@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { openLog } from '../src/log/log.ts'
+import { openLog } from '../src/base/log/log.ts'
 
 function directory(): string {
   const path = mkdtempSync(join(tmpdir(), 'coracle-log-'))

@@ -8,7 +8,7 @@ import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { flagsOf, planCluster } from '../src/processes/index.ts'
+import { flagsOf, planCluster } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
 import { etcdctl } from './etcdctl.ts'
 import {

@@ -9,12 +9,12 @@ import { COSTLY_JSON, freePorts, measureCpuMs } from '@coracle/tooling-test-supp
 import { tcpTransport } from '@coracle/transport-tcp'
 import * as fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { resolveConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { createLog } from '../src/log/log.ts'
-import { peerServer } from '../src/peers/peer-server.ts'
-import { CLUSTER_HEADER } from '../src/peers/protocol.ts'
-import { startServer } from '../src/start/server.ts'
+import { resolveConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { createLog } from '../src/base/log/log.ts'
+import { peerServer } from '../src/member/peers/peer-server.ts'
+import { CLUSTER_HEADER } from '../src/member/peers/protocol.ts'
+import { startServer } from '../src/member/start/server.ts'
 
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)

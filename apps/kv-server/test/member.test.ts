@@ -8,7 +8,7 @@ import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
-import { type LogLine, startMember } from '../src/processes/index.ts'
+import { type LogLine, startMember } from '../src/tools/processes/index.ts'
 import { builtProgram, expectAllHold, startCluster } from './members.ts'
 
 let directory: string

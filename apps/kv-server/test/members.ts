@@ -17,7 +17,7 @@ import {
   planCluster,
   type Secure,
   startMember,
-} from '../src/processes/index.ts'
+} from '../src/tools/processes/index.ts'
 
 /** Half of the defaults, for tests that wait for many elections. */
 export const SHORT_TIMEOUTS: readonly string[] = [

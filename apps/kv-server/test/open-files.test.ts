@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
-import { OpenFilesError, connectionLimits } from '../src/listen/connection-limits.ts'
+import { OpenFilesError, connectionLimits } from '../src/member/listen/connection-limits.ts'
 import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]

@@ -13,11 +13,11 @@ import { tcpTransport } from '@coracle/transport-tcp'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type MemberClient, memberClient } from '../src/deprecated.ts'
-import { resolveConfig, type ServerConfig } from '../src/config/config.ts'
-import { parseCommandLine } from '../src/flags/parse.ts'
-import { createLog } from '../src/log/log.ts'
-import { addressOf, flagsOf, planCluster } from '../src/processes/index.ts'
-import { type Server, startServer } from '../src/start/server.ts'
+import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { parseCommandLine } from '../src/member/flags/parse.ts'
+import { createLog } from '../src/base/log/log.ts'
+import { addressOf, flagsOf, planCluster } from '../src/tools/processes/index.ts'
+import { type Server, startServer } from '../src/member/start/server.ts'
 
 type OpenStorage = (config: ServerConfig) => Storage
 type OpenTransport = (config: ServerConfig) => Transport

@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { freePorts } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { forwardCall } from '../src/peers/peer-client.ts'
+import { forwardCall } from '../src/member/peers/peer-client.ts'
 
 let asked = 0
 const leader = createServer((_request, response) => {

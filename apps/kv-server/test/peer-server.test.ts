@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
-import { type PeerServer, peerServer } from '../src/peers/peer-server.ts'
-import { CLUSTER_HEADER } from '../src/peers/protocol.ts'
-import type { PeerAnswers } from '../src/peers/routes.ts'
+import { type PeerServer, peerServer } from '../src/member/peers/peer-server.ts'
+import { CLUSTER_HEADER } from '../src/member/peers/protocol.ts'
+import type { PeerAnswers } from '../src/member/peers/routes.ts'
 
 async function listen(peers: PeerServer): Promise<number> {
   const server = createServer((socket) => peers.accept(socket)).listen(0, '127.0.0.1')

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { fileStorage } from '@coracle/storage-file'
 import { freePorts } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
-import { startMember, StartError } from '../src/processes/index.ts'
+import { startMember, StartError } from '../src/tools/processes/index.ts'
 import {
   builtProgram,
   createCluster,

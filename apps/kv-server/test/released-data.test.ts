@@ -9,7 +9,7 @@ import { etcdClient } from '@coracle/etcd-client'
 import { levelStorage } from '@coracle/storage-level'
 import { freePorts, ReleasedData } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { flagsOf, planCluster, type ClusterPlan } from '../src/processes/index.ts'
+import { flagsOf, planCluster, type ClusterPlan } from '../src/tools/processes/index.ts'
 import { builtProgram, TestMember } from './members.ts'
 import { backupOf, inventory, writeContents } from './released/contents.ts'
 

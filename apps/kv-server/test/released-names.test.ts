@@ -4,8 +4,8 @@ import { METHODS } from '@coracle/etcd-protocol'
 import { PROMISED_VERSION } from '@coracle/tooling-test-support'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { COMMANDS } from '../src/command-line/commands.ts'
-import { FLAGS, parseCommandLine, variableOf } from '../src/flags/parse.ts'
+import { COMMANDS } from '../src/commands.ts'
+import { FLAGS, parseCommandLine, variableOf } from '../src/member/flags/parse.ts'
 import { startCluster, type TestCluster, type TestMember } from './members.ts'
 
 const FILE = new URL('released/names.txt', import.meta.url)

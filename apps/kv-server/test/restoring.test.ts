@@ -4,7 +4,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startMember } from '../src/processes/index.ts'
+import { startMember } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
 import {
   builtProgram,

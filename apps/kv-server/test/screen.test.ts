@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { openScreen } from '../src/launcher/screen.ts'
-import { renderTable, type Row } from '../src/launcher/table.ts'
-import { progressBar } from '../src/status-line.ts'
+import { openScreen } from '../src/tools/cluster/screen.ts'
+import { renderTable, type Row } from '../src/tools/cluster/table.ts'
+import { progressBar } from '../src/base/terminal/status-line.ts'
 
 function output(isTTY: boolean): { stream: NodeJS.WriteStream; text: () => string } {
   let text = ''

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { startMember } from '../src/processes/index.ts'
+import { startMember } from '../src/tools/processes/index.ts'
 import { builtProgram, createCluster, type TestMember } from './members.ts'
 import { type Notice, NotifySocket } from './notify-socket.ts'
 

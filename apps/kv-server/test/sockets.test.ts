@@ -7,7 +7,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { memberClient } from '../src/deprecated.ts'
-import { StartError } from '../src/processes/index.ts'
+import { StartError } from '../src/tools/processes/index.ts'
 import { createCluster, type TestCluster, type TestMember } from './members.ts'
 
 /** The response of an HTTP request over a Unix socket. */

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { storageOf } from '../src/start/storage.ts'
+import { storageOf } from '../src/member/start/storage.ts'
 
 let dataDir = ''
 beforeEach(async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createThrottle } from '../src/start/throttle.ts'
+import { createThrottle } from '../src/member/start/throttle.ts'
 
 /** An event loop that clients keep busy for this share of each rest. */
 function loopUnder(load: number) {

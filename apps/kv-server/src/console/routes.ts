@@ -1,7 +1,7 @@
 /** Serves the page and its operations, in a member or in `coracle console`. */
 import { setMaxListeners } from 'node:events'
 import type { EtcdClient } from '@coracle/etcd-client'
-import type { ClusterClients } from '../health/survey.ts'
+import type { ClusterClients } from './health/survey.ts'
 import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts'
 import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { goQuoted, printable } from '../../src/text/escapes.ts'
-import { splitCommand } from '../../src/command-line/split-command.ts'
+import { goQuoted, printable } from '../../src/base/text/escapes.ts'
+import { splitCommand } from '../../src/base/arguments/split-command.ts'
 
 test.each([
   ['grün 🙂 "\\', 'grün 🙂 "\\', String.raw`"grün 🙂 \"\\"`],

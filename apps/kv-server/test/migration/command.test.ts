@@ -13,7 +13,7 @@ import {
   isInstalled,
 } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { planCluster } from '../../src/processes/index.ts'
+import { planCluster } from '../../src/tools/processes/index.ts'
 import { builtProgram, TestMember } from '../members.ts'
 import { startEtcd } from '../real-etcd.ts'
 import { contentOf, writeAllKinds } from './data.ts'

@@ -1,10 +1,10 @@
 import { startCluster } from '@coracle/etcd-api'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { expect, test, vi } from 'vitest'
-import { connectTarget } from '../../src/migration/live/connect-target.ts'
-import { migrationStateOf } from '../../src/migration/live/coracle-target.ts'
+import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
+import { migrationStateOf } from '../../src/tools/migrate/live/coracle-target.ts'
 
-vi.mock('../../src/migration/live/coracle-target.ts', { spy: true })
+vi.mock('../../src/tools/migrate/live/coracle-target.ts', { spy: true })
 
 test('a member of an earlier release is noticed, even if --to does not name it', async () => {
   await using cluster = await startCluster({ members: 3, listen: ['127.0.0.1:0'] })

@@ -3,18 +3,18 @@ import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import type { RangeResponse } from '@coracle/etcd-protocol/wire'
 import { until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { say } from '../../src/migration/say.ts'
-import type { Access } from '../../src/migration/access.ts'
-import { type Cluster, connect } from '../../src/migration/live/cluster.ts'
-import { compareKeys } from '../../src/migration/live/compare.ts'
-import { connectTarget } from '../../src/migration/live/connect-target.ts'
-import { abort, finish, release } from '../../src/migration/live/endings.ts'
-import { moveClients } from '../../src/migration/live/move.ts'
-import { follow, standingOf } from '../../src/migration/live/standing.ts'
-import type { Clusters, Target } from '../../src/migration/live/target.ts'
+import { say } from '../../src/tools/migrate/say.ts'
+import type { Access } from '../../src/tools/migrate/access.ts'
+import { type Cluster, connect } from '../../src/tools/migrate/live/cluster.ts'
+import { compareKeys } from '../../src/tools/migrate/live/compare.ts'
+import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
+import { abort, finish, release } from '../../src/tools/migrate/live/endings.ts'
+import { moveClients } from '../../src/tools/migrate/live/move.ts'
+import { follow, standingOf } from '../../src/tools/migrate/live/standing.ts'
+import type { Clusters, Target } from '../../src/tools/migrate/live/target.ts'
 import { contentOf, putMany } from './data.ts'
 
-vi.mock('../../src/migration/say.ts')
+vi.mock('../../src/tools/migrate/say.ts')
 
 const { signal } = new AbortController()
 let old: EmbeddedServer

@@ -1,7 +1,7 @@
 import { startServer } from '@coracle/etcd-api'
 import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
 import { expect, test } from 'vitest'
-import { chainOf } from '../../src/migration/live/transactions.ts'
+import { chainOf } from '../../src/tools/migrate/live/transactions.ts'
 
 function permutations<Item>(items: readonly Item[]): Item[][] {
   if (items.length === 0) return [[]]

@@ -1,0 +1,34 @@
+/** Parses PEM files (RFC 7468), and files with a single DER structure. */
+import { decodeText } from '../text/text-file.ts'
+
+export interface Block {
+  /** Such as `CERTIFICATE`. Null for DER, which has no label. */
+  readonly label: string | null
+  readonly der: Uint8Array
+  /** Whether the key is encrypted with a passphrase (RFC 1421). */
+  readonly isEncrypted: boolean
+}
+
+const FORM = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
+/** Headers of legacy keys. */
+const HEADERS = /^\s*(?:[\w-]+:.*\n)+/
+
+/** Empty if the file is neither PEM nor DER. Throws an Error for text in an unknown encoding. */
+export function blocksIn(bytes: Uint8Array): readonly Block[] {
+  if (isDer(bytes)) return [{ label: null, der: bytes, isEncrypted: false }]
+  return [...decodeText(bytes).matchAll(FORM)].map(([, label = '', body = '']) => ({
+    label,
+    der: new Uint8Array(Buffer.from(body.replace(HEADERS, ''), 'base64')),
+    isEncrypted: label.startsWith('ENCRYPTED') || /^\s*Proc-Type:.*ENCRYPTED/.test(body),
+  }))
+}
+
+/** One DER sequence (X.690) that spans all bytes. */
+function isDer(bytes: Uint8Array): boolean {
+  const [tag, first = 0] = bytes
+  if (tag !== 0x30) return false
+  const head = first < 0x80 ? 2 : first - 0x80 + 2
+  const length =
+    first < 0x80 ? first : bytes.subarray(2, head).reduce((sum, byte) => sum * 0x100 + byte, 0)
+  return head + length === bytes.length
+}

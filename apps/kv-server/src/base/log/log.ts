@@ -1,0 +1,114 @@
+/** The log of a member: JSON lines with etcd's field names, or readable text. */
+import { openSync } from 'node:fs'
+import { isatty } from 'node:tty'
+import pc from 'picocolors'
+import { type DestinationStream, type Logger, pino } from 'pino'
+import { UsageError } from '../arguments/usage.ts'
+import type { LogLevel } from '../../member/flags/logging.ts'
+
+export type Log = Logger
+
+export interface LogOptions {
+  readonly level: LogLevel
+  /** Empty: readable text on a terminal, JSON otherwise. */
+  readonly format: 'json' | 'console' | ''
+  /** `default` and `stderr`, `stdout`, or paths of files. Default: stderr. */
+  readonly outputs?: readonly string[]
+}
+
+/** A log with its outputs. */
+export interface OpenLog {
+  readonly log: Log
+  /** Writes buffered lines, before the process exits. */
+  readonly flush: () => void
+  /** Prints a text to outputs that are terminals. */
+  readonly tell: (text: string) => void
+}
+
+/** Throws a {@link UsageError} if a file is not writable. */
+export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): OpenLog {
+  const places = [...new Set(outputs.map((output) => descriptorOf(output)))]
+  const streams = places.map((place) => {
+    const isTerminal = format === '' && typeof place === 'number' && isatty(place)
+    const formatted = isTerminal ? terminalLine : format === 'console' ? consoleLine : jsonLine
+    return { stream: openOutput(place), isTerminal, formatted }
+  })
+  const destination: DestinationStream = {
+    write(line) {
+      for (const { stream, formatted } of streams) stream.write(formatted(line))
+    },
+  }
+  return {
+    log: createLog(level, destination),
+    flush: () => streams.forEach(({ stream }) => stream.flushSync()),
+    tell(text) {
+      for (const { stream, isTerminal } of streams) if (isTerminal) stream.write(text)
+    },
+  }
+}
+
+/** An open file descriptor, or a path. systemd's journal collects stderr. */
+function descriptorOf(output: string): number | string {
+  if (output === 'stdout') return 1
+  return ['default', 'stderr', 'systemd/journal'].includes(output) ? 2 : output
+}
+
+function openOutput(place: number | string): ReturnType<typeof pino.destination> {
+  try {
+    const fd = typeof place === 'number' ? place : openSync(place, 'a', 0o600)
+    // Asynchronous: a slow reader of the log must not block the member.
+    const stream = pino.destination({ fd, sync: false })
+    // A closed pipe must not stop the member.
+    stream.on('error', () => {})
+    return stream
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error)
+    throw new UsageError(`--log-outputs: ${why}`)
+  }
+}
+
+export function createLog(level: LogLevel, destination: DestinationStream): Log {
+  return pino(
+    {
+      // pino has no level panic; nothing is logged at it.
+      level: level === 'panic' ? 'fatal' : level,
+      base: null,
+      messageKey: 'msg',
+      timestamp: () => `,"ts":"${new Date().toISOString()}"`,
+      formatters: { level: (label) => ({ level: label }) },
+    },
+    destination,
+  )
+}
+
+function jsonLine(line: string): string {
+  return line
+}
+
+/** Time, level, message, and the other fields as `key=value`. */
+function consoleLine(line: string): string {
+  const { ts, level, msg, fields } = partsOf(line)
+  return `${ts} ${level.toUpperCase().padEnd(5)} ${msg}${fields}\n`
+}
+
+/** Time of day, message and fields; the level only from warnings on. */
+function terminalLine(line: string): string {
+  const { ts, level, msg, fields } = partsOf(line)
+  const time = new Date(ts).toLocaleTimeString('en-GB')
+  const [paint, prefix] = PAINTS[level] ?? [pc.red, `${level}: `]
+  return `${pc.dim(time)}  ${paint(prefix + msg)}${fields && pc.dim(fields)}\n`
+}
+
+const PAINTS: Readonly<Record<string, readonly [(text: string) => string, string]>> = {
+  debug: [pc.dim, ''],
+  info: [String, ''],
+  warn: [pc.yellow, 'warning: '],
+}
+
+function partsOf(line: string): Readonly<Record<'ts' | 'level' | 'msg' | 'fields', string>> {
+  const { ts, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>
+  const fields = Object.entries(rest).map(
+    ([key, value]) => ` ${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
+  )
+  return { ts: String(ts), level: String(level), msg: String(msg), fields: fields.join('') }
+}

@@ -1,0 +1,71 @@
+/** The program that `lock` or `watch` runs. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { accessSync, constants as access } from 'node:fs'
+import { constants } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { IS_ON_TERMINAL } from '../base/terminal/hang-up.ts'
+
+export interface Child {
+  readonly pid: number
+  readonly exit: Promise<{ readonly code: number; readonly isBySignal: boolean }>
+}
+
+export interface ChildOptions {
+  readonly variables: Readonly<Record<string, string>>
+  /** Whether it leads a process group, in a session without a terminal. Default: false. */
+  readonly hasOwnGroup?: boolean
+}
+
+const REASONS: ReadonlyMap<string | undefined, string> = new Map([
+  ['ENOENT', 'no such program'],
+  ['E2BIG', 'its arguments or variables are too long for the system'],
+])
+
+/** Rejects if the program cannot be started. */
+export async function startChild(
+  command: readonly string[],
+  { variables, hasOwnGroup = false }: ChildOptions,
+): Promise<Child> {
+  const [file = '', ...args] = survivingHangUp(command)
+  try {
+    const env = { ...process.env, ...variables }
+    const child = spawn(file, args, { stdio: 'inherit', env, detached: hasOwnGroup })
+    // Some failures to start are thrown, and others emitted.
+    await once(child, 'spawn')
+    const exit = once(child, 'exit').then(() => ({
+      code: child.exitCode ?? exitCodeOf(child.signalCode as NodeJS.Signals),
+      isBySignal: child.exitCode === null,
+    }))
+    return { pid: child.pid as number, exit }
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    throw new Error(`cannot run ${command[0]}: ${REASONS.get(code) ?? message}`, { cause })
+  }
+}
+
+/** As a shell reports a process that the signal ended. */
+export function exitCodeOf(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal]
+}
+
+/**
+ * Where this command ignores SIGHUP, its program does too; Node cannot pass that on by itself. A program
+ * that cannot run is started directly, so that its failure is not taken for an exit code.
+ */
+function survivingHangUp(command: readonly string[]): readonly string[] {
+  const isWrapped = !IS_ON_TERMINAL && ['nohup', command[0] ?? ''].every(canRun)
+  return isWrapped ? ['nohup', ...command] : command
+}
+
+function canRun(program: string): boolean {
+  const folders = program.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter)
+  return folders.some((folder) => {
+    try {
+      accessSync(join(folder, program), access.X_OK)
+      return true
+    } catch {
+      return false
+    }
+  })
+}

@@ -1,0 +1,114 @@
+/** The flags and variables of etcdctl that say how to reach a cluster. */
+import {
+  type ClientEvent,
+  type ClientTls,
+  etcdClient,
+  type EtcdClient,
+  type EtcdClientOptions,
+  type User,
+} from '@coracle/etcd-client'
+import { type Command, Option } from 'commander'
+import { askPassword } from '../base/terminal/password.ts'
+import { UsageError } from '../base/arguments/usage.ts'
+import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
+import { duration, toggle, withVariable } from './flags.ts'
+
+/** Times are in milliseconds. */
+export interface ConnectionFlags {
+  readonly endpoints: readonly string[]
+  readonly cacert?: string
+  readonly cert?: string
+  readonly key?: string
+  readonly insecureTransport?: boolean
+  readonly insecureSkipTlsVerify?: boolean
+  readonly user?: string
+  readonly password?: string
+  readonly authJwtToken?: string
+  readonly dialTimeout: number
+  readonly commandTimeout: number
+  readonly keepaliveTime: number
+  readonly keepaliveTimeout: number
+  readonly debug?: boolean
+}
+
+const LOCAL: readonly string[] = ['127.0.0.1:2379']
+/** As in etcd's client: servers reject more frequent pings. */
+const MIN_KEEPALIVE_MS = 10_000
+
+export function addConnectionFlags(command: Command): Command {
+  const options = [
+    new Option('--endpoints <a,b,c>', 'members to try, in this order')
+      .default(LOCAL, LOCAL.join())
+      .argParser<readonly string[]>((text, before) => [
+        ...(before === LOCAL ? [] : before),
+        ...text.split(','),
+      ]),
+    new Option('--cacert <file>', 'CA certificates that verify the members'),
+    new Option('--cert <file>', 'client certificate'),
+    new Option('--key <file>', 'key of the client certificate'),
+    toggle('insecure-transport', 'if =false, endpoints without a scheme use TLS'),
+    toggle('insecure-skip-tls-verify', 'accept any server certificate'),
+    new Option('--user <name[:password]>', 'asks for the password if none is given'),
+    new Option('--password <password>', 'password of --user'),
+    new Option('--auth-jwt-token <token>', 'a token instead of --user'),
+    duration('dial-timeout', 'time to connect to one endpoint', '2s'),
+    duration('command-timeout', 'time for a request, with all attempts', '5s'),
+    duration('keepalive-time', 'silence before a ping, at least 10s', '10s'),
+    duration('keepalive-timeout', 'time for the answer to a ping', '6s'),
+    toggle('debug', 'print every failed attempt'),
+  ]
+  for (const option of options)
+    command.addOption(
+      withVariable(option).helpGroup('Connection (also as variables, such as ETCDCTL_ENDPOINTS):'),
+    )
+  return command
+}
+
+/** Reads the files and asks for the password. Rejects with a UsageError or a CertificateError. */
+export async function clientOptionsOf(flags: ConnectionFlags): Promise<EtcdClientOptions> {
+  return {
+    endpoints: flags.endpoints,
+    tls: await tlsOf(flags),
+    user: await userOf(flags),
+    metadata: flags.authJwtToken ? { token: flags.authJwtToken } : {},
+    timeoutMs: flags.commandTimeout,
+    connectTimeoutMs: flags.dialTimeout,
+    keepaliveIntervalMs: Math.max(flags.keepaliveTime, MIN_KEEPALIVE_MS),
+    keepaliveTimeoutMs: flags.keepaliveTimeout,
+    trace: flags.debug ? printAttempt : undefined,
+  }
+}
+
+/** Throws a UsageError for an invalid endpoint. */
+export function openClient(options: EtcdClientOptions): EtcdClient {
+  try {
+    return etcdClient(options)
+  } catch (error) {
+    throw error instanceof TypeError ? new UsageError(error.message) : error
+  }
+}
+
+async function tlsOf(flags: ConnectionFlags): Promise<ClientTls | undefined> {
+  const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
+  if (!cert !== !key) throw new UsageError('--cert and --key must be given together')
+  if (insecureTransport && !insecureSkipTlsVerify && !cacert && !cert) return undefined
+  return {
+    ...(cacert ? { ca: await readAuthorities(cacert).catch(blameFlags('cacert')) } : {}),
+    ...(cert && key
+      ? await readPair({ certFile: cert, keyFile: key }).catch(blameFlags('cert', 'key'))
+      : {}),
+    rejectUnauthorized: !insecureSkipTlsVerify,
+  }
+}
+
+async function userOf({ user, password }: ConnectionFlags): Promise<User | undefined> {
+  if (!user) return undefined
+  if (password) return { name: user, password }
+  const colon = user.indexOf(':')
+  if (colon < 0) return { name: user, password: await askPassword('Password: ') }
+  return { name: user.slice(0, colon), password: user.slice(colon + 1) }
+}
+
+function printAttempt({ method, error }: ClientEvent): void {
+  process.stderr.write(`coracle: ${method} is repeated: ${error.message}\n`)
+}

@@ -1,0 +1,69 @@
+/** `coracle console`. */
+import { randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { EtcdClientOptions } from '@coracle/etcd-client'
+import { stopSignal } from '../base/terminal/stop-signal.ts'
+import { UsageError } from '../base/arguments/usage.ts'
+import { failureOf } from '../console/failure.ts'
+import { refuse } from '../console/http.ts'
+import type { Routes } from '../console/routes.ts'
+import { ClusterClients } from '../console/health/survey.ts'
+import type { ClientCommand } from './client-command.ts'
+import { whole } from './flags.ts'
+import { print } from './output.ts'
+
+/** The largest limit that etcd recommends. */
+const MAX_REQUEST_BYTES = 10 << 20
+
+export const consoleCommand: ClientCommand<{ readonly port: number }> = {
+  description: 'Serves the web console on this machine, for any cluster of Coracle or etcd.',
+  formats: [],
+  options: [whole('port', 'port on 127.0.0.1').default(0, 'any free one')],
+  async run({ clientOptions, flags }) {
+    if (flags.port > 0xffff) throw new UsageError('--port must be at most 65535')
+    await using clients = new ClusterClients(clientOptions)
+    const etcd = clients.any
+    // A wrong endpoint or certificate is reported here; the page asks for a missing login.
+    await etcd.status().catch((error: unknown) => {
+      if (!['unauthenticated', 'denied'].includes(failureOf(error).reason)) throw error
+    })
+    // Not with the other commands, which have no use for its schemas.
+    const { consoleRoutes } = await import('../console/routes.ts')
+    const routes = consoleRoutes({
+      etcd,
+      clients,
+      user: userOf(clientOptions),
+      maxRequestBytes: MAX_REQUEST_BYTES,
+    })
+    const base = `/${randomBytes(16).toString('hex')}/`
+    const server = createServer(guarded(base, routes))
+    await once(server.listen(flags.port, '127.0.0.1'), 'listening')
+    const stopped = once(stopSignal(), 'abort')
+    await print([
+      `The console is at http://127.0.0.1:${(server.address() as AddressInfo).port}${base}`,
+      'Whoever on this machine knows that address has your rights in the cluster. Ctrl-C stops it.',
+    ])
+    await stopped
+    server.close().closeAllConnections()
+  },
+}
+
+/** The secret `base` keeps out other users of the machine, and the host name keeps out DNS rebinding. */
+function guarded(base: string, routes: Routes): RequestListener {
+  return (request, response) => {
+    const { url = '', headers } = request
+    if (!/^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? ''))
+      return refuse(response, 421, 'the console answers only as 127.0.0.1 or localhost')
+    const given = Buffer.from(url).subarray(0, base.length)
+    if (given.length < base.length || !timingSafeEqual(given, Buffer.from(base)))
+      return refuse(response, 403, 'open the whole address that `coracle console` has printed')
+    routes(url.slice(base.length), request, response)
+  }
+}
+
+function userOf({ user, tls }: EtcdClientOptions): string | undefined {
+  if (user !== undefined || typeof tls !== 'object' || tls.cert === undefined) return user?.name
+  return /^CN=(.*)$/m.exec(new X509Certificate(String(tls.cert)).subject)?.[1]
+}

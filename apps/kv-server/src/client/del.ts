@@ -1,0 +1,56 @@
+/** `coracle del`. */
+import { setTimeout } from 'node:timers/promises'
+import { type Bytes, intervalOf } from '@coracle/etcd-client'
+import { toBigInt } from '@coracle/etcd-protocol'
+import type { DeleteRangeResponse } from '@coracle/etcd-protocol/wire'
+import { goQuoted } from '../base/text/escapes.ts'
+import type { ClientCommand } from './client-command.ts'
+import { toggle } from './flags.ts'
+import { fieldLines, headerFields, jsonOf, pairFields, pairLines, type Style } from './formats.ts'
+import { keysOf, type RangeFlags } from './operands.ts'
+import { print, warn } from './output.ts'
+
+interface Flags extends RangeFlags {
+  readonly prevKv?: boolean
+  readonly range?: boolean
+}
+
+/** `del a b` looks as if it deleted two keys. */
+const WARNING_SECONDS = 2
+
+export const del: ClientCommand<Flags> = {
+  operands: '<key> [range_end]',
+  description: 'Deletes a key, or all from key up to, but without, range_end. Prints their number.',
+  formats: ['json', 'fields'],
+  options: [
+    toggle('prefix', 'all keys that begin with the key'),
+    toggle('from-key', 'the key and all after it'),
+    toggle('prev-kv', 'print what was deleted'),
+    toggle('range', 'delete up to range_end without a warning'),
+  ],
+  async run({ etcd, flags, operands }) {
+    const request = { ...intervalOf(keysOf(operands, flags)), prev_kv: flags.prevKv ?? false }
+    if (operands.length > 1 && !flags.range) {
+      const range = operands.map(goQuoted).join(' up to ')
+      warn(
+        `deleting all keys from ${range} in ${WARNING_SECONDS} s. Ctrl-C cancels; --range does not wait`,
+      )
+      await setTimeout(WARNING_SECONDS * 1_000)
+    }
+    await print(linesOf(await etcd.raw.call('etcdserverpb.KV/DeleteRange', request), flags))
+  },
+}
+
+function* linesOf(response: DeleteRangeResponse, style: Style): Iterable<Bytes> {
+  const deleted = toBigInt(response.deleted)
+  if (style.writeOut === 'json') {
+    yield jsonOf('etcdserverpb.DeleteRangeResponse', response)
+  } else if (style.writeOut === 'fields') {
+    yield* headerFields(response.header, style)
+    yield* fieldLines({ Deleted: deleted })
+    for (const pair of response.prev_kvs) yield* pairFields(pair, style, 'Prev')
+  } else {
+    yield String(deleted)
+    for (const pair of response.prev_kvs) yield* pairLines(pair, style)
+  }
+}

@@ -1,0 +1,52 @@
+/** `coracle du`. */
+import type { Size, Usage } from '@coracle/console/api'
+import { UsageError } from '../base/arguments/usage.ts'
+import { nullIfUnsupported } from '../console/failure.ts'
+import { usage } from '../console/operations/usage.ts'
+import { formatBytes, formatCount } from '../base/text/units.ts'
+import type { ClientCommand } from './client-command.ts'
+import { toggle, whole } from './flags.ts'
+import { print, warn } from './output.ts'
+
+const MAX_LIMIT = 1_000
+
+export const du: ClientCommand<{ readonly limit: number; readonly readValues?: boolean }> = {
+  operands: '[prefix]',
+  description:
+    'Shows what fills the database: bytes and keys below a prefix, up to the next /, the largest first.',
+  formats: ['json'],
+  options: [
+    whole('limit', 'prefixes and keys to list').default(20),
+    toggle('read-values', 'for etcd, which tells no sizes: count them by reading every value'),
+  ],
+  async run({ etcd, flags: { limit, readValues = false, writeOut }, operands: [prefix = ''] }) {
+    if (limit < 1 || limit > MAX_LIMIT)
+      throw new UsageError(`--limit must be from 1 to ${MAX_LIMIT}`)
+    const found = await usage(
+      { prefix, mayReadValues: readValues },
+      { etcd, options: {} },
+      limit,
+    ).catch(nullIfUnsupported)
+    if (found === null) {
+      warn('this server tells no sizes. --read-values counts them by reading every value.')
+      return 1
+    }
+    await print(writeOut === 'json' ? [JSON.stringify(found)] : linesOf(found))
+    return 0
+  },
+}
+
+function* linesOf({ total, children, rest, hasHistory }: Usage): Iterable<string> {
+  const line = (cells: readonly string[], name: string): string =>
+    `${cells.map((cell) => cell.padStart(10)).join(' ')}  ${name}`
+  const cellsOf = ({ keys, liveBytes, historyBytes }: Size): string[] => [
+    formatBytes(liveBytes + historyBytes),
+    formatBytes(liveBytes),
+    hasHistory ? formatBytes(historyBytes) : '-',
+    formatCount(keys),
+  ]
+  yield line(['SIZE', 'LIVE', 'HISTORY', 'KEYS'], 'PREFIX')
+  for (const child of children) yield line(cellsOf(child), child.key)
+  if (rest !== null) yield line(cellsOf(rest), '(all smaller ones)')
+  yield line(cellsOf(total), '(total)')
+}

@@ -1,0 +1,30 @@
+/** What the user is told when a command fails: why, whether it took effect, and what to do. */
+import { ClientError, Code } from '@coracle/etcd-client'
+import { noLeader, userEmpty } from '@coracle/etcd-protocol/errors'
+import { invocation } from '../base/terminal/invocation.ts'
+
+export function describeFailure(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error)
+  const advice = error instanceof ClientError ? adviceFor(error) : null
+  return advice === null ? message : `${message}\n${advice}`
+}
+
+function adviceFor({
+  code,
+  message,
+  outcome,
+  endpoint,
+  compactRevision,
+}: ClientError): string | null {
+  if (outcome === 'unknown') return 'The request may have been applied: check before you repeat it.'
+  if (compactRevision !== undefined)
+    return `The oldest revision that is left is ${compactRevision}.`
+  if (message === userEmpty.message) return 'The cluster requires --user.'
+  if (message === noLeader.message)
+    return `Nothing was changed. \`${invocation()} status\` shows which members are missing.`
+  if (endpoint !== undefined || (code !== Code.UNAVAILABLE && code !== Code.DEADLINE_EXCEEDED))
+    return null
+  if (/certificate|\b(?:TLS|SSL)\b/i.test(message))
+    return 'Nothing was changed. Check the scheme of --endpoints, and --cacert, --cert and --key.'
+  return `Nothing was changed. Name running members with --endpoints or ETCDCTL_ENDPOINTS, or start a local cluster:\n  ${invocation()} cluster`
+}

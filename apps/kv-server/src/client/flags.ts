@@ -1,0 +1,84 @@
+/** Flags in the syntax of etcdctl, on top of commander. */
+import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { refusalOf } from '../base/arguments/usage.ts'
+import { parseDuration } from '../base/text/duration.ts'
+
+const BOOLEAN = ' [boolean]'
+
+/** `--name`, `--name=true` or `--name=false`. */
+export function toggle(name: string, description: string): Option {
+  return new Option(`--${name}${BOOLEAN}`, description).argParser((text) => {
+    if (/^(?:1|t|true)$/i.test(text)) return true
+    if (/^(?:0|f|false)$/i.test(text)) return false
+    throw new InvalidArgumentError('It must be true or false.')
+  })
+}
+
+export function whole(name: string, description: string): Option {
+  return new Option(`--${name} <number>`, description).argParser((text) => {
+    if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
+    throw new InvalidArgumentError('It must be a whole number.')
+  })
+}
+
+/** Its value is in milliseconds. */
+export function duration(name: string, description: string, initial: string): Option {
+  return new Option(`--${name} <duration>`, description)
+    .default(parseDuration(initial), initial)
+    .argParser((text) => {
+      const ms = parseDuration(text)
+      if (ms !== null && ms > 0) return ms
+      throw new InvalidArgumentError('It must be a time above 0, such as 5s or 500ms.')
+    })
+}
+
+/** Takes a name of `values` in any case, and gives what it stands for. */
+export function named(
+  name: string,
+  description: string,
+  values: Readonly<Record<string, number>>,
+): Option {
+  const names = Object.keys(values).join(', ')
+  return new Option(`--${name} <name>`, `${description}: ${names}`).argParser((text) => {
+    const value = values[text.toUpperCase()]
+    if (value === undefined) throw new InvalidArgumentError(`It must be one of ${names}.`)
+    return value
+  })
+}
+
+export function consistency(): Option {
+  return new Option(
+    '--consistency <level>',
+    'linearizable, or serializable: needs no quorum, may be stale',
+  )
+    .choices(['l', 's'])
+    .default('l')
+}
+
+/** `--dial-timeout` defaults to `ETCDCTL_DIAL_TIMEOUT`, unless that is empty. */
+export function withVariable(option: Option): Option {
+  const name = `ETCDCTL_${option.name().toUpperCase().replaceAll('-', '_')}`
+  return process.env[name] ? option.env(name) : option
+}
+
+/** False if it has printed the help. Throws a UsageError. */
+export function parseFlags(command: Command, args: readonly string[]): boolean {
+  const toggles = command.options.filter(({ flags }) => flags.endsWith(BOOLEAN))
+  const end = args.includes('--') ? args.indexOf('--') : args.length
+  // commander would take the word after a toggle for its value, and the `=` of `-w=json` for a part of one.
+  const explicit = (arg: string): string =>
+    toggles.some(({ long }) => long === arg) ? `${arg}=true` : arg.replace(/^(-\w)=(?=.)/, '$1')
+  try {
+    command
+      .configureHelp({ helpWidth: 120, optionTerm: ({ flags }) => flags.replace(BOOLEAN, '') })
+      .configureOutput({ writeErr: () => {} })
+      .exitOverride()
+      .parse([...args.slice(0, end).map(explicit), ...args.slice(end)], { from: 'user' })
+    return true
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error
+    if (error.exitCode === 0) return false
+    const flags = command.options.map((option) => option.name())
+    throw refusalOf(error.message.replaceAll(BOOLEAN, ''), { flags })
+  }
+}

@@ -1,0 +1,83 @@
+/** `coracle lock`. */
+import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
+import { coordination, type Grant } from '@coracle/coordination'
+import { IS_ON_TERMINAL } from '../base/terminal/hang-up.ts'
+import { stopSignal } from '../base/terminal/stop-signal.ts'
+import { UsageError } from '../base/arguments/usage.ts'
+import { exitCodeOf, startChild } from './child.ts'
+import type { ClientCommand } from './client-command.ts'
+import { whole } from './flags.ts'
+import { rangeLines } from './get.ts'
+import { print, warn } from './output.ts'
+import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
+
+const POLL_MS = 20
+/** A terminal sends Ctrl-C to the program itself, and many take a second one for "quit without cleaning up". */
+const PASSED_ON: readonly NodeJS.Signals[] = IS_ON_TERMINAL
+  ? ['SIGTERM', 'SIGHUP']
+  : ['SIGINT', 'SIGTERM', 'SIGHUP']
+
+export const lock: ClientCommand<{ readonly ttl: number }> = {
+  operands: '<name> [program...]',
+  description: `Waits for the lock, and holds it until Ctrl-C or while the program runs. Put -- before a program with flags.
+It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is lost.`,
+  formats: ['json', 'fields'],
+  options: [whole('ttl', 'seconds until the lock of a dead holder is free').default(10)],
+  async run({ etcd, flags, operands: [path = '', ...program] }) {
+    const prefix = path.slice(0, path.lastIndexOf('/') + 1)
+    if (prefix === path) throw new UsageError('the name of a lock must not be empty or end with /')
+    if (flags.ttl === 0) throw new UsageError('--ttl must be at least 1')
+    const locks = coordination(etcd, {
+      prefix,
+      ttl: flags.ttl,
+      onError: ({ message }) => warn(message),
+    })
+    const stop = stopSignal()
+    try {
+      return await locks.lock(path.slice(prefix.length), { signal: stop }, async (grant) => {
+        if (program.length > 0) return runUnder(grant, program)
+        const ended = Promise.race([once(stop, 'abort'), once(grant.signal, 'abort')])
+        const own = await etcd.raw.call('etcdserverpb.KV/Range', { key: Buffer.from(grant.key) })
+        await print(rangeLines(own, flags))
+        await ended
+        return 0
+      })
+    } catch (error) {
+      if (error !== stop.reason) throw error
+      return exitCodeOf(error as NodeJS.Signals)
+    }
+  },
+}
+
+/**
+ * The lock is held until the program has exited, also after a signal. If the program does not end by itself,
+ * nothing that it has started may work on beside the next holder.
+ */
+async function runUnder(
+  { key, token, signal }: Grant,
+  program: readonly string[],
+): Promise<number> {
+  // In a group of its own, a program cannot use the terminal to ask for a password.
+  const hasOwnGroup = !IS_ON_TERMINAL && process.platform !== 'win32'
+  const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
+  const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
+  using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
+  let isAskedToEnd = false
+  for (const name of PASSED_ON)
+    process.on(name, () => {
+      isAskedToEnd ||= name !== 'SIGHUP'
+      family.kill(name)
+    })
+  const lost = signal.aborted ? null : once(signal, 'abort').then(() => null)
+  const exited = await Promise.race([exit, lost])
+  if (exited === null) family.kill('SIGTERM')
+  if (exited === null || exited.isBySignal || isAskedToEnd) await killAfterGrace(family)
+  return (await exit).code
+}
+
+async function killAfterGrace(family: ProcessFamily): Promise<void> {
+  const deadline = performance.now() + GRACE_SECONDS * 1_000
+  while (family.kill(0) && performance.now() < deadline) await setTimeout(POLL_MS)
+  family.kill('SIGKILL')
+}

@@ -1,0 +1,130 @@
+/** `coracle member`. */
+import { type Int64, toUnsigned } from '@coracle/etcd-protocol'
+import type { Member, MemberAddResponse, MemberListResponse } from '@coracle/etcd-protocol/wire'
+import { Option } from 'commander'
+import { tableOf } from '../base/text/table.ts'
+import { goQuoted } from '../base/text/escapes.ts'
+import { hexId } from '../base/text/ids.ts'
+import type { ClientCommand } from './client-command.ts'
+import { consistency, toggle } from './flags.ts'
+import { fieldLines, headerFields, jsonOf, type Style } from './formats.ts'
+import { idOf } from './operands.ts'
+import { print } from './output.ts'
+
+const TITLES = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER']
+
+const PEER_URLS = new Option(
+  '--peer-urls <urls>',
+  'where the other members reach it',
+).makeOptionMandatory()
+
+export const memberList: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
+  description:
+    'Prints ID, status, name, peer URLs and client URLs of each member, and whether it is a learner.',
+  formats: ['json', 'fields', 'table'],
+  options: [consistency()],
+  async run({ etcd, flags }) {
+    const request = { linearizable: flags.consistency === 'l' }
+    await print(listLines(await etcd.raw.call('etcdserverpb.Cluster/MemberList', request), flags))
+  },
+}
+
+export const memberAdd: ClientCommand<{ readonly peerUrls: string; readonly learner?: boolean }> = {
+  operands: '<name>',
+  description: 'Adds a member, and prints the variables to start it with.',
+  formats: ['json'],
+  options: [PEER_URLS, toggle('learner', 'it does not count for the quorum until it is promoted')],
+  async run({ etcd, flags, operands: [name = ''] }) {
+    const request = { peerURLs: flags.peerUrls.split(','), isLearner: flags.learner ?? false }
+    const response = await etcd.raw.call('etcdserverpb.Cluster/MemberAdd', request)
+    if (flags.writeOut === 'json')
+      return print([jsonOf('etcdserverpb.MemberAddResponse', response, flags)])
+    return print([
+      changeLine(response.member?.ID, flags.learner ? 'added as learner to' : 'added to', response),
+      '',
+      `ETCD_NAME=${goQuoted(name)}`,
+      `ETCD_INITIAL_CLUSTER=${goQuoted(initialClusterOf(response, name))}`,
+      `ETCD_INITIAL_ADVERTISE_PEER_URLS=${goQuoted(flags.peerUrls)}`,
+      'ETCD_INITIAL_CLUSTER_STATE="existing"',
+    ])
+  },
+}
+
+export const memberPromote: ClientCommand = {
+  description: 'Makes a learner that has caught up a voting member.',
+  ...change('MemberPromote', 'promoted in'),
+}
+
+export const memberRemove: ClientCommand = {
+  description: 'Removes a member for good.',
+  ...change('MemberRemove', 'removed from'),
+}
+
+export const memberUpdate: ClientCommand = {
+  description: 'Changes the peer URLs of a member.',
+  options: [PEER_URLS],
+  ...change('MemberUpdate', 'updated in'),
+}
+
+function change(
+  method: 'MemberPromote' | 'MemberRemove' | 'MemberUpdate',
+  verb: string,
+): Omit<ClientCommand<{ readonly peerUrls?: string }>, 'description'> {
+  return {
+    operands: '<id>',
+    formats: ['json'],
+    async run({ etcd, flags, operands: [id] }) {
+      const ID = idOf('member', id)
+      const urls = flags.peerUrls === undefined ? {} : { peerURLs: flags.peerUrls.split(',') }
+      const response = await etcd.raw.call(`etcdserverpb.Cluster/${method}`, { ID, ...urls })
+      if (flags.writeOut === 'simple') await print([changeLine(ID, verb, response)])
+      else await print([jsonOf(`etcdserverpb.${method}Response`, response, flags)])
+    },
+  }
+}
+
+function changeLine(id: Int64 | undefined, verb: string, { header }: MemberListResponse): string {
+  return `Member ${hexId(id).padStart(16)} ${verb} cluster ${hexId(header?.cluster_id).padStart(16)}`
+}
+
+function initialClusterOf({ member: added, members }: MemberAddResponse, newName: string): string {
+  const nameOf = ({ ID, name }: Member): string => (hexId(ID) === hexId(added?.ID) ? newName : name)
+  return members
+    .flatMap((member) => member.peerURLs.map((url) => `${nameOf(member)}=${url}`))
+    .join(',')
+}
+
+function listLines(response: MemberListResponse, style: Style): readonly string[] {
+  const { header, members } = response
+  switch (style.writeOut) {
+    case 'simple':
+      return members.map((member) => cellsOf(member).join(', '))
+    case 'table':
+      return tableOf(TITLES, members.map(cellsOf))
+    case 'json':
+      return [jsonOf('etcdserverpb.MemberListResponse', response, style)]
+    case 'fields':
+      return [
+        ...headerFields(header, style),
+        ...members.flatMap((each) => memberFields(each, style)),
+      ]
+  }
+}
+
+function cellsOf({ ID, name, peerURLs, clientURLs, isLearner }: Member): readonly string[] {
+  const status = name === '' ? 'unstarted' : 'started'
+  return [hexId(ID), status, name, peerURLs.join(','), clientURLs.join(','), String(isLearner)]
+}
+
+function memberFields(
+  { ID, name, peerURLs, clientURLs, isLearner }: Member,
+  { hex }: Style,
+): readonly string[] {
+  return [
+    ...fieldLines({ ID: hex ? hexId(ID) : toUnsigned(ID), Name: goQuoted(name) }),
+    ...peerURLs.flatMap((url) => fieldLines({ PeerURL: goQuoted(url) })),
+    ...clientURLs.flatMap((url) => fieldLines({ ClientURL: goQuoted(url) })),
+    ...fieldLines({ IsLearner: isLearner }),
+    '',
+  ]
+}

@@ -1,0 +1,59 @@
+/** `coracle put`. */
+import { buffer } from 'node:stream/consumers'
+import type { Bytes } from '@coracle/etcd-client'
+import type { PutResponse } from '@coracle/etcd-protocol/wire'
+import { Option } from 'commander'
+import { UsageError } from '../base/arguments/usage.ts'
+import type { ClientCommand } from './client-command.ts'
+import { toggle } from './flags.ts'
+import { headerFields, jsonOf, pairFields, pairLines, type Style } from './formats.ts'
+import { idOf } from './operands.ts'
+import { print, warn } from './output.ts'
+
+interface Flags {
+  readonly lease?: string
+  readonly prevKv?: boolean
+  readonly ignoreValue?: boolean
+  readonly ignoreLease?: boolean
+}
+
+export const put: ClientCommand<Flags> = {
+  operands: '<key> [value]',
+  description:
+    'Stores the value, or standard input. If key or value begin with a dash, put -- before them.',
+  formats: ['json', 'fields'],
+  options: [
+    new Option('--lease <id>', 'delete the key when this lease ends; hexadecimal'),
+    toggle('prev-kv', 'print what was stored before'),
+    toggle('ignore-value', 'keep the value of the key'),
+    toggle('ignore-lease', 'keep the lease of the key'),
+  ],
+  async run({ etcd, flags, operands: [key = '', value] }) {
+    const { lease = '0', prevKv = false, ignoreValue = false, ignoreLease = false } = flags
+    const response = await etcd.raw.call('etcdserverpb.KV/Put', {
+      key: Buffer.from(key),
+      lease: idOf('lease', lease),
+      value: value === undefined && !ignoreValue ? await readValue() : Buffer.from(value ?? ''),
+      prev_kv: prevKv,
+      ignore_value: ignoreValue,
+      ignore_lease: ignoreLease,
+    })
+    await print(linesOf(response, flags))
+  },
+}
+
+async function readValue(): Promise<Uint8Array> {
+  if (process.stdin.isTTY) warn('type the value, then Ctrl-D')
+  const value = await buffer(process.stdin)
+  // A program that fails before the pipe must not empty the key.
+  if (value.length === 0)
+    throw new UsageError('put needs a value, as an argument or on standard input')
+  return value
+}
+
+function linesOf(response: PutResponse, style: Style): readonly Bytes[] {
+  const { header, prev_kv: previous } = response
+  if (style.writeOut === 'json') return [jsonOf('etcdserverpb.PutResponse', response)]
+  if (style.writeOut === 'simple') return ['OK', ...(previous ? pairLines(previous, style) : [])]
+  return [...headerFields(header, style), ...(previous ? pairFields(previous, style, 'Prev') : [])]
+}

@@ -1,0 +1,70 @@
+/** `coracle snapshot save`. */
+import { createWriteStream } from 'node:fs'
+import { rename, rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { stopSignal } from '../base/terminal/stop-signal.ts'
+import { statusLine } from '../base/terminal/status-line.ts'
+import { formatBytes } from '../base/text/units.ts'
+import { exitCodeOf } from './child.ts'
+import type { ClientCommand } from './client-command.ts'
+import { describeFailure } from './failure.ts'
+import { print, warn } from './output.ts'
+import { resolveTarget } from './snapshot-target.ts'
+
+export const snapshotSave: ClientCommand = {
+  operands: '<file>',
+  description:
+    'Saves a backup of the first member that answers. A file is replaced only by a whole, verified one; a pipe gets it as it comes.',
+  formats: [],
+  async run({ etcd, operands: [path = ''] }) {
+    const target = resolveTarget(path)
+    if (target.type !== 'file') {
+      const output = target.type === 'stream' ? createWriteStream(path) : process.stdout
+      await pipeline(withProgress(etcd.snapshot()), output).catch((cause: unknown) => {
+        // Not passed on as it is: here, a reader that leaves early is a failure.
+        throw new Error(`${path} got no whole snapshot: ${describeFailure(cause)}`, { cause })
+      })
+    } else {
+      const signal = stopSignal()
+      try {
+        await replaceFile(target.path, withProgress(etcd.snapshot({ signal })))
+      } catch (error) {
+        warn(`${path} was not written`)
+        if (error !== signal.reason) throw error
+        return exitCodeOf(error as NodeJS.Signals)
+      }
+      // Loaded here, so that the other commands start without the storage.
+      const { syncDirectory } = await import('@coracle/storage-file')
+      await syncDirectory(dirname(target.path))
+    }
+    if (target.type !== 'standard-output') await print([`Snapshot saved at ${path}`])
+    return 0
+  },
+}
+
+async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  // Two backups may overlap.
+  const partial = `${path}.${process.pid}.part`
+  try {
+    await writeFile(partial, chunks, { mode: 0o600, flush: true })
+    await rename(partial, path)
+  } catch (error) {
+    await rm(partial, { force: true })
+    throw error
+  }
+}
+
+async function* withProgress(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const line = statusLine(process.stderr)
+  let bytes = 0
+  try {
+    for await (const chunk of chunks) {
+      bytes += chunk.length
+      line.show(`received ${formatBytes(bytes)}`)
+      yield chunk
+    }
+  } finally {
+    line.clear()
+  }
+}

@@ -1,0 +1,52 @@
+/** `coracle status`. */
+import { tableOf } from '../base/text/table.ts'
+import { diagnose, type Finding } from '../console/health/diagnosis.ts'
+import {
+  ClusterClients,
+  survey,
+  type Survey,
+  type SurveyedMember,
+} from '../console/health/survey.ts'
+import { formatBytes } from '../base/text/units.ts'
+import type { ClientCommand } from './client-command.ts'
+import { print } from './output.ts'
+
+const TITLES = ['NAME', 'ID', 'CLIENT URLS', 'ROLE', 'VERSION', 'SIZE', 'TERM', 'REVISION']
+
+export const status: ClientCommand = {
+  description:
+    'Asks every member, and says what is wrong and what to do. Exits with 1 if a finding is critical.',
+  formats: ['json', 'table'],
+  async run({ clientOptions, flags }) {
+    await using clients = new ClusterClients(clientOptions)
+    const facts = await survey(clients)
+    const findings = diagnose(facts)
+    if (flags.writeOut === 'json') await print([JSON.stringify({ ...facts, findings })])
+    else await print(linesOf(facts, findings))
+    return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
+  },
+}
+
+function* linesOf({ members }: Survey, findings: readonly Finding[]): Iterable<string> {
+  yield* tableOf(TITLES, members.toSorted((a, b) => a.name.localeCompare(b.name)).map(cellsOf))
+  for (const { name, failure } of members) if (failure) yield `${name}: ${failure}`
+  for (const { severity, text, advice } of findings) {
+    yield ''
+    yield severity === 'ok' ? text : `${severity.toUpperCase()}: ${text}`
+    if (advice !== '') yield advice
+  }
+}
+
+function cellsOf(member: SurveyedMember): readonly string[] {
+  const cells = [member.name, member.id, member.clientUrls.join(','), roleOf(member)]
+  if (member.status === null) return cells
+  const { version, sizeBytes, term, revision } = member.status
+  return [...cells, version, formatBytes(sizeBytes), String(term), String(revision)]
+}
+
+function roleOf(member: SurveyedMember): string {
+  if (member.status === null) return member.name === '' ? 'unstarted' : 'no answer'
+  if (member.status.leaderId === null) return 'no leader'
+  if (member.status.leaderId === member.id) return 'leader'
+  return member.isLearner ? 'learner' : 'follower'
+}

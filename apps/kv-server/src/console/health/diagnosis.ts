@@ -1,0 +1,268 @@
+/** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
+import { freezeOf } from '@coracle/etcd-protocol'
+import { formatBytes, formatCount, formatDuration } from '../../base/text/units.ts'
+
+export interface ClusterFacts {
+  readonly members: readonly MemberFacts[]
+  readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
+  /** The elections that a member has seen. etcd does not tell. */
+  readonly elections?: readonly { readonly ageMs: number }[]
+  /** Whether a request that needs a quorum has succeeded, if one was made. */
+  readonly hasQuorum?: boolean
+}
+
+export interface MemberFacts {
+  /** In hexadecimal, like all IDs here. */
+  readonly id: string
+  /** Empty if the member was added and has never started. */
+  readonly name: string
+  readonly isLearner: boolean
+  /** Null if the member does not answer. */
+  readonly status: StatusFacts | null
+  /** For how long it has not answered, if that is known. */
+  readonly silentMs?: number
+}
+
+export interface StatusFacts {
+  readonly leaderId: string | null
+  readonly term: number
+  /** 0 if the member does not tell. */
+  readonly appliedIndex: number
+  readonly version: string
+  readonly sizeInUseBytes: number
+  /** 0 if there is none, or the member does not tell. */
+  readonly quotaBytes: number
+  /** What counts towards it: the whole file in etcd, the data in use in Coracle. */
+  readonly quotaUsedBytes: number
+  /** The `errors` of its status response. */
+  readonly errors: readonly string[]
+  /** The 99th percentile of recent log writes. */
+  readonly fsyncMs?: number
+}
+
+export interface Finding {
+  /** `critical`: requests fail, or data is at risk. */
+  readonly severity: 'ok' | 'warning' | 'critical'
+  readonly text: string
+  /** What to do, with commands in backticks; empty if nothing. */
+  readonly advice: string
+}
+
+type Answering = MemberFacts & { readonly status: StatusFacts }
+
+/** Members are not asked at the same instant, so under load a smaller difference means nothing. */
+const LAG_ENTRIES = 5_000
+const QUOTA_SHARE = 0.8
+/** Two heartbeat intervals, since the figure is the bound of a bucket: up to twice the true one. */
+const SLOW_FSYNC_MS = 200
+const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
+const SEVERITIES = ['critical', 'warning', 'ok']
+
+/** The findings, worst first. A healthy cluster has exactly one, of severity `ok`. */
+export function diagnose(facts: ClusterFacts): readonly Finding[] {
+  const findings = [availability, alarms, migration, space, replication, disks, elections, versions]
+    .flatMap((check) => Array.from(check(facts)))
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
+  return findings.length > 0 ? findings : [healthy(facts)]
+}
+
+/** The leader of the highest term that has one, according to the members that answer. */
+export function leaderOf({ members }: ClusterFacts): MemberFacts | null {
+  const led = members.filter(isWorking).sort((a, b) => b.status.term - a.status.term)
+  return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
+}
+
+/** Whether fewer voters answer than a quorum needs. */
+export function lacksAnswers({ members }: ClusterFacts): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  return voters.filter(isAnswering).length < quorumOf(voters)
+}
+
+function healthy(facts: ClusterFacts): Finding {
+  const spare = spareVoters(facts)
+  const text =
+    spare === 0
+      ? 'The cluster is healthy. It needs three voting members to survive the loss of one.'
+      : `The cluster is healthy, and would survive the loss of ${spare === 1 ? 'one member' : `${spare} members`}.`
+  return { severity: 'ok', text, advice: '' }
+}
+
+function* availability(facts: ClusterFacts): Iterable<Finding> {
+  const { members } = facts
+  const silent = members.filter((member) => !isAnswering(member))
+  if (lacksAnswers(facts)) {
+    yield facts.hasQuorum ? unreachable(silent) : lostQuorum(facts, silent)
+    return
+  }
+  const spare = spareVoters(facts)
+  if (spare < 0) {
+    yield critical(
+      [...silent.map(silence), 'The cluster has no leader, and accepts no writes.'].join(' '),
+      'An election takes seconds. If this lasts, check that the members reach each other at their peer URLs.',
+    )
+    return
+  }
+  const losses = spare === 1 ? 'one more loss' : `${spare} more losses`
+  const outlook = `The cluster works, and would ${spare === 0 ? 'not survive another loss' : `survive ${losses}`}.`
+  for (const member of silent)
+    yield warning(
+      `${silence(member)} ${member.isLearner ? 'It is a learner, so the quorum is not affected.' : outlook}`,
+      `Start it, or check its network. If it is gone for good, run \`coracle member remove ${member.id}\` before you add another.`,
+    )
+  for (const member of members.filter((each) => each.status?.leaderId === null))
+    yield warning(
+      `${nameOf(member)} is running, but has no contact with the leader. ${outlook}`,
+      'Check the network and the certificates between their peer URLs.',
+    )
+}
+
+/** As from behind a tunnel, or outside the network of some containers. */
+function unreachable(silent: readonly MemberFacts[]): Finding {
+  return warning(
+    `The cluster has a quorum, but ${silent.map(nameOf).join(', ')} cannot be reached from here. Some of them may be down.`,
+    'Give `--endpoints` an address of every member that this machine can reach.',
+  )
+}
+
+function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): Finding {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const answering = voters.filter(isAnswering).length
+  const count = `The cluster needs ${quorumOf(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
+  return critical(
+    [...silent.map(silence), count].join(' '),
+    'Start the missing members. If they run, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
+  )
+}
+
+function silence(member: MemberFacts): string {
+  const { name, id, silentMs = 0 } = member
+  if (name === '') return `Member ${id} was added, and has not started.`
+  if (silentMs < 1_000) return `${name} does not answer.`
+  return `${name} has not answered for ${formatDuration(silentMs)}.`
+}
+
+function* migration(facts: ClusterFacts): Iterable<Finding> {
+  if (facts.alarms.some(isFreeze))
+    yield critical(
+      '`coracle migrate` has stopped the writes of this cluster (alarm CORRUPT). Its data is sound, but may be stale.',
+      'Repeat that command to see where the move stands. If you disarm the alarm after the switch, both clusters accept writes.',
+    )
+  const errors = new Set(facts.members.flatMap(({ status }) => status?.errors ?? []))
+  for (const error of errors)
+    if (error.startsWith('unfinished migration:')) yield warning(`There is an ${error}.`, '')
+}
+
+/** Whether `coracle migrate` has raised the alarm, to stop the writes. */
+export function isFreeze({ type, memberId }: ClusterFacts['alarms'][number]): boolean {
+  return type === 'CORRUPT' && freezeOf(BigInt(`0x${memberId}`)) !== null
+}
+
+function* alarms(facts: ClusterFacts): Iterable<Finding> {
+  const names = (type: string): string =>
+    facts.alarms
+      .filter((alarm) => alarm.type === type && !isFreeze(alarm))
+      .map(({ memberId }) => facts.members.find(({ id }) => id === memberId)?.name || memberId)
+      .join(', ')
+  if (names('CORRUPT') !== '')
+    yield critical(
+      `The data of ${names('CORRUPT')} differs from that of the other members (alarm CORRUPT). The cluster rejects writes.`,
+      'Stop the member that differs from the majority, disarm the alarm, then replace the member.',
+    )
+  if (names('NOSPACE') !== '')
+    yield critical(
+      `${names('NOSPACE')} ran out of space (alarm NOSPACE). The cluster accepts only reads and deletes.`,
+      'See what fills it with `coracle du`. Delete keys, compact and defragment, then disarm the alarm.',
+    )
+}
+
+/** Members hold the same data, so the fullest one speaks for all. */
+function* space(facts: ClusterFacts): Iterable<Finding> {
+  if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
+  const share = ({ status }: Answering): number =>
+    status.quotaBytes > 0 ? status.quotaUsedBytes / status.quotaBytes : 0
+  const [fullest] = facts.members.filter(isAnswering).sort((a, b) => share(b) - share(a))
+  if (fullest === undefined || share(fullest) < QUOTA_SHARE) return
+  const { quotaUsedBytes, sizeInUseBytes, quotaBytes } = fullest.status
+  yield warning(
+    `${nameOf(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
+    sizeInUseBytes < quotaUsedBytes / 2
+      ? `Run \`etcdctl defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
+      : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
+  )
+}
+
+function* replication(facts: ClusterFacts): Iterable<Finding> {
+  const appliedIndex = leaderOf(facts)?.status?.appliedIndex ?? 0
+  for (const member of facts.members.filter(isWorking)) {
+    const lag = appliedIndex - member.status.appliedIndex
+    if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
+      yield warning(
+        `${nameOf(member)} is ${formatCount(lag)} entries behind the leader.`,
+        'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',
+      )
+  }
+}
+
+function* disks({ members }: ClusterFacts): Iterable<Finding> {
+  for (const member of members.filter(isAnswering)) {
+    const { fsyncMs = 0, errors } = member.status
+    // Alarms, a migration and a missing leader have findings of their own.
+    for (const error of errors.filter((each) => !/alarm:|migration:|no leader/.test(each)))
+      yield critical(`${nameOf(member)} reports: ${error}.`, 'See its log.')
+    if (fsyncMs > SLOW_FSYNC_MS)
+      yield warning(
+        `The disk of ${nameOf(member)} is slow: one write in a hundred takes up to ${formatDuration(fsyncMs)}.`,
+        'Give the data directory an SSD that no other busy process uses.',
+      )
+  }
+}
+
+function* elections(facts: ClusterFacts): Iterable<Finding> {
+  const { count, withinMs } = FREQUENT_ELECTIONS
+  const recent = facts.elections?.filter(({ ageMs }) => ageMs < withinMs).length ?? 0
+  if (recent > count)
+    yield warning(
+      `The cluster has elected a leader ${recent} times in ${formatDuration(withinMs)}.`,
+      'Unless members were restarted, look for a slow disk or network, or raise `--election-timeout`.',
+    )
+}
+
+function* versions({ members }: ClusterFacts): Iterable<Finding> {
+  const answering = members.filter(isAnswering)
+  if (new Set(answering.map(({ status }) => status.version)).size <= 1) return
+  const list = answering.map((member) => `${nameOf(member)} ${member.status.version}`).join(', ')
+  yield warning(
+    `The members run different versions: ${list}.`,
+    'Finish the upgrade, one member at a time.',
+  )
+}
+
+/** How many more voters may fail; negative without a quorum that follows a leader. */
+function spareVoters({ members }: ClusterFacts): number {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  return voters.filter(isWorking).length - quorumOf(voters)
+}
+
+function quorumOf(voters: readonly MemberFacts[]): number {
+  return Math.floor(voters.length / 2) + 1
+}
+
+function isAnswering(member: MemberFacts): member is Answering {
+  return member.status !== null
+}
+
+function isWorking(member: MemberFacts): member is Answering {
+  return isAnswering(member) && member.status.leaderId !== null
+}
+
+function nameOf({ name, id }: MemberFacts): string {
+  return name || id
+}
+
+function warning(text: string, advice: string): Finding {
+  return { severity: 'warning', text, advice }
+}
+
+function critical(text: string, advice: string): Finding {
+  return { severity: 'critical', text, advice }
+}

@@ -1,0 +1,28 @@
+/** `coracle [flags]`: runs a member, or prints the help or the version. */
+import { isatty } from 'node:tty'
+import { dataDirOf, resolveConfig } from './config/config.ts'
+import { isInitialized } from './data-dir/identity.ts'
+import { parseCommandLine } from './flags/parse.ts'
+import { withPorts } from './listen/any-port.ts'
+import { openLog } from '../base/log/log.ts'
+import { runMember } from './start/run-member.ts'
+import { VERSION_TEXT } from './version.ts'
+
+/** Resolves with the exit code. */
+export async function runMemberCommand(args: readonly string[]): Promise<number> {
+  const asked = parseCommandLine(args, process.env, { isTerminal: isatty(1) })
+  if (asked.type !== 'run') {
+    process.stdout.write(`${asked.type === 'help' ? asked.text : VERSION_TEXT}\n`)
+    return 0
+  }
+  const settings = await withPorts(asked.settings)
+  const config = resolveConfig(settings, { isInitialized: isInitialized(dataDirOf(settings)) })
+  const { log, flush, tell } = openLog({
+    level: settings['log-level'],
+    format: settings['log-format'],
+    outputs: settings['log-outputs'],
+  })
+  process.once('exit', flush)
+  tell(`Starting a member, with its data in ${config.dataDir} ...\n`)
+  return runMember(config, { log, tell, warnings: [...asked.warnings, ...config.remarks] })
+}

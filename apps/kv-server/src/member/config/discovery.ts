@@ -1,0 +1,141 @@
+/** Configuration of DNS discovery and of the discovery service. */
+import { UsageError } from '../../base/arguments/usage.ts'
+import type { SrvDomain } from '../discovery/srv.ts'
+import type { Settings } from '../flags/parse.ts'
+
+const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
+
+/** Another cluster, at which the initial members register. */
+export interface DiscoveryService {
+  /** Identifies the new cluster. Replaces `--initial-cluster-token`. */
+  readonly token: string
+  /** At least one. */
+  readonly endpoints: readonly DiscoveryEndpoint[]
+  readonly dialTimeoutMs: number
+  readonly requestTimeoutMs: number
+  readonly keepaliveMs: number
+  readonly keepaliveTimeoutMs: number
+  readonly certificate: { readonly certFile: string; readonly keyFile: string } | null
+  /** Null: Node's default CA certificates. */
+  readonly trustedCaFile: string | null
+  readonly verifiesCertificates: boolean
+  /** Null: no authentication. */
+  readonly user: { readonly name: string; readonly password: string } | null
+}
+
+export interface DiscoveryEndpoint {
+  /** In gRPC's syntax: `host:port` or `unix:path`. */
+  readonly address: string
+  readonly isSecure: boolean
+}
+
+/** Throws a {@link UsageError} if several flags define the initial members. */
+export function checkOneSource(settings: Settings): void {
+  const sources = [
+    settings['initial-cluster'] !== '',
+    settings['discovery-srv'] !== '',
+    settings['discovery-endpoints'].length > 0,
+  ]
+  if (sources.filter(Boolean).length > 1)
+    throw new UsageError(
+      'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
+    )
+}
+
+/** Null if `--discovery-srv` is not set. Throws a {@link UsageError} if the domain is invalid. */
+export function srvDomainOf(settings: Settings): SrvDomain | null {
+  const { 'discovery-srv': given, 'discovery-srv-name': serviceName } = settings
+  if (given === '') return null
+  const domain = given.replace(/\.$/, '')
+  if (!DOMAIN_FORM.test(domain))
+    throw new UsageError(`--discovery-srv must be a domain such as example.com, not '${given}'`)
+  if (serviceName !== '' && !DOMAIN_FORM.test(`x${serviceName}`))
+    throw new UsageError(
+      `--discovery-srv-name must be a suffix of a DNS label, not '${serviceName}'`,
+    )
+  return { domain, serviceName }
+}
+
+/** Null if no endpoints are set. Throws a {@link UsageError} for invalid combinations of flags. */
+export function discoveryServiceOf(settings: Settings): DiscoveryService | null {
+  const { 'discovery-token': token, 'discovery-endpoints': urls } = settings
+  if ((token === '') !== (urls.length === 0))
+    throw new UsageError('both --discovery-token and --discovery-endpoints must be set')
+  if (token === '') return null
+  const certificate = certificateOf(settings)
+  const trustedCaFile = settings['discovery-cacert'] || null
+  const isSecure =
+    certificate !== null || trustedCaFile !== null || !settings['discovery-insecure-transport']
+  const { 'discovery-user': name, 'discovery-password': password } = settings
+  return {
+    token,
+    endpoints: urls.map((url) => endpointOf(url, isSecure)),
+    dialTimeoutMs: Math.ceil(settings['discovery-dial-timeout']),
+    requestTimeoutMs: Math.max(1, Math.ceil(settings['discovery-request-timeout'])),
+    keepaliveMs: Math.ceil(settings['discovery-keepalive-time']),
+    keepaliveTimeoutMs: Math.max(1, Math.ceil(settings['discovery-keepalive-timeout'])),
+    certificate,
+    trustedCaFile,
+    verifiesCertificates: !settings['discovery-insecure-skip-tls-verify'],
+    // As in etcd, both are required.
+    user: name === '' || password === '' ? null : { name, password },
+  }
+}
+
+const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,5})\/?$/
+const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
+
+/** As in etcd, the scheme selects TLS. `isSecure` is for endpoints without a scheme. */
+export function endpointOf(
+  url: string,
+  isSecure: boolean,
+  flag = 'discovery-endpoints',
+): DiscoveryEndpoint {
+  const [, socketScheme, path] = SOCKET_FORM.exec(url) ?? []
+  if (path !== undefined) return { address: `unix:${path}`, isSecure: socketScheme === 'unixs' }
+  const [, scheme, address] = ENDPOINT_FORM.exec(url) ?? []
+  if (address === undefined)
+    throw new UsageError(
+      `--${flag} needs URLs of the form http://host:port or unix://path, not '${url}'`,
+    )
+  return { address, isSecure: scheme === undefined ? isSecure : scheme === 'https' }
+}
+
+function certificateOf(settings: Settings): DiscoveryService['certificate'] {
+  const { 'discovery-cert': certFile, 'discovery-key': keyFile } = settings
+  if (certFile === '' && keyFile === '') return null
+  if (certFile !== '' && keyFile !== '') return { certFile, keyFile }
+  throw new UsageError(
+    `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]: set both --discovery-cert and --discovery-key`,
+  )
+}
+
+const OF_SERVICE = [
+  'discovery-cert',
+  'discovery-key',
+  'discovery-cacert',
+  'discovery-user',
+  'discovery-password',
+] as const
+
+/** Warnings about flags without an effect. */
+export function idleDiscovery(
+  settings: Settings,
+  { isInitialized }: { readonly isInitialized: boolean },
+): readonly string[] {
+  const remarks: string[] = []
+  if (settings['discovery-srv'] === '' && settings['discovery-srv-name'] !== '')
+    remarks.push('--discovery-srv-name has no effect without --discovery-srv')
+  const isAsked = settings['discovery-endpoints'].length > 0
+  if (!isAsked)
+    for (const name of OF_SERVICE)
+      if (settings[name] !== '')
+        remarks.push(`--${name} has no effect without --discovery-endpoints`)
+  if (isAsked && (settings['discovery-user'] === '') !== (settings['discovery-password'] === ''))
+    remarks.push('--discovery-user and --discovery-password have no effect without each other')
+  if (isAsked && isInitialized)
+    remarks.push(
+      'discovery token is ignored since cluster already initialized: --discovery-endpoints have no effect',
+    )
+  return remarks
+}

@@ -1,0 +1,226 @@
+/** Converts the TLS flags to the configuration for clients or for peers. */
+import { join } from 'node:path'
+import type { SecureVersion } from 'node:tls'
+import { UsageError } from '../../base/arguments/usage.ts'
+import type { SecuritySettings, TlsVersion } from '../flags/security.ts'
+import { isTooWeak, openSslName } from './ciphers.ts'
+
+export interface TlsConfig {
+  /** For messages: `clients` or `members`. */
+  readonly side: 'clients' | 'members'
+  readonly certFile: string
+  readonly keyFile: string
+  /** The certificate for outgoing connections. Null: the same as for incoming ones. */
+  readonly calling: { readonly certFile: string; readonly keyFile: string } | null
+  /** Null: Node's default CA certificates. */
+  readonly trustedCaFile: string | null
+  readonly crlFile: string | null
+  /** The host name that certificates of peers must be valid for. Null: the host of their URL. */
+  readonly serverName: string | null
+  /** Whether incoming connections need a client certificate. */
+  readonly requiresCertificate: boolean
+  /** Empty: any. */
+  readonly allowedCommonNames: readonly string[]
+  readonly allowedHostnames: readonly string[]
+  /** Whether the SAN of a client certificate must match the source address. */
+  readonly checksCallerAddress: boolean
+  /** For generated certificates, which encrypt but do not authenticate. Null: from files. */
+  readonly selfSigned: { readonly hosts: readonly string[]; readonly years: number } | null
+  readonly minVersion: SecureVersion
+  readonly maxVersion: SecureVersion
+  /** In OpenSSL's syntax. Null: Node's default. */
+  readonly ciphers: string | null
+}
+
+export interface Surroundings {
+  readonly dataDir: string
+  /** Whether a listen URL of this side is https. */
+  readonly isWanted: boolean
+  /** The domain of DNS discovery. Null: not used. */
+  readonly srvDomain: string | null
+  /** The SAN of a generated certificate. */
+  readonly hosts: readonly string[]
+}
+
+/** Null if no certificate is configured or needed. Throws a {@link UsageError} for invalid flags. */
+export function clientTlsOf(settings: SecuritySettings, around: Surroundings): TlsConfig | null {
+  const common = commonOf(settings)
+  if (!around.isWanted) return null
+  const pair = pairOf(settings, 'cert-file', 'key-file')
+  const isAuto = settings['auto-tls'] && pair === null
+  const files = pair ?? (isAuto ? selfSignedFiles(around.dataDir, 'client') : null)
+  if (files === null) return null
+  const trustedCaFile = settings['trusted-ca-file'] || null
+  return {
+    ...common,
+    ...files,
+    side: 'clients',
+    calling: null,
+    serverName: null,
+    trustedCaFile,
+    crlFile: settings['client-crl-file'] || null,
+    // As in etcd, a CA file implies that client certificates are required.
+    requiresCertificate: settings['client-cert-auth'] || trustedCaFile !== null,
+    allowedCommonNames: [],
+    allowedHostnames: settings['client-cert-allowed-hostname'],
+    checksCallerAddress: false,
+    selfSigned: isAuto ? selfSignedOf(settings, around) : null,
+  }
+}
+
+/**
+ * The same for peers. The certificate is also used for outgoing connections to https URLs, even if this member
+ * listens without TLS.
+ */
+export function peerTlsOf(settings: SecuritySettings, around: Surroundings): TlsConfig | null {
+  const common = commonOf(settings)
+  const pair = pairOf(settings, 'peer-cert-file', 'peer-key-file')
+  const isAuto = settings['peer-auto-tls'] && pair === null
+  const allowedCommonNames = settings['peer-cert-allowed-cn']
+  const allowedHostnames = settings['peer-cert-allowed-hostname']
+  if (allowedCommonNames.length > 0 && allowedHostnames.length > 0)
+    throw new UsageError(
+      '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive',
+    )
+  const files = pair ?? (isAuto && around.isWanted ? selfSignedFiles(around.dataDir, 'peer') : null)
+  if (files === null) return null
+  const trustedCaFile = settings['peer-trusted-ca-file'] || null
+  const requiresCertificate = settings['peer-client-cert-auth'] || trustedCaFile !== null
+  if (isAuto && requiresCertificate)
+    throw new UsageError(
+      '--peer-auto-tls generates self-signed certificates, which cannot be verified: remove --peer-client-cert-auth and --peer-trusted-ca-file',
+    )
+  return {
+    ...common,
+    ...files,
+    side: 'members',
+    calling: pairOf(settings, 'peer-client-cert-file', 'peer-client-key-file'),
+    // As in etcd: SRV records may be forged, and a public CA signs certificates for any host. So the certificate
+    // must be valid for the domain itself.
+    serverName: isAuto || trustedCaFile !== null ? null : around.srvDomain,
+    trustedCaFile,
+    crlFile: settings['peer-crl-file'] || null,
+    requiresCertificate,
+    allowedCommonNames,
+    allowedHostnames,
+    checksCallerAddress: !settings['peer-skip-client-san-verification'],
+    selfSigned: isAuto ? selfSignedOf(settings, around) : null,
+  }
+}
+
+/** Warnings about TLS flags without an effect, because no listen URL is https. */
+export function idleTls(
+  settings: SecuritySettings,
+  isWanted: { readonly clients: boolean; readonly members: boolean },
+): readonly string[] {
+  const given = (names: readonly (keyof SecuritySettings)[]): readonly string[] =>
+    names.filter((name) => isGiven(settings[name])).map((name) => `--${name}`)
+  const clients = isWanted.clients ? [] : given(CLIENT_TLS)
+  const members = isWanted.members ? [] : given(PEER_TLS)
+  const idle = 'no listen URL is https'
+  const weak = settings['cipher-suites'].filter(isTooWeak)
+  return [
+    ...weak.map((suite) => `--cipher-suites: ${suite} is too weak and is disabled`),
+    ...(clients.length > 0
+      ? [`TLS for clients is disabled: ${idle}; ignored: ${clients.join(', ')}`]
+      : []),
+    ...(members.length > 0
+      ? [
+          `TLS for members is disabled: ${idle}; for outgoing connections only: ${members.join(', ')}`,
+        ]
+      : []),
+  ]
+}
+
+const CLIENT_TLS = [
+  'cert-file',
+  'key-file',
+  'auto-tls',
+  'client-cert-auth',
+  'trusted-ca-file',
+  'client-crl-file',
+  'client-cert-allowed-hostname',
+] as const
+
+const PEER_TLS = [
+  'peer-cert-file',
+  'peer-auto-tls',
+  'peer-client-cert-auth',
+  'peer-trusted-ca-file',
+  'peer-crl-file',
+  'peer-cert-allowed-cn',
+  'peer-cert-allowed-hostname',
+] as const
+
+function isGiven(value: SecuritySettings[keyof SecuritySettings]): boolean {
+  return Array.isArray(value) ? value.length > 0 : value !== '' && value !== false
+}
+
+type FileFlag = {
+  [Name in keyof SecuritySettings]: SecuritySettings[Name] extends string ? Name : never
+}[keyof SecuritySettings]
+
+function pairOf(
+  settings: SecuritySettings,
+  cert: FileFlag,
+  key: FileFlag,
+): { readonly certFile: string; readonly keyFile: string } | null {
+  const [certFile, keyFile] = [settings[cert], settings[key]]
+  if (certFile === '' && keyFile === '') return null
+  if (certFile !== '' && keyFile !== '') return { certFile, keyFile }
+  throw new UsageError(
+    `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]: set both --${cert} and --${key}`,
+  )
+}
+
+function commonOf(
+  settings: SecuritySettings,
+): Pick<TlsConfig, 'minVersion' | 'maxVersion' | 'ciphers'> {
+  const least = settings['tls-min-version'] || 'TLS1.2'
+  const most = settings['tls-max-version'] || 'TLS1.3'
+  if (least > most)
+    throw new UsageError(
+      `min version (${least}) is greater than max version (${most}): see --tls-min-version and --tls-max-version`,
+    )
+  const suites = settings['cipher-suites']
+  if (suites.length > 0 && least === 'TLS1.3')
+    throw new UsageError(
+      'cipher suites cannot be configured when only TLS1.3 is enabled: remove --cipher-suites or --tls-min-version',
+    )
+  return {
+    minVersion: nodeVersion(least),
+    maxVersion: nodeVersion(most),
+    ciphers: ciphersOf(suites),
+  }
+}
+
+function ciphersOf(suites: readonly string[]): string | null {
+  if (suites.length === 0) return null
+  const names = suites.flatMap((suite) => {
+    const name = openSslName(suite)
+    if (name !== null) return [name]
+    if (isTooWeak(suite)) return []
+    throw new UsageError(`unexpected TLS cipher suite "${suite}" in --cipher-suites`)
+  })
+  if (names.length > 0) return names.join(':')
+  throw new UsageError(`--cipher-suites: all suites are too weak: ${suites.join(', ')}`)
+}
+
+function nodeVersion(version: TlsVersion): SecureVersion {
+  return version === 'TLS1.2' ? 'TLSv1.2' : 'TLSv1.3'
+}
+
+function selfSignedFiles(
+  dataDir: string,
+  side: 'client' | 'peer',
+): { readonly certFile: string; readonly keyFile: string } {
+  const directory = join(dataDir, 'fixtures', side)
+  return { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem') }
+}
+
+function selfSignedOf(
+  settings: SecuritySettings,
+  { hosts }: Surroundings,
+): NonNullable<TlsConfig['selfSigned']> {
+  return { hosts: [...new Set(hosts)], years: settings['self-signed-cert-validity'] }
+}

@@ -1,0 +1,156 @@
+/** Parses and checks listen URLs and advertised URLs. */
+import { isIP } from 'node:net'
+import { hostname } from 'node:os'
+import type { Place } from '@coracle/raft-core/transport'
+import { UsageError } from '../../base/arguments/usage.ts'
+import type { Settings } from '../flags/parse.ts'
+
+/** A listen address: an IP address with a port, or the path of a Unix socket. */
+export type Endpoint = Place & { readonly isSecure: boolean }
+
+/** Default: the listen URLs. Throws a {@link UsageError} if one is a wildcard, which clients cannot use. */
+export function advertisedClientUrls(settings: Settings): readonly string[] {
+  if (settings['advertise-client-urls'] !== '') return urls(settings, 'advertise-client-urls')
+  const listening = urls(settings, 'listen-client-urls')
+  const wildcard = listening.find((url) => isWildcard(hostOf(url)))
+  if (wildcard === undefined) return listening
+  const named = wildcard.replace(/(?<=:\/\/).*(?=:)/, hostname())
+  throw new UsageError(
+    `--advertise-client-urls is required when --listen-client-urls is set to all addresses of the host: set --advertise-client-urls=${named}, if clients can resolve this name`,
+  )
+}
+
+export type ListenFlag =
+  | 'listen-client-urls'
+  | 'listen-client-http-urls'
+  | 'listen-metrics-urls'
+  | 'listen-peer-urls'
+
+export type UrlFlag = ListenFlag | 'advertise-client-urls' | 'initial-advertise-peer-urls'
+
+const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
+  'listen-client-http-urls',
+  'listen-metrics-urls',
+])
+
+/** Flags whose http and https URLs may share a port: the server detects TLS by the first bytes. Peers cannot. */
+const BOTH_WAYS: ReadonlySet<ListenFlag> = new Set([
+  'listen-client-urls',
+  'listen-client-http-urls',
+  'listen-metrics-urls',
+])
+
+/** The listen addresses of each flag. Throws a {@link UsageError} if two flags have the same address. */
+export function listenEndpoints(
+  settings: Settings,
+): Readonly<Record<ListenFlag, readonly Endpoint[]>> {
+  const users = new Map<string, { flag: ListenFlag; url: string; isSecure: boolean }>()
+  const endpointsOf = (flag: ListenFlag): readonly Endpoint[] => {
+    if (settings[flag] === '' && OPTIONAL.has(flag)) return []
+    const given = new Set(urls(settings, flag))
+    return [...given].map((url) => {
+      const endpoint = listenEndpoint(url, flag)
+      const place = formatEndpoint(endpoint)
+      const other = users.get(place)
+      const isOther = other?.flag === flag && other.isSecure !== endpoint.isSecure
+      if (other !== undefined && !(isOther && BOTH_WAYS.has(flag)))
+        throw new UsageError(
+          `--${other.flag}=${other.url} and --${flag}=${url} are the same address: change one of them`,
+        )
+      users.set(place, { flag, url, isSecure: endpoint.isSecure })
+      return endpoint
+    })
+  }
+  return {
+    'listen-client-urls': endpointsOf('listen-client-urls'),
+    'listen-client-http-urls': endpointsOf('listen-client-http-urls'),
+    'listen-metrics-urls': endpointsOf('listen-metrics-urls'),
+    'listen-peer-urls': endpointsOf('listen-peer-urls'),
+  }
+}
+
+export function urls<Flag extends UrlFlag>(
+  settings: Readonly<Record<Flag, string>>,
+  flag: Flag,
+): readonly string[] {
+  return settings[flag].split(',').map((url) => checkUrl(url, flag))
+}
+
+const URL_FORM = /^(https?):\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+):(\d{1,5})\/?$/
+/** As in etcd, everything after the scheme is a path, also if it looks like a host and a port. */
+const SOCKET_FORM = /^(unixs?):\/\/(\S+)$/
+/** The maximum length of a socket path on all systems (`sun_path`), without the final zero byte. */
+const MAX_PATH_BYTES = 103
+
+/** Normalizes a URL as etcd does: without a path, unless it is a Unix socket. */
+export function checkUrl(given: string, flag: UrlFlag | 'initial-cluster'): string {
+  const url = given.trim()
+  const [, , path] = SOCKET_FORM.exec(url) ?? []
+  if (path !== undefined) {
+    if (new TextEncoder().encode(path).byteLength <= MAX_PATH_BYTES) return url
+    throw new UsageError(
+      `--${flag}: the path of a socket may have at most ${MAX_PATH_BYTES} bytes: '${url}'`,
+    )
+  }
+  const [, scheme, host, port] = URL_FORM.exec(url) ?? []
+  if (host === undefined || !isPort(port))
+    throw new UsageError(
+      `--${flag} needs URLs of the form http://host:port or unix://path, not '${url}'${meantBy(url, flag)}`,
+    )
+  return `${scheme}://${host}:${port}`
+}
+
+const ALMOST_A_URL = /^(?:(https?):\/*)?(\[[^\]]+\]|[^\s:/?#[\]@]*)(?::(\d*))?(?:\/.*)?$/i
+
+/** A suffix for errors about a URL without a scheme or port, or with a path: the probable URL. */
+function meantBy(text: string, flag: string): string {
+  const [, scheme = 'http', host = '', port = ''] = ALMOST_A_URL.exec(text) ?? []
+  if (host === '' && port === '') return ''
+  const usual = /peer|cluster/.test(flag) ? '2380' : '2379'
+  // A plain number is a port.
+  const [name, at] = port === '' && isPort(host) ? ['', host] : [host, port || usual]
+  const meant = `${scheme.toLowerCase()}://${name || 'localhost'}:${at}`
+  return URL_FORM.test(meant) && isPort(at) ? `: did you mean ${meant}?` : ''
+}
+
+function isPort(text: string | undefined): boolean {
+  return Number(text) >= 1 && Number(text) <= 65_535
+}
+
+/** Requires an IP address or localhost, as in etcd: a host name may resolve to several addresses. */
+function listenEndpoint(url: string, flag: ListenFlag): Endpoint {
+  const [, socketScheme, path] = SOCKET_FORM.exec(url) ?? []
+  if (path !== undefined) return { path, isSecure: socketScheme === 'unixs' }
+  const [, scheme, name = '', port] = URL_FORM.exec(url) ?? []
+  const host = name === 'localhost' ? '127.0.0.1' : name.replaceAll(/[[\]]/g, '')
+  if (isIP(host) === 0) {
+    const telling =
+      flag === 'listen-peer-urls' ? 'initial-advertise-peer-urls' : 'advertise-client-urls'
+    throw new UsageError(
+      `expected IP in URL for binding (${url}): give --${flag} an address of this host, or ${scheme}://0.0.0.0:${port} for all, and the name to --${telling}`,
+    )
+  }
+  return { host, port: Number(port), isSecure: scheme === 'https' }
+}
+
+/** The host of a checked URL, without brackets. A Unix socket is on localhost. */
+export function hostOf(url: string): string {
+  const [, , host] = URL_FORM.exec(url) ?? []
+  return host?.replaceAll(/[[\]]/g, '') ?? 'localhost'
+}
+
+function isWildcard(host: string): boolean {
+  return host === '0.0.0.0' || host === '::'
+}
+
+/** `host:port`, with the brackets that IPv6 needs, or `unix://path`. */
+export function formatEndpoint(place: Place): string {
+  if ('path' in place) return `unix://${place.path}`
+  const { host, port } = place
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+export function urlOf(endpoint: Endpoint): string {
+  if ('path' in endpoint) return `${endpoint.isSecure ? 'unixs' : 'unix'}://${endpoint.path}`
+  return `${endpoint.isSecure ? 'https' : 'http'}://${formatEndpoint(endpoint)}`
+}

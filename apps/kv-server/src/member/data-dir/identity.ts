@@ -1,0 +1,310 @@
+/** `member.json`: the member that a data directory belongs to. A member must not vote with another's log (§5.2). */
+import { existsSync } from 'node:fs'
+import { chmod, readdir, readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { StorageError } from '@coracle/raft-core'
+import { memberIdOf } from '@coracle/etcd-api'
+import { quoted } from '../../base/text/quoted.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { CLUSTER_FLAGS } from '../flags/clustering.ts'
+import type { Log } from '../../base/log/log.ts'
+import { hasNewEtcdData } from './etcd-data.ts'
+import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
+import { durableDirectory, newNameOf, replaceFile } from './durable.ts'
+import { readRestored, RESTORED_FILE } from './restored.ts'
+import { decodeSealed, encodeSealed } from './sealed-json.ts'
+
+/** This member cannot use the data directory. The message names it. */
+export class DirectoryError extends Error {
+  override readonly name = 'DirectoryError'
+}
+
+/** The member was removed from the cluster and cannot rejoin with this data. */
+export class RemovedError extends Error {
+  override readonly name = 'RemovedError'
+
+  constructor() {
+    super('the member has been permanently removed from the cluster')
+  }
+}
+
+export interface Identity {
+  readonly format: 1
+  readonly name: string
+  /** In hexadecimal, like `clusterId`. */
+  readonly memberId: string
+  readonly clusterId: string
+  /** Names the snapshot that the cluster was restored from, if any. */
+  readonly origin?: string | undefined
+  /** `--initial-cluster-token` at the first start. */
+  readonly token?: string
+  /** The advertised peer URLs that the membership has, as far as this member knows. */
+  readonly peerUrls?: readonly string[]
+  /** The member joined an existing cluster. */
+  readonly joined?: boolean
+  /** The member was removed from the cluster. */
+  readonly removed?: boolean
+}
+
+/** The configuration that identifies a member. */
+type Placed = Pick<
+  ServerConfig,
+  | 'dataDir'
+  | 'name'
+  | 'member'
+  | 'advertisePeerUrls'
+  | 'clusterId'
+  | 'origin'
+  | 'clusterToken'
+  | 'isNewCluster'
+>
+
+const FILE = 'member.json'
+/** The fields that never change. Earlier releases change the others without renewing the checksum. */
+const SEALED = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
+const STORAGE = 'raft'
+const STATE = 'state'
+/** Generated self-signed certificates. */
+const FIXTURES = 'fixtures'
+const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, newNameOf(name)])
+/** The names in a data directory that make up a member. */
+export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
+const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
+/** Hidden files, and the directory that ext4 creates at the root of a volume. */
+const IGNORED = /^(?:\.|lost\+found$)/
+
+/** The directory of Raft's log and snapshots. */
+export function storageLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): string {
+  return join(dataDir, STORAGE)
+}
+
+/** The directory of the key-value store. */
+export function stateLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): string {
+  return join(dataDir, STATE)
+}
+
+/** The directories of the log and the store. Each may be a link, or a disk of its own. */
+export function partsOf(dataDir: string): readonly string[] {
+  return [storageLocation({ dataDir }), stateLocation({ dataDir })]
+}
+
+/**
+ * Whether a member has started in the directory, or a snapshot was restored for a specific member. Then the
+ * flags about the initial cluster are ignored.
+ */
+export function isInitialized(dataDir: string): boolean {
+  if (existsSync(join(dataDir, FILE))) return true
+  try {
+    return (readRestored(dataDir)?.beginning ?? null) !== null
+  } catch {
+    // `claimDirectory` reports the error.
+    return false
+  }
+}
+
+/** The file names in a directory, except ignored ones. */
+export async function contentOf(dataDir: string): Promise<readonly string[]> {
+  return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
+}
+
+/** The names that no member has made. */
+export function foreignAmong(names: readonly string[]): readonly string[] {
+  return names.filter((name) => name !== FIXTURES && !MEMBER_FILES.includes(name))
+}
+
+/** The ways out of a directory with these names, among them data of both etcd and Coracle. */
+export function howToChooseData(dataDir: string, names: readonly string[]): string {
+  const own = names.filter((name) => MEMBER_FILES.includes(name)).join(', ')
+  return `To serve etcd's data, move ${own} out of the directory, and run \`coracle migrate --data-dir ${quoted(dataDir)}\`. To serve Coracle's, move ${ETCD_MEMBER} out of it`
+}
+
+/** The same without sockets and directories; none if the directory is missing. */
+export async function filesIn(directory: string): Promise<readonly string[]> {
+  const found = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : []
+  const files = found.filter((each) => each.isFile() || each.isSymbolicLink())
+  return files.map(({ name }) => name).filter((name) => !IGNORED.test(name))
+}
+
+/**
+ * Creates the directory if it does not exist, and checks that it belongs to this member. Resolves with the
+ * identity, or null if the member has not started there yet.
+ */
+export async function claimDirectory(config: ServerConfig, log: Log): Promise<Identity | null> {
+  const { dataDir } = config
+  return reportFailure(dataDir, async () => {
+    await durableDirectory(dataDir)
+    const names = await contentOf(dataDir)
+    const isInUse = names.includes(FILE)
+    const foreign = foreignAmong(names)
+    // `migrate` keeps the files of etcd.
+    const others = names.includes(RESTORED_FILE)
+      ? foreign.filter((name) => name !== ETCD_MEMBER)
+      : foreign
+    const reason = isInUse ? null : await reasonAgainst(dataDir, others)
+    if (reason !== null) throw new DirectoryError(`data directory ${dataDir} ${reason}`)
+    if (await hasNewEtcdData(dataDir, log))
+      throw new DirectoryError(
+        `data directory ${dataDir} contains data of etcd that was written after Coracle's data was created. ${howToChooseData(dataDir, names)}`,
+      )
+    if (foreign.length > 0)
+      log.warn({ 'data-dir': dataDir, files: foreign }, 'found other files in the data directory')
+    await restrictAccess(dataDir, log)
+    if (!isInUse) return null
+    const identity = await readIdentity(dataDir)
+    checkIdentity(config, identity)
+    return identity
+  })
+}
+
+/**
+ * Restricts the permissions of the log, which contains password hashes and tokens: the data directory may
+ * have been created with access for other users.
+ */
+async function restrictAccess(dataDir: string, log: Log): Promise<void> {
+  // Windows has no POSIX modes: a directory inherits access rights from its parent.
+  if (process.getuid === undefined) return
+  const storage = join(dataDir, STORAGE)
+  const modeOf = async (path: string): Promise<number> =>
+    ((await stat(path).catch(() => null))?.mode ?? 0) & 0o777
+  if ((await modeOf(storage)) & 0o077)
+    await chmod(storage, 0o700).catch((error: unknown) =>
+      log.warn(
+        { error: String(error) },
+        'failed to restrict the permissions of the log: other users may be able to read it',
+      ),
+    )
+  const mode = await modeOf(dataDir)
+  if (mode & 0o007)
+    log.warn(
+      { 'data-dir': dataDir, mode: mode.toString(8), recommended: '700' },
+      'the data directory is accessible to other users',
+    )
+}
+
+/** The recorded identity overrides the flags: members and addresses may have changed since the first start. */
+export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
+  const isFounder = identity.joined !== true && idOf(config) === identity.clusterId
+  return {
+    ...config,
+    member: {
+      ...config.member,
+      id: memberIdOf(identity.memberId),
+      nodeId: identity.memberId,
+    },
+    clusterId: BigInt(`0x${identity.clusterId}`),
+    origin: identity.origin,
+    isNewCluster: isFounder,
+  }
+}
+
+/**
+ * Records the identity at the first start. Must be called while the new log is open, and so locked, and
+ * before the member votes: if `member.json` exists without a log, the log was lost.
+ */
+export async function recordIdentity(config: Placed): Promise<Identity> {
+  const { dataDir } = config
+  const identity = identityOf(config)
+  await reportFailure(dataDir, async () => {
+    if (existsSync(join(dataDir, FILE)))
+      throw new DirectoryError(`data directory ${dataDir} was just initialized by another member`)
+    await writeIdentity(dataDir, identity)
+  })
+  return identity
+}
+
+/** Adds the checksum to the file of an earlier release. Call it when the log has confirmed the identity. */
+export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
+  if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
+    await amendIdentity(dataDir, {})
+}
+
+/** Records that the member was removed, so that it does not start again. */
+export function recordRemoval({ dataDir }: ServerConfig): Promise<void> {
+  return amendIdentity(dataDir, { removed: true })
+}
+
+/** Records that the membership has the advertised peer URLs. */
+export function recordMove({ dataDir, advertisePeerUrls }: ServerConfig): Promise<void> {
+  return amendIdentity(dataDir, { peerUrls: advertisePeerUrls })
+}
+
+async function amendIdentity(dataDir: string, change: Partial<Identity>): Promise<void> {
+  await reportFailure(dataDir, async () => {
+    await writeIdentity(dataDir, { ...(await readIdentity(dataDir)), ...change })
+  })
+}
+
+function identityOf(config: Placed): Identity {
+  const { name, member, advertisePeerUrls: peerUrls, clusterToken: token, isNewCluster } = config
+  const identity = {
+    format: 1,
+    name,
+    memberId: member.nodeId,
+    clusterId: idOf(config),
+    origin: config.origin,
+    token,
+    peerUrls,
+  } as const
+  return isNewCluster ? identity : { ...identity, joined: true }
+}
+
+function idOf({ clusterId }: Pick<ServerConfig, 'clusterId'>): string {
+  return clusterId.toString(16)
+}
+
+/** Wraps errors in a {@link DirectoryError} that names the directory. */
+export async function reportFailure<Result>(
+  dataDir: string,
+  work: () => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work()
+  } catch (cause) {
+    if ([DirectoryError, RemovedError, StorageError].some((known) => cause instanceof known))
+      throw cause
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new DirectoryError(
+      `data directory ${dataDir} cannot be used: ${why}; --data-dir selects another one`,
+      { cause },
+    )
+  }
+}
+
+/** Compares the name and the token. Addresses are not compared: they may change while the cluster runs. */
+function checkIdentity(config: ServerConfig, found: Identity): void {
+  const { dataDir, name, clusterToken, isNewCluster } = config
+  const belongs = `data directory ${dataDir} belongs to member ${found.name}`
+  if (found.name !== name)
+    throw new DirectoryError(
+      `${belongs}, but this member is named ${name}: use a separate --data-dir for each`,
+    )
+  if (found.removed === true) throw new RemovedError()
+  if (!isNewCluster) return
+  // The default token means that the flag is not set, so it matches any.
+  const tokens = [found.token, CLUSTER_FLAGS['initial-cluster-token'].default]
+  const isSame =
+    found.token === undefined ? found.clusterId === idOf(config) : tokens.includes(clusterToken)
+  if (isSame) return
+  throw new DirectoryError(
+    `${belongs} of cluster ${found.clusterId}, and the flags describe cluster ${idOf(config)}`,
+  )
+}
+
+export async function readIdentity(dataDir: string): Promise<Identity> {
+  const identity = parse(await readFile(join(dataDir, FILE)))
+  if (identity !== null) return identity
+  const why = `is corrupted: ${FILE} cannot be read; replace this member of the cluster by a new one`
+  throw new StorageError('CORRUPT', why, { location: dataDir })
+}
+
+function parse(bytes: Uint8Array): Identity | null {
+  const value = decodeSealed<Identity>(bytes, SEALED)
+  const { format, name, memberId, clusterId, peerUrls = [] } = value ?? {}
+  const hasIds = [memberId, clusterId].every((id) => ID_FORM.test(String(id)))
+  const isGood = format === 1 && typeof name === 'string' && hasIds && Array.isArray(peerUrls)
+  return isGood ? (value as Identity) : null
+}
+
+function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
+  return replaceFile(join(dataDir, FILE), encodeSealed(identity, SEALED))
+}

@@ -1,0 +1,119 @@
+/** A client of the discovery service that retries at all endpoints, with exponential backoff. */
+import { setTimeout } from 'node:timers/promises'
+import {
+  ClientError,
+  type ClientTls,
+  Code,
+  type EtcdClient,
+  etcdClient,
+} from '@coracle/etcd-client'
+import { authOldRevision } from '@coracle/etcd-protocol/errors'
+import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts'
+import type { Log } from '../../base/log/log.ts'
+import { blameFlags, readAuthorities, readPair } from '../../base/certificates/files.ts'
+import { DiscoveryError } from './srv.ts'
+
+export interface Endpoints extends AsyncDisposable {
+  /**
+   * Resolves with the response of the first endpoint that answers. As in etcd, it retries without limit: the
+   * discovery service may be starting. Rejects with a {@link DiscoveryError} if the service rejects this
+   * member, and with the signal's reason.
+   */
+  ask<Answer>(request: Request<Answer>): Promise<Answer>
+}
+
+/** May be called several times, each time with another client. */
+export type Request<Answer> = (
+  client: EtcdClient,
+  options: { readonly signal: AbortSignal },
+) => Promise<Answer>
+
+export interface EndpointsOptions {
+  readonly log: Log
+  readonly signal: AbortSignal
+}
+
+const FIRST_BACKOFF_MS = 500
+const MAX_BACKOFF_MS = 30_000
+/** As in etcd's client: servers reject more frequent pings. */
+const MIN_KEEPALIVE_MS = 10_000
+
+/** Rejects with a CertificateError if files are missing or invalid. */
+export async function openEndpoints(
+  service: DiscoveryService,
+  { log, signal }: EndpointsOptions,
+): Promise<Endpoints> {
+  const tls = await readTls(service)
+  // A client for each, so that the log can name every endpoint that fails. The first is in use.
+  const queue = service.endpoints.map((each) => ({ ...each, client: clientOf(each, service, tls) }))
+  return {
+    async ask(request) {
+      for (let round = 0; ; round++)
+        for (const [i, { address, client }] of queue.slice().entries()) {
+          try {
+            return await request(client, { signal })
+          } catch (error) {
+            if (!(error instanceof ClientError)) throw error
+            if (isRefusal(error))
+              throw new DiscoveryError(`failed to join discovery cluster (${error.message})`, {
+                cause: error,
+              })
+            queue.push(...queue.splice(0, 1))
+            const backoffMs =
+              i < queue.length - 1 ? 0 : Math.min(FIRST_BACKOFF_MS * 2 ** round, MAX_BACKOFF_MS)
+            log.warn(
+              { endpoint: address, error: error.message, 'backoff-ms': backoffMs },
+              'retry connecting to discovery service',
+            )
+            await pause(backoffMs, signal)
+          }
+        }
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all(queue.map(({ client }) => client.close()))
+    },
+  }
+}
+
+function clientOf(
+  { address, isSecure }: DiscoveryEndpoint,
+  service: DiscoveryService,
+  tls: ClientTls,
+): EtcdClient {
+  return etcdClient({
+    ...(isSecure
+      ? { endpoints: address.replace(/^unix:/, 'unixs:'), tls }
+      : { endpoints: address }),
+    user: service.user ?? undefined,
+    waitForReady: false,
+    // The flags may be 0, which leaves the client's default.
+    connectTimeoutMs: service.dialTimeoutMs || undefined,
+    timeoutMs: service.dialTimeoutMs + service.requestTimeoutMs || undefined,
+    keepaliveIntervalMs: Math.max(service.keepaliveMs, MIN_KEEPALIVE_MS),
+    keepaliveTimeoutMs: service.keepaliveTimeoutMs || undefined,
+  })
+}
+
+async function readTls(service: DiscoveryService): Promise<ClientTls> {
+  const { certificate, trustedCaFile, verifiesCertificates } = service
+  return {
+    ...(certificate === null
+      ? {}
+      : await readPair(certificate).catch(blameFlags('discovery-cert', 'discovery-key'))),
+    ...(trustedCaFile === null
+      ? {}
+      : { ca: await readAuthorities(trustedCaFile).catch(blameFlags('discovery-cacert')) }),
+    rejectUnauthorized: verifiesCertificates,
+  }
+}
+
+/** Whether a retry is useless: authentication failed, or permission is denied. */
+function isRefusal({ code, message }: ClientError): boolean {
+  if (code === Code.PERMISSION_DENIED) return true
+  return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
+}
+
+/** Rejects with the signal's reason when it aborts. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
+}

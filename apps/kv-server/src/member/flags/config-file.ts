@@ -1,0 +1,224 @@
+/** Reads `--config-file`: YAML with etcd's keys, which are names of flags, and its sections. */
+import { readFileSync } from 'node:fs'
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseAllDocuments,
+  type Scalar,
+  type YAMLMap,
+} from 'yaml'
+import { didYouMean } from '../../base/arguments/suggestions.ts'
+import { ConfigFileError } from '../../base/arguments/usage.ts'
+import { decodeText } from '../../base/text/text-file.ts'
+
+/** A flag that is set in the file, with its value as on the command line. */
+export interface FileEntry {
+  readonly name: string
+  readonly text: string
+  /** Counted from 1. */
+  readonly line: number
+}
+
+export type ValueKind = 'duration' | 'number' | 'switch' | 'text'
+
+export interface Understood {
+  readonly names: readonly string[]
+  /** Candidates for "did you mean". */
+  readonly suggested: readonly string[]
+  readonly kindOf: (name: string) => ValueKind
+}
+
+export interface ConfigFile {
+  /** In the order of the file. The last entry of a name counts. */
+  readonly entries: readonly FileEntry[]
+  /** A line for each ignored part. */
+  readonly warnings: readonly string[]
+}
+
+/** The flag of each key, or a nested section. */
+interface Section {
+  readonly [key: string]: string | Section
+}
+
+const SECTIONS: Readonly<Record<string, Section>> = {
+  'client-transport-security': {
+    'cert-file': 'cert-file',
+    'key-file': 'key-file',
+    'client-cert-file': 'client-cert-file',
+    'client-key-file': 'client-key-file',
+    'client-cert-auth': 'client-cert-auth',
+    'trusted-ca-file': 'trusted-ca-file',
+    'allowed-hostname': 'client-cert-allowed-hostname',
+    'auto-tls': 'auto-tls',
+  },
+  'peer-transport-security': {
+    'cert-file': 'peer-cert-file',
+    'key-file': 'peer-key-file',
+    'client-cert-file': 'peer-client-cert-file',
+    'client-key-file': 'peer-client-key-file',
+    'client-cert-auth': 'peer-client-cert-auth',
+    'trusted-ca-file': 'peer-trusted-ca-file',
+    'allowed-cn': 'peer-cert-allowed-cn',
+    'allowed-hostname': 'peer-cert-allowed-hostname',
+    'skip-client-san-verification': 'peer-skip-client-san-verification',
+    'auto-tls': 'peer-auto-tls',
+  },
+  'socket-options': {
+    'reuse-port': 'socket-reuse-port',
+    'reuse-address': 'socket-reuse-address',
+  },
+  'discovery-config': {
+    token: 'discovery-token',
+    endpoints: 'discovery-endpoints',
+    'dial-timeout': 'discovery-dial-timeout',
+    'request-timeout': 'discovery-request-timeout',
+    'keepalive-time': 'discovery-keepalive-time',
+    'keepalive-timeout': 'discovery-keepalive-timeout',
+    secure: {
+      cert: 'discovery-cert',
+      key: 'discovery-key',
+      cacert: 'discovery-cacert',
+      'insecure-transport': 'discovery-insecure-transport',
+      'insecure-skip-tls-verify': 'discovery-insecure-skip-tls-verify',
+    },
+    auth: {
+      username: 'discovery-user',
+      password: 'discovery-password',
+    },
+  },
+}
+
+/** Larger files are not configuration files. */
+const MAX_BYTES = 1 << 20
+
+/**
+ * As in etcd, unknown and duplicate keys are warnings. Throws a {@link ConfigFileError} that names the
+ * file, and the line of the error.
+ */
+export function readConfigFile(path: string, understood: Understood): ConfigFile {
+  const lines = new LineCounter()
+  const [document, ...more] = parseAllDocuments(read(path), {
+    lineCounter: lines,
+    prettyErrors: false,
+    uniqueKeys: false,
+  })
+  const reader = new Reader(path, (offset) => lines.linePos(offset).line, understood)
+  const error = document?.errors[0]
+  if (error !== undefined)
+    throw reader.wrong(error.pos[0], error.message.split('\n')[0] ?? error.code)
+  if (more.length > 0) reader.warn(more[0]?.range[0] ?? 0, 'only the first document is used')
+  if (document === undefined || isEmpty(document.contents))
+    return { entries: [], warnings: [`${path} is empty: all flags have their defaults`] }
+  if (!isMap(document.contents))
+    throw new ConfigFileError(`${path} must be a mapping of names to values`)
+  return { entries: reader.entriesOf(document.contents, document), warnings: reader.warnings }
+}
+
+function read(path: string): string {
+  let bytes: Uint8Array
+  try {
+    bytes = readFileSync(path)
+  } catch (error) {
+    throw new ConfigFileError(
+      `the configuration file cannot be read: ${reasonOf(error)}; see --config-file`,
+    )
+  }
+  if (bytes.length > MAX_BYTES)
+    throw new ConfigFileError(`${path} is larger than ${MAX_BYTES} bytes`)
+  try {
+    return decodeText(bytes)
+  } catch (error) {
+    throw new ConfigFileError(`${path} cannot be read: ${reasonOf(error)}`)
+  }
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+class Reader {
+  readonly warnings: string[] = []
+  readonly #path: string
+  readonly #lineAt: (offset: number) => number
+  readonly #understood: Understood
+
+  constructor(path: string, lineAt: (offset: number) => number, understood: Understood) {
+    this.#path = path
+    this.#lineAt = lineAt
+    this.#understood = understood
+  }
+
+  entriesOf(map: YAMLMap, document: Document, section?: Section): FileEntry[] {
+    const seen = new Set<string>()
+    return map.items.flatMap(({ key, value: given }) => {
+      const at = isScalar(key) ? (key.range?.[0] ?? 0) : 0
+      // As in etcd, keys are case-insensitive.
+      const found = String(isScalar(key) ? key.value : key).toLowerCase()
+      const value = isAlias(given) ? given.resolve(document) : given
+      const meaning = this.#meaningOf(found, section)
+      if (meaning === null) {
+        this.warn(at, `unknown key ${found} is ignored${didYouMean(found, this.#keysOf(section))}`)
+        return []
+      }
+      if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last one counts`)
+      seen.add(found)
+      if (isEmpty(value)) return []
+      if (typeof meaning === 'string')
+        return [{ name: meaning, text: this.#textOf(meaning, value, at), line: this.#lineAt(at) }]
+      if (isMap(value)) return this.entriesOf(value, document, meaning)
+      throw this.wrong(at, `${found} must be a mapping`)
+    })
+  }
+
+  warn(at: number, why: string): void {
+    this.warnings.push(`${this.#path}:${this.#lineAt(at)}: ${why}`)
+  }
+
+  wrong(at: number, why: string): ConfigFileError {
+    return new ConfigFileError(`${this.#path}:${this.#lineAt(at)}: ${why}`)
+  }
+
+  /** The name of a flag, or a section. Null for an unknown key. */
+  #meaningOf(key: string, section: Section | undefined): string | Section | null {
+    if (section === undefined && this.#understood.names.includes(key)) return key
+    const keys = section ?? SECTIONS
+    return Object.hasOwn(keys, key) ? (keys[key] ?? null) : null
+  }
+
+  #keysOf(section: Section | undefined): readonly string[] {
+    return section === undefined
+      ? [...this.#understood.suggested, ...Object.keys(SECTIONS)]
+      : Object.keys(section)
+  }
+
+  #textOf(name: string, value: unknown, at: number): string {
+    if (isSeq(value)) return value.items.map((item) => this.#textOf(name, item, at)).join(',')
+    if (!isScalar(value)) throw this.wrong(at, `${name} must be a value or a list of values`)
+    return textOf(value, this.#understood.kindOf(name))
+  }
+}
+
+/** The value as on the command line. */
+function textOf({ value, source }: Scalar, kind: ValueKind): string {
+  if (kind === 'switch') return truthOf(String(value))
+  // As in etcd, a plain number is in nanoseconds.
+  if (kind === 'duration') return typeof value === 'number' ? `${value}ns` : String(value)
+  // A text such as 007 is parsed as a number, which drops its zeros.
+  return kind === 'text' && typeof value !== 'string' ? (source ?? String(value)) : String(value)
+}
+
+/** The booleans of YAML 1.1, which etcd's library accepts. */
+function truthOf(text: string): string {
+  if (/^(?:y|yes|on)$/i.test(text)) return 'true'
+  return /^(?:n|no|off)$/i.test(text) ? 'false' : text
+}
+
+function isEmpty(value: unknown): boolean {
+  return (
+    (value ?? null) === null || (isScalar(value) && (value.value === null || value.value === ''))
+  )
+}

@@ -1,0 +1,149 @@
+/** The types of flags: parsing, ranges and defaults. */
+import { InvalidArgumentError } from 'commander'
+import { parseDuration } from '../../base/text/duration.ts'
+
+export interface Flag<Value> {
+  /** Placeholder of the value in the help; empty for a boolean. */
+  readonly value: string
+  /** As written on the command line. */
+  readonly default: string
+  /** Throws an InvalidArgumentError that states the valid values. */
+  readonly parse: (text: string) => Value
+  /** The replacement for an invalid value with which etcd starts; null if etcd rejects it, too. */
+  readonly insteadOf?: (text: string) => string | null
+  readonly help: string
+}
+
+/** A flag for each setting. */
+export type FlagsFor<Settings> = { readonly [Name in keyof Settings]: Flag<Settings[Name]> }
+
+export function text(value: string, initial: string, help: string): Flag<string> {
+  return { value, default: initial, parse: (given) => given, help }
+}
+
+/** Comma-separated values. An empty text is an empty list. */
+export function list(value: string, help: string): Flag<readonly string[]> {
+  return {
+    value,
+    default: '',
+    parse: (given) =>
+      given
+        .split(',')
+        .map((item) => item.trim())
+        .filter((item) => item !== ''),
+    help,
+  }
+}
+
+/** Go's syntax: `1000`, `0x3e8` and `1_000` are equal. Null if invalid. */
+function integerIn(given: string): number | null {
+  const digits = given.replaceAll(/(?<=[\da-fx])_(?=[\da-f])/gi, '').replace(/^-?0(?=\d)/, '$&o')
+  if (!/^-?(?:\d+|0x[\da-f]+|0o[0-7]+|0b[01]+)$/i.test(digits)) return null
+  return digits.startsWith('-') ? -Number(digits.slice(1)) : Number(digits)
+}
+
+interface Whole {
+  readonly least: number
+  /** Default: the largest safe integer. */
+  readonly most?: number
+  /** Whether etcd rejects values out of range, too. Default: false, so a replacement is used. */
+  readonly isStrict?: boolean
+}
+
+export function whole(
+  value: string,
+  initial: number,
+  { least, most = Number.MAX_SAFE_INTEGER, isStrict = false }: Whole,
+  help: string,
+): Flag<number> {
+  const range =
+    most === Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`
+  return {
+    value,
+    default: String(initial),
+    parse(given) {
+      const number = integerIn(given)
+      if (number !== null && number >= least && number <= most) return number
+      throw new InvalidArgumentError(`must be a whole number ${range}`)
+    },
+    insteadOf(given) {
+      const number = integerIn(given)
+      if (isStrict || number === null || number < 0) return null
+      return String(number > most ? most : initial)
+    },
+    help,
+  }
+}
+
+export function quota(initial: number, help: string): Flag<number> {
+  return {
+    value: 'bytes',
+    default: String(initial),
+    parse(given) {
+      const number = integerIn(given)
+      if (number !== null && Number.isSafeInteger(number)) return number
+      throw new InvalidArgumentError('must be a whole number')
+    },
+    help,
+  }
+}
+
+/** The longest delay of a Node timer: 2^31 ms. */
+const MAX_TIMER_HOURS = 596
+
+/** In milliseconds. */
+export function duration(
+  initial: string,
+  help: string,
+  { least = '0s' }: { readonly least?: string } = {},
+): Flag<number> {
+  const [leastMs, mostMs] = [parseDuration(least) ?? 0, MAX_TIMER_HOURS * 3_600_000]
+  return {
+    value: 'duration',
+    default: initial,
+    parse(given) {
+      const ms = parseDuration(given)
+      if (ms === null) throw new InvalidArgumentError('must be a duration such as 30s, 5m or 1h30m')
+      if (ms < leastMs) throw new InvalidArgumentError(`must be a duration of at least ${least}`)
+      if (ms <= mostMs) return ms
+      throw new InvalidArgumentError(`must be a duration of at most ${MAX_TIMER_HOURS}h`)
+    },
+    insteadOf(given) {
+      const ms = parseDuration(given)
+      if (ms === null) return null
+      if (ms > mostMs) return `${MAX_TIMER_HOURS}h`
+      return ms === 0 ? initial : least
+    },
+    help,
+  }
+}
+
+export function oneOf<Value extends string>(
+  values: readonly Value[],
+  initial: NoInfer<Value>,
+  help: string,
+  value: string = values.join('|'),
+): Flag<Value> {
+  return {
+    value,
+    default: initial,
+    parse(given) {
+      const found = values.find((each) => each === given)
+      if (found !== undefined) return found
+      const named = values.map((each) => (each === '' ? 'empty' : each))
+      throw new InvalidArgumentError(`must be ${named.slice(0, -1).join(', ')} or ${named.at(-1)}`)
+    },
+    help,
+  }
+}
+
+export function onOff(initial: boolean, help: string): Flag<boolean> {
+  return { value: '', default: String(initial), parse: booleanIn, help }
+}
+
+/** Accepts the spellings of Go's `strconv.ParseBool`. Throws an InvalidArgumentError for others. */
+export function booleanIn(given: string): boolean {
+  if (/^(?:1|t|T|true|True|TRUE)$/.test(given)) return true
+  if (/^(?:0|f|F|false|False|FALSE)$/.test(given)) return false
+  throw new InvalidArgumentError('must be true or false')
+}

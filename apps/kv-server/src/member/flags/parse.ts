@@ -1,0 +1,270 @@
+/** Parses the flags, environment variables and configuration file of a member, with etcd's names and defaults. */
+import { Command, Option } from 'commander'
+import { didYouMean } from '../../base/arguments/suggestions.ts'
+import { aboutWord, intendedCommand } from './unknown-word.ts'
+import { ConfigFileError, firstLine, refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
+import { readConfigFile, type ValueKind } from './config-file.ts'
+import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
+import { FEATURE_FLAGS, type FeatureSettings, idleGates } from './feature-gates.ts'
+import { helpOf } from './help.ts'
+import type { Flag } from './kinds.ts'
+import { LOG_FLAGS, type LogSettings } from './logging.ts'
+import { OLD_NAMES } from './old-names.ts'
+import { SECURITY_FLAGS, type SecuritySettings } from './security.ts'
+import { SERVING_FLAGS, type ServingSettings } from './serving.ts'
+import { STORAGE_FLAGS, type StorageSettings } from './storage.ts'
+import { type Foreign, REFUSED, WITHOUT_MEANING } from './without-meaning.ts'
+
+/** The parsed value of every flag. */
+export interface Settings
+  extends
+    ClusterSettings,
+    DiscoverySettings,
+    StorageSettings,
+    ServingSettings,
+    SecuritySettings,
+    LogSettings,
+    FeatureSettings {}
+
+export type FlagName = keyof Settings
+
+/** In the order of the documentation. */
+export const FLAGS: { readonly [Name in FlagName]: Flag<Settings[Name]> } = {
+  ...CLUSTER_FLAGS,
+  ...SERVING_FLAGS,
+  ...STORAGE_FLAGS,
+  ...SECURITY_FLAGS,
+  ...LOG_FLAGS,
+  ...FEATURE_FLAGS,
+  ...DISCOVERY_FLAGS,
+}
+
+/** The sections of `--help --all`. */
+const GROUPS: Readonly<Record<string, object>> = {
+  'Cluster:': CLUSTER_FLAGS,
+  'Clients:': SERVING_FLAGS,
+  'Storage:': STORAGE_FLAGS,
+  'TLS:': SECURITY_FLAGS,
+  'Logging and feature gates:': { ...LOG_FLAGS, ...FEATURE_FLAGS },
+  'Discovery service:': DISCOVERY_FLAGS,
+}
+
+const CONFIG_FILE = 'config-file'
+const NAMES = Object.keys(FLAGS) as FlagName[]
+const FOREIGN: Readonly<Record<string, Foreign>> = { ...WITHOUT_MEANING, ...REFUSED }
+/** Candidates for "did you mean". */
+const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
+/** Every accepted name. */
+const ALL_NAMES: readonly string[] = [
+  CONFIG_FILE,
+  ...NAMES,
+  ...Object.keys(FOREIGN),
+  ...OLD_NAMES.keys(),
+]
+
+/** Environment variables of etcd without a flag. Ignored. */
+const OTHER_VARIABLES = ['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY']
+
+/** The result of parsing a command line. */
+export type CommandLine =
+  | { readonly type: 'help'; readonly text: string }
+  | { readonly type: 'run'; readonly settings: Settings; readonly warnings: readonly string[] }
+  | { readonly type: 'version' }
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+/** The texts of the flags that are set, and their sources: a flag, a variable, or a line of the file. */
+type Given = Map<string, { readonly text: string; readonly by: string }>
+
+/** The environment variable of a flag: `ETCD_DATA_DIR` for `data-dir`. */
+export function variableOf(flag: string): string {
+  return `ETCD_${flag.replaceAll('-', '_').toUpperCase()}`
+}
+
+/**
+ * A flag overrides its variable, and a configuration file replaces both. On a terminal, `--help` lists the
+ * essential flags; otherwise all of them, because scripts search it. Throws a {@link UsageError} for an
+ * unknown flag or a value out of range.
+ */
+export function parseCommandLine(
+  args: readonly string[],
+  env: Variables,
+  { isTerminal = true }: { readonly isTerminal?: boolean } = {},
+): CommandLine {
+  const command = buildCommand()
+  try {
+    command.parse(args.map(withTwoDashes), { from: 'user' })
+  } catch (error) {
+    const intended = intendedCommand(args)
+    if (intended === undefined) throw refusalOf(error, { flags: SUGGESTED })
+    throw new UsageError(aboutWord(intended, { args, flags: SUGGESTED }))
+  }
+  const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
+  if (options['help'] === true || options['all'] === true) {
+    const isWhole = options['all'] === true || !isTerminal
+    return { type: 'help', text: helpOf(command, { isWhole }) }
+  }
+  if (options['version'] === true) return { type: 'version' }
+  const [word] = command.args
+  if (word !== undefined) throw new UsageError(aboutWord(word, { args, flags: SUGGESTED }))
+  const warnings: string[] = []
+  const outside = givenOutside(options, env, warnings)
+  const path = outside.get(CONFIG_FILE)?.text
+  const given = path === undefined ? outside : givenInFile(path, outside, warnings)
+  warnings.push(...remarksOn(given))
+  const settings: Record<string, unknown> = {}
+  for (const name of NAMES) settings[name] = settingOf(name, given, warnings)
+  const { 'feature-gates': gates } = settings as unknown as Settings
+  warnings.push(...idleGates(gates).map((gate) => `feature gate ${gate} has no effect`))
+  warnings.push(...unknownVariables(env))
+  return { type: 'run', settings: settings as unknown as Settings, warnings }
+}
+
+/** The flags and variables that are set. */
+function givenOutside(
+  options: Readonly<Record<string, string | boolean | undefined>>,
+  env: Variables,
+  warnings: string[],
+): Given {
+  const given: Given = new Map()
+  for (const name of ALL_NAMES) {
+    const variable = variableOf(name)
+    // An empty variable counts as unset: container images declare variables without a value.
+    const fromEnv = env[variable] === '' ? undefined : env[variable]
+    const option = options[camelCase(name)]
+    if (option !== undefined && fromEnv !== undefined)
+      warnings.push(`--${name} overrides ${variable}`)
+    const text = option === undefined ? fromEnv : String(option)
+    if (text === undefined) continue
+    const by = option === undefined ? variable : `--${name}`
+    keep(given, name, { text, by }, warnings)
+  }
+  return given
+}
+
+/** As in etcd, flags and variables are ignored if there is a configuration file. */
+function givenInFile(path: string, outside: Given, warnings: string[]): Given {
+  for (const [name, { by }] of outside)
+    if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)
+  const given: Given = new Map()
+  const file = readConfigFile(path, { names: ALL_NAMES, suggested: SUGGESTED, kindOf })
+  warnings.push(...file.warnings)
+  for (const { name, text, line } of file.entries) {
+    const by = `${path}:${line}: ${name}`
+    if (name === CONFIG_FILE)
+      throw new ConfigFileError(`${by} is not allowed in a configuration file`)
+    keep(given, name, { text, by }, warnings)
+  }
+  return given
+}
+
+function kindOf(option: string): ValueKind {
+  const name = OLD_NAMES.get(option) ?? option
+  if (!Object.hasOwn(FLAGS, name)) return 'text'
+  const { value, default: initial, parse } = FLAGS[name as FlagName]
+  if (value === 'duration') return 'duration'
+  if (value === '') return 'switch'
+  return typeof parse(initial) === 'number' ? 'number' : 'text'
+}
+
+/** Stores a value by its present name. The present name overrides a deprecated one. */
+function keep(
+  given: Given,
+  name: string,
+  what: { readonly text: string; readonly by: string },
+  warnings: string[],
+): void {
+  const present = OLD_NAMES.get(name)
+  if (present === undefined) {
+    given.set(name, what)
+    return
+  }
+  warnings.push(`${what.by} is deprecated: use --${present}`)
+  if (!given.has(present)) given.set(present, what)
+}
+
+function settingOf(name: FlagName, given: Given, warnings: string[]): unknown {
+  const { parse, default: initial, insteadOf } = FLAGS[name]
+  const { text, by } = given.get(name) ?? { text: initial, by: '' }
+  try {
+    return parse(text)
+  } catch (error) {
+    const why = `: ${firstLine(error)}, not '${text}'`
+    const instead = insteadOf?.(text) ?? null
+    if (instead === null) throw problemWith(by, why)
+    warnings.push(`${by}${why}; using ${instead}`)
+    return parse(instead)
+  }
+}
+
+function problemWith(by: string, why: string): UsageError {
+  const Problem = by.startsWith('--') || by.startsWith('ETCD_') ? UsageError : ConfigFileError
+  return new Problem(by + why)
+}
+
+/** A warning for each flag without an effect. Throws for those that must not be ignored. */
+function remarksOn(given: Given): string[] {
+  const remarks: string[] = []
+  for (const [name, { text, by }] of given) {
+    const refused = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
+    const isHarmless = text === '' || text === 'false' || refused?.harmless.includes(text) === true
+    if (refused !== undefined && !isHarmless)
+      throw problemWith(by, ` is not supported: ${refused.why}`)
+    const foreign = Object.hasOwn(WITHOUT_MEANING, name) ? WITHOUT_MEANING[name] : undefined
+    if (foreign !== undefined) remarks.push(`${by} has no effect: ${foreign.why}`)
+  }
+  return remarks
+}
+
+function unknownVariables(env: Variables): string[] {
+  const known = new Set([...OTHER_VARIABLES, ...ALL_NAMES.map(variableOf)])
+  return Object.keys(env)
+    .filter((variable) => variable.startsWith('ETCD_') && !known.has(variable))
+    .map((variable) => {
+      const name = variable.slice('ETCD_'.length)
+      return `unrecognized environment variable ${variable}${didYouMean(name, SUGGESTED, variableOf)}`
+    })
+}
+
+function buildCommand(): Command {
+  const command = new Command('coracle')
+    .helpOption(false)
+    .allowExcessArguments()
+    .showSuggestionAfterError(false)
+    .configureOutput({ writeErr: () => {} })
+    .exitOverride()
+    .option(`--${CONFIG_FILE} <path>`, 'YAML configuration file, replaces flags and variables')
+    .option('--version', 'print the version')
+    .option('-h, --help', 'print this help')
+    .option('--all', '--help --all lists all flags')
+  for (const [group, flags] of Object.entries(GROUPS))
+    for (const name of Object.keys(flags)) command.addOption(optionOf(name).helpGroup(group))
+  for (const name of Object.keys(FOREIGN))
+    command.addOption(optionOf(name).helpGroup('Flags of etcd without an effect:'))
+  for (const [old, name] of OLD_NAMES) {
+    const { flags } = optionOf(name)
+    const option = new Option(flags.replace(name, old), `now --${name}`)
+    command.addOption(option.helpGroup('Deprecated names:'))
+  }
+  return command
+}
+
+/** The value stays a text: {@link settingOf} parses it. */
+function optionOf(name: string): Option {
+  const foreign = FOREIGN[name]
+  if (foreign !== undefined)
+    return new Option(`--${name} ${foreign.isSwitch ? '[true|false]' : '<value>'}`, foreign.why)
+  const { value, default: initial, help } = FLAGS[name as FlagName]
+  const form = value === '' ? `--${name} [true|false]` : `--${name} <${value}>`
+  return new Option(form, help + (initial === '' ? '' : ` (default: ${initial})`))
+}
+
+/** etcd's flags may also be written with one dash. */
+function withTwoDashes(arg: string): string {
+  return /^-[a-z]{2}/.test(arg) ? `-${arg}` : arg
+}
+
+function camelCase(name: string): string {
+  return name.replaceAll(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
+}

@@ -1,0 +1,117 @@
+/** Serves the client API on the listen URLs: gRPC, the JSON gateway, metrics and health checks. */
+import type { Socket } from 'node:net'
+import {
+  type EtcdMetrics,
+  etcdServer,
+  type EtcdServerOptions,
+  type RunningEtcdServer,
+} from '@coracle/etcd-api'
+import manifest from '../../../package.json' with { type: 'json' }
+import { loadAuthToken } from '../config/auth-token.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { urlOf } from '../config/urls.ts'
+import { memberConsole } from '../../console/of-member.ts'
+import type { Log } from '../../base/log/log.ts'
+import { urlsOfAddress } from '../peers/addresses.ts'
+import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
+import type { Security } from '../tls/security.ts'
+
+export interface ClientApiParts extends Pick<
+  EtcdServerOptions,
+  'node' | 'stateMachine' | 'isDiskFull'
+> {
+  readonly metrics: EtcdMetrics
+  readonly log: Log
+  /** Certificates. Default: no TLS. */
+  readonly security?: Security
+  /** Whether to accept a client connection. Default: all. */
+  readonly admit?: (socket: Socket) => boolean
+  /** Defragments the storage. Default: does nothing. */
+  readonly defragment?: () => Promise<void>
+}
+
+/** A graceful shutdown waits this long for running requests. */
+const SHUTDOWN_MS = 5_000
+
+export async function serveClients(
+  config: ServerConfig,
+  parts: ClientApiParts,
+): Promise<RunningEtcdServer> {
+  const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
+  const server: ReturnType<typeof etcdServer> = etcdServer({
+    node,
+    stateMachine,
+    metrics,
+    metricsDetail: config.metricsDetail,
+    cluster: {
+      id: config.clusterId,
+      peerUrls: ({ address }) => urlsOfAddress(address),
+      strictReconfigCheck: config.strictReconfigCheck,
+      maxLearners: config.maxLearners,
+    },
+    member: { id: config.member.id },
+    forward: (call) =>
+      forwardCall(call, {
+        ...askingOf(config, security),
+        timeoutMs: requestTimeoutMs(config),
+      }).catch((error: unknown) => {
+        // An open console keeps asking a silent member, and shows the failure itself.
+        if (!call.path.startsWith('/coracle.Inspection/'))
+          log.warn(
+            { error: String(error), 'leader-id': call.leader.id },
+            'failed to forward a request to the leader',
+          )
+        throw error
+      }),
+    ...(defragment === undefined ? {} : { defragment }),
+    ...(isDiskFull === undefined ? {} : { isDiskFull }),
+    ...(admit === undefined ? {} : { admit }),
+    electionTimeoutMs: config.electionMs,
+    tickMs: config.heartbeatMs,
+    limits: {
+      maxRequestBytes: config.maxRequestBytes,
+      maxTxnOps: config.maxTxnOps,
+      quotaBackendBytes: config.quotaBackendBytes,
+      requestTimeoutMs: requestTimeoutMs(config),
+      watchProgressIntervalMs: config.watchProgressIntervalMs,
+    },
+    auth: {
+      tokens: await loadAuthToken(config.authToken),
+      tokenTtlMs: config.authTokenTtlMs,
+      bcryptCost: config.bcryptCost,
+      clientCertificates: config.clientCertAuth,
+    },
+    ...(config.autoCompaction === null ? {} : { autoCompaction: config.autoCompaction }),
+    ...security?.forClients,
+    listen: config.listenClients.map(urlOf),
+    listenHttp: config.listenHttp.map(urlOf),
+    listenMetrics: config.listenMetrics.map(urlOf),
+    jsonGateway: config.jsonGateway,
+    statistics: config.statistics,
+    serverVersion: manifest.version,
+    ...(config.servesConsole
+      ? { onHttp: memberConsole(() => server, config.maxRequestBytes) }
+      : {}),
+    corsOrigins: config.corsOrigins,
+    hostWhitelist: config.hostWhitelist,
+    maxConcurrentStreams: config.maxConcurrentStreams,
+    keepaliveMinTimeMs: config.keepaliveMinTimeMs,
+    keepaliveIntervalMs: config.keepaliveIntervalMs,
+    keepaliveTimeoutMs: config.keepaliveTimeoutMs,
+    shutdownTimeoutMs: SHUTDOWN_MS,
+  })
+  return server
+}
+
+/** Options for requests to other members, with the present certificates. */
+export function askingOf(
+  { clusterId }: ServerConfig,
+  security: Security | undefined,
+): Pick<AskOptions, 'clusterId' | 'tls'> {
+  return { clusterId: clusterId.toString(16), tls: security?.askingPeers() ?? null }
+}
+
+/** As in etcd: 5 seconds for queues, computation and disk, and the time of two elections. */
+export function requestTimeoutMs({ electionMs }: ServerConfig): number {
+  return 5_000 + 2 * electionMs
+}

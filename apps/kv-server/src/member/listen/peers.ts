@@ -1,0 +1,53 @@
+/** The transport between members, which listens on `--listen-peer-urls`. */
+import type { Socket } from 'node:net'
+import type { TransportEvent } from '@coracle/raft-core/transport'
+import type { GrpcTransport } from '@coracle/transport-grpc'
+import { type TcpTransport, tcpTransport } from '@coracle/transport-tcp'
+import type { ServerConfig } from '../config/config.ts'
+import type { Log } from '../../base/log/log.ts'
+import { clusterNameOf } from '../peers/origin.ts'
+import type { Security } from '../tls/security.ts'
+import type { TlsConfig } from '../config/tls.ts'
+
+export interface TransportParts {
+  readonly log: Log
+  readonly security: Security
+  /** Limit of connections from members, for each listen address. */
+  readonly maxConnections: number
+  /** Receives the connections on which a member sends HTTP requests instead of Raft messages. */
+  readonly onHttp: (socket: Socket) => void
+}
+
+export async function transportOf(
+  config: ServerConfig,
+  { log, security, maxConnections, onHttp }: TransportParts,
+): Promise<TcpTransport | GrpcTransport> {
+  const options = {
+    id: config.member.nodeId,
+    // Members of another cluster may still dial this address if it was theirs before.
+    cluster: clusterNameOf(config),
+    listen: config.listenPeers.map(({ isSecure, ...place }) => ({ ...place, secure: isSecure })),
+    maxConnections,
+    onHttp,
+    ...security.forPeers,
+    trace: (event: TransportEvent) => logPeerEvent(log, event, config.peerTls),
+  }
+  if (config.peerTransport === 'tcp') return tcpTransport(options)
+  const { grpcTransport } = await import('@coracle/transport-grpc')
+  return grpcTransport(options)
+}
+
+function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): void {
+  const { type, ...fields } = event
+  const message = type.replaceAll('-', ' ')
+  if (type === 'peer-connected') log.info(fields, message)
+  else log.warn({ ...fields, ...tlsFilesOf(event, tls) }, message)
+}
+
+/** A peer that rejects the certificate of this member only closes the connection: the log names the files. */
+function tlsFilesOf(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
+  if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))
+    return {}
+  const { certFile } = tls.calling ?? tls
+  return { cert: certFile, ...(tls.trustedCaFile && { 'trusted-ca': tls.trustedCaFile }) }
+}

@@ -1,0 +1,41 @@
+/** The commands that are printed on a terminal once the member is ready. */
+import type { ServerConfig } from '../config/config.ts'
+import { type Endpoint, formatEndpoint } from '../config/urls.ts'
+import { invocation } from '../../base/terminal/invocation.ts'
+import { quoted } from '../../base/text/quoted.ts'
+
+type Serving = Pick<ServerConfig, 'listenClients' | 'advertiseClientUrls' | 'clientTls' | 'dataDir'>
+
+export function firstSteps(config: Serving): string {
+  const client = `${invocation()} ${howToReach(config).join(' ')}`
+  return `
+The member is ready. In another terminal:
+
+  ${client} put greeting hello
+  ${client} get greeting
+
+Ctrl-C stops it, and its data stays in ${config.dataDir}.
+
+`
+}
+
+/** The flags: a local endpoint; with TLS only, the URL that the certificate is valid for. */
+function howToReach(serving: Serving): readonly string[] {
+  const { listenClients, advertiseClientUrls, clientTls } = serving
+  const open = listenClients.find(({ isSecure }) => !isSecure)
+  if (clientTls === null || open !== undefined)
+    return [`--endpoints=${quoted(localAddress(open ?? listenClients[0]))}`]
+  const url =
+    advertiseClientUrls.find((each) => each.startsWith('https:')) ?? advertiseClientUrls[0]
+  // The server certificate itself is a sufficient trust anchor.
+  const trust = [`--endpoints=${quoted(url ?? '')}`, `--cacert=${quoted(clientTls.certFile)}`]
+  return clientTls.requiresCertificate
+    ? [...trust, '--cert=CLIENT.pem', '--key=CLIENT-KEY.pem']
+    : trust
+}
+
+function localAddress(endpoint: Endpoint | undefined): string {
+  if (endpoint === undefined) return ''
+  const isHere = 'host' in endpoint && /^(?:127\.0\.0\.1|0\.0\.0\.0|::1?)$/.test(endpoint.host)
+  return isHere ? `localhost:${endpoint.port}` : formatEndpoint(endpoint)
+}

@@ -1,0 +1,24 @@
+import { describeMigration } from '@coracle/etcd-api'
+import type { KvStateMachine } from '@coracle/kv-state-machine'
+import type { Log } from '../../base/log/log.ts'
+
+const CHECK_INTERVAL_MS = 1_000
+const CHECKS_PER_REMINDER = 60
+
+/** Logs each phase of an unfinished migration when it begins, and then once a minute, until the signal aborts. */
+export function remindOfMigration(
+  stateMachine: KvStateMachine,
+  log: Log,
+  signal: AbortSignal,
+): void {
+  let last: string | null = null
+  let checks = 0
+  const timer = setInterval(() => {
+    const text = describeMigration(stateMachine)
+    checks = text === last ? checks + 1 : 0
+    if (text !== null && checks % CHECKS_PER_REMINDER === 0) log.warn({}, text)
+    if (text === null && last !== null) log.info({}, 'the migration is finished')
+    last = text
+  }, CHECK_INTERVAL_MS)
+  signal.addEventListener('abort', () => clearInterval(timer))
+}

@@ -1,0 +1,61 @@
+/** Instructions for replacing a member that lost its log, and with it votes and acknowledgements. */
+import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
+import { quoted } from '../../base/text/quoted.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { readIdentity } from '../data-dir/identity.ts'
+import { causes } from '../../base/log/explain.ts'
+
+type Lost = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
+
+/** A suffix for errors after which the member must be repaired or replaced. Empty for other errors. */
+export async function howToReplace(member: Lost, error: unknown): Promise<string> {
+  if (causes(error).some(isStateMissing)) return howToRepair(member)
+  const advice = causes(error)
+    .map(adviceAfter)
+    .find((each) => each !== null)
+  if (advice === undefined) return ''
+  const { dataDir, name, advertisePeerUrls, initialMembers } = member
+  const identity = await readIdentity(dataDir).catch(() => null)
+  const remove =
+    identity === null
+      ? '`etcdctl member remove ID` (`etcdctl member list` has the ID)'
+      : `\`etcdctl member remove ${identity.memberId}\``
+  const urls = advertisePeerUrls.join(',')
+  const steps = [
+    `at another member, ${remove}`,
+    `and \`etcdctl member add ${quoted(name)} --peer-urls=${quoted(urls)}\`,`,
+    `then empty ${dataDir}, and start this one with --initial-cluster-state=existing`,
+    'and the --initial-cluster that the second command prints',
+  ]
+  const alone = initialMembers.length > 1 ? '' : `. ${howToRestore(member)}`
+  return `${advice}: ${steps.join(' ')}${alone}`
+}
+
+/** A suffix for errors about the keys on disk, which other members have, too. */
+export function howToRepair({ dataDir }: Pick<Lost, 'dataDir'>): string {
+  return (
+    `; copy the state of another member with \`coracle repair --data-dir ${quoted(dataDir)} --from PEER_URL\`. ` +
+    howToRestore({ dataDir })
+  )
+}
+
+function howToRestore({ dataDir }: Pick<Lost, 'dataDir'>): string {
+  return (
+    'If there is no other member, restore a snapshot with `coracle snapshot restore`, or what is intact of ' +
+    `this directory with \`coracle snapshot restore ${quoted(dataDir)} --data-dir NEW_DIR\``
+  )
+}
+
+function isStateMissing(error: Error): boolean {
+  return error instanceof RaftError && error.code === 'STATE_MISSING'
+}
+
+/** Null if the member need not be replaced. Errors about corruption contain the advice already. */
+function adviceAfter(error: Error): string | null {
+  if (error instanceof StorageError && error.code === 'CORRUPT') return ''
+  if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
+    return '; put its own log back, or replace this member of the cluster by a new one'
+  // The log contradicts what this member acknowledged: it may be an older copy of the data.
+  const isBroken = error instanceof InvariantError
+  return isBroken ? '; replace this member of the cluster by a new one' : null
+}

@@ -1,0 +1,250 @@
+/** Runs a member until a signal stops it, it is removed from the cluster, or it fails. */
+import { RaftError, recoverCluster } from '@coracle/raft-core'
+import { firstSteps } from './first-steps.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { formatEndpoint } from '../config/urls.ts'
+import {
+  claimDirectory,
+  recordMove,
+  recordRemoval,
+  RemovedError,
+  sealIdentity,
+  withIdentity,
+} from '../data-dir/identity.ts'
+import { diskSpace } from '../data-dir/disk-space.ts'
+import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
+import { withHealthSocket } from '../listen/health-socket.ts'
+import { transportOf } from '../listen/peers.ts'
+import { clearSockets } from '../listen/unix-sockets.ts'
+import { explain, howToChangePort } from '../../base/log/explain.ts'
+import type { Log } from '../../base/log/log.ts'
+import { warnOfOpenPort } from '../peers/access.ts'
+import { addressOfUrls } from '../peers/addresses.ts'
+import { hasMoved, newAddressOf } from '../peers/moving.ts'
+import { checkOrigin } from '../peers/origin.ts'
+import type { AskOptions } from '../peers/peer-client.ts'
+import { peerServer } from '../peers/peer-server.ts'
+import { openSecurity } from '../tls/security.ts'
+import { type DiskFaults, diskFaults } from './disk-faults.ts'
+import { startFirst } from './first-start.ts'
+import { tuningGarbageCollection } from './garbage-collection.ts'
+import { howToReplace } from './replacement.ts'
+import { type Server, startServer } from './server.ts'
+import { reportToServiceManager } from './service-manager.ts'
+import { type MemberState, stateOf } from './state.ts'
+import { storageOf } from './storage.ts'
+
+const OK = 0
+const FAILED = 1
+
+export interface RunOptions {
+  readonly log: Log
+  /** Prints hints on a terminal. */
+  readonly tell: (text: string) => void
+  /** Warnings from parsing the command line. */
+  readonly warnings: readonly string[]
+}
+
+/** Resolves with the exit code. A failure is the last line of the log. */
+export async function runMember(
+  config: ServerConfig,
+  { log, tell, warnings }: RunOptions,
+): Promise<number> {
+  // Before the first log line, because a process that reads it may send a signal immediately.
+  const faults = diskFaults(config, log, stopSignal(log))
+  const { stop } = faults
+  const stopped = (): number => {
+    const failure = faults.failure()
+    if (failure === null) log.info('stopped')
+    else log.fatal(failure)
+    return failure === null ? OK : FAILED
+  }
+  for (const warning of warnings) log.warn(warning)
+  try {
+    await runUntil(faults, withHealthSocket(config), { log, tell })
+    return stopped()
+  } catch (error) {
+    if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
+    if (error instanceof RemovedError) {
+      // As in etcd, exit code 0: a service manager must not restart a removed member.
+      log.warn(error.message)
+      log.warn({ 'data-dir': config.dataDir }, 'data-dir used by this member must be removed')
+      return OK
+    }
+    log.fatal(explain(error) + howToChangePort(error, config) + (await howToReplace(config, error)))
+    return FAILED
+  }
+}
+
+/**
+ * Aborts on SIGTERM, SIGINT, or `disconnect`: the IPC channel to the parent process closed. A second
+ * signal exits immediately, without a graceful shutdown.
+ */
+function stopSignal(log: Log): AbortSignal {
+  const controller = new AbortController()
+  const stop = (signal: string): void => {
+    const isSecond = controller.signal.aborted
+    log.info(
+      { signal },
+      isSecond ? 'received second signal; exiting immediately' : 'received signal; shutting down',
+    )
+    if (isSecond) process.exit(FAILED)
+    controller.abort()
+  }
+  process.on('SIGTERM', stop).on('SIGINT', stop)
+  // `send` exists if the process was started with a channel, even if it has closed since.
+  if (process.connected) process.on('disconnect', () => stop('disconnect'))
+  else if (process.send !== undefined) stop('disconnect')
+  return controller.signal
+}
+
+async function runUntil(
+  { stop, onFault }: DiskFaults,
+  flags: ServerConfig,
+  { log, tell }: Pick<RunOptions, 'log' | 'tell'>,
+): Promise<void> {
+  const claimed = await claimDirectory(flags, log)
+  using security = await openSecurity(flags, log)
+  const { config, identity } =
+    claimed === null
+      ? await startFirst(flags, { log, signal: stop, tls: security.askingPeers() })
+      : { config: withIdentity(flags, claimed), identity: claimed }
+  if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
+  await clearSockets(config)
+  using peers = peerServer()
+  const limits = connectionLimits(config)
+  const space = diskSpace(config.dataDir, log, stop)
+  const state = stateOf(config, { waitForSpace: space, onFault })
+  // The log's own writes stop the node if they fail. These are of its work in the background.
+  const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
+    state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
+  const storage = await storageOf(config, { waitForSpace: space, onError })
+  const transport = await transportOf(config, {
+    log,
+    security,
+    maxConnections: limits.peersPerAddress,
+    onHttp: (socket) => peers.accept(socket),
+  })
+  security.renewPeers(transport)
+  const defragment = (): Promise<void> => storage.defragment()
+  try {
+    const admit = limitConnections(limits.clients, log)
+    const address = newAddressOf(config, identity)
+    const { stateMachine } = state
+    const own = { storage, transport, stateMachine }
+    const parts = {
+      ...own,
+      security,
+      log,
+      peers,
+      admit,
+      address,
+      defragment,
+      isDiskFull: space.isFull,
+    }
+    const server = await startServer(config, { ...parts, signal: stop })
+    await sealIdentity(config).catch((error: unknown) => log.warn(String(error)))
+    const moving = address === null ? null : recordNewAddress(server, address, { config, log })
+    const greeting = greet(server, { config, tell })
+    try {
+      logStart(config, log)
+      using _ = await reportToServiceManager(server.ready, { log })
+      await tuningGarbageCollection(() =>
+        untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() }),
+      )
+    } finally {
+      space[Symbol.dispose]()
+      await server[Symbol.asyncDispose]()
+      await Promise.all([moving, greeting])
+    }
+  } catch (error) {
+    if (error instanceof RemovedError) await recordRemoval(config)
+    throw error
+  } finally {
+    await peers.drain()
+    await transport[Symbol.asyncDispose]()
+    await state[Symbol.asyncDispose]()
+    await storage[Symbol.asyncDispose]()
+  }
+}
+
+async function greet(
+  { ready }: Server,
+  { config, tell }: { readonly config: ServerConfig; readonly tell: RunOptions['tell'] },
+): Promise<void> {
+  if (await ready) tell(firstSteps(config))
+}
+
+/** Records the new peer URLs in the data directory once the membership has them. */
+async function recordNewAddress(
+  { node }: Server,
+  address: string,
+  { config, log }: { readonly config: ServerConfig; readonly log: Log },
+): Promise<void> {
+  log.info({ 'peer-urls': address }, 'peer URLs changed; updating the membership')
+  if (!(await hasMoved(node, address))) return
+  log.info({ 'peer-urls': address }, 'updated the peer URLs in the membership')
+  await recordMove(config).catch((error: unknown) => log.warn(String(error)))
+}
+
+/**
+ * Rewrites the membership to this member alone: the last resort after a permanent quorum loss. Entries
+ * that only other members had are lost. The IDs of the other members are never reused.
+ */
+async function forceNewCluster({ member, ...config }: ServerConfig, log: Log): Promise<void> {
+  await using storage = await storageOf(config)
+  await using state = stateOf(config)
+  const members = [{ id: member.nodeId, address: addressOfUrls(member.peerUrls) }]
+  const { previous, position, knownCommitted } = await recoverCluster(storage, {
+    id: member.nodeId,
+    members,
+    commitUncertain: true,
+    stateMachine: state.stateMachine,
+  })
+  log.warn(
+    {
+      'previous-voters': previous.voters,
+      'known-committed-index': knownCommitted,
+      'recovered-index': position.index - 1,
+    },
+    'restarted as a one-member cluster; entries that only other members had are lost',
+  )
+}
+
+function logStart(config: ServerConfig, log: Log): void {
+  log.info(
+    {
+      name: config.name,
+      'data-dir': config.dataDir,
+      'member-id': config.member.nodeId,
+      'cluster-id': config.clusterId.toString(16),
+      'listen-client': config.listenClients.map(formatEndpoint),
+      'listen-peer': config.listenPeers.map(formatEndpoint),
+      'peer-transport': config.peerTransport,
+      'initial-members': config.initialMembers.map(({ name, nodeId }) => `${name}=${nodeId}`),
+    },
+    'started member',
+  )
+}
+
+interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachine'> {
+  readonly config: ServerConfig
+  readonly log: Log
+}
+
+/** Resolves when `stop` aborts. Rejects if the node fails, is removed or is refused first. */
+async function untilStopped(
+  stop: AbortSignal,
+  { node }: Server,
+  { config, log, stateMachine, tls }: Watched,
+): Promise<void> {
+  using _ = warnOfOpenPort(config, stateMachine, log)
+  const aborted = new Promise<null>((resolve) => {
+    if (stop.aborted) resolve(null)
+    else stop.addEventListener('abort', () => resolve(null), { once: true })
+  })
+  const refused = checkOrigin(node, { ...config, tls, signal: stop }).then(() => aborted)
+  const failure = await Promise.race([aborted, refused, node.stopped])
+  if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()
+  if (failure !== null) throw failure
+}

@@ -1,0 +1,265 @@
+/** Composes a member of a storage, a transport, a state machine, a Raft node and the client API. */
+import { etcdMetrics, type RunningEtcdServer } from '@coracle/etcd-api'
+import {
+  isFromEtcd,
+  type DurableKvStateMachine,
+  type KvOnDisk,
+  type KvResult,
+  type KvStateMachine,
+  kvStateMachine,
+} from '@coracle/kv-state-machine'
+import {
+  type RaftNode,
+  startNode,
+  type Storage,
+  systemEnvironment,
+  type Transport,
+} from '@coracle/raft-core'
+import type { ServerConfig } from '../config/config.ts'
+import { formatEndpoint } from '../config/urls.ts'
+import { DirectoryError } from '../data-dir/identity.ts'
+import { askingOf, type ClientApiParts, requestTimeoutMs, serveClients } from '../listen/clients.ts'
+import type { Log } from '../../base/log/log.ts'
+import { logEvents } from './raft-events.ts'
+import { remindOfMigration } from './move-reminder.ts'
+import { foundersOf } from '../peers/addresses.ts'
+import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
+
+import type { PeerServer } from '../peers/peer-server.ts'
+import type { Security } from '../tls/security.ts'
+import { attributesOf, checkPublishable, publishMember } from './publish.ts'
+
+export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
+  readonly storage: Storage
+  readonly transport: Transport
+  /** The caller disposes it after the server. Default: in memory. */
+  readonly stateMachine?: DurableKvStateMachine
+  /** Answers HTTP requests of other members. Default: none. */
+  readonly peers?: PeerServer
+  /** The new peer URLs of this member, if they have changed since its last start. */
+  readonly address?: string | null
+  /** Aborts the start, which may have to read a large snapshot. */
+  readonly signal?: AbortSignal
+}
+
+/**
+ * A running member. Disposal is a graceful shutdown: it transfers leadership, waits for running requests and
+ * stops the node. It does not dispose the parts.
+ */
+export interface Server extends AsyncDisposable {
+  readonly node: RaftNode<KvResult>
+  /**
+   * Resolves with true once there is a leader and the cluster has this member's name and client URLs; with
+   * false if the server is disposed or the node stops first.
+   */
+  readonly ready: Promise<boolean>
+}
+
+/** Resolves when clients and peers can connect, before there is a leader. */
+export async function startServer(config: ServerConfig, parts: ServerParts): Promise<Server> {
+  const { log, storage, transport, peers, address = null, signal } = parts
+  checkPublishable(config)
+  const environment = systemEnvironment()
+  const durable = parts.stateMachine?.cooperative(environment)
+  const stateMachine = parts.stateMachine ?? kvStateMachine()
+  const metrics = etcdMetrics()
+  const logEvent = logEvents(log)
+  const node = await startNode<KvResult>({
+    id: config.member.nodeId,
+    ...(config.isNewCluster ? { membership: foundersOf(config.initialMembers) } : {}),
+    contacts: config.contacts,
+    ...(address === null ? {} : { address }),
+    ...(signal === undefined ? {} : { signal }),
+    storage: metrics.measureStorage(storage),
+    transport: metrics.measureTransport(transport),
+    stateMachine:
+      durable === undefined
+        ? stateMachine.cooperative(environment)
+        : metrics.measureStateMachine(durable),
+    trace(event) {
+      metrics.trace(event)
+      logEvent(event)
+    },
+    copyCommands: false,
+    // The server does that itself, while it still serves clients.
+    handOver: false,
+    ...nodeOptions(config),
+  })
+  try {
+    if (config.initialCorruptCheck)
+      await checkInitialCorruption(node, { ...askingOf(config, parts.security), stateMachine })
+    const defragment = async (): Promise<void> => {
+      if (durable !== undefined) await defragmentState(durable, node, config)
+      await parts.defragment?.()
+    }
+    const api = await serveClients(config, { ...parts, node, stateMachine, metrics, defragment })
+    parts.security?.renewClients(api)
+    const { answerForwarded } = api
+    peers?.serve({
+      clusterId: config.clusterId.toString(16),
+      origin: config.origin,
+      node,
+      stateMachine,
+      durable,
+      answerForwarded,
+    })
+    return new Member(config, { ...parts, node, stateMachine, api })
+  } catch (error) {
+    await node[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+/** The minimum election timeout after a start. */
+const FIRST_ELECTION_TICKS = 3
+
+function nodeOptions(config: ServerConfig) {
+  const { heartbeatMs, electionMs, preVote, electsEarly, snapshotEntries, keepEntries } = config
+  const electionTicks = Math.floor(electionMs / heartbeatMs)
+  return {
+    tickMs: heartbeatMs,
+    heartbeatTicks: 1,
+    electionTicks,
+    // A running leader sends a heartbeat within the remaining ticks.
+    initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
+    requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
+    maxCommandBytes: config.maxRequestBytes,
+    // Followers that lag more get their entries from the page cache.
+    maxWindowBytes: 2 << 20,
+    preVote,
+    snapshotEntries,
+    keepEntries,
+  }
+}
+
+/** Files are removed by a snapshot, which needs a new entry: without a quorum, by a later one. */
+async function defragmentState(
+  state: KvOnDisk,
+  node: RaftNode,
+  config: ServerConfig,
+): Promise<void> {
+  await state.defragment()
+  const signal = AbortSignal.timeout(config.electionMs)
+  await publishMember(node, attributesOf(config), { signal })
+  await node.snapshot()
+}
+
+/** A member with corrupt data must not serve clients. */
+async function checkInitialCorruption(
+  node: RaftNode<KvResult>,
+  comparison: Comparison,
+): Promise<void> {
+  const findings = await compareWith(node.id, node.status().membership.peers, comparison)
+  if (findings !== null && new Set(findings.holdings.map(({ hash }) => hash)).size > 1)
+    throw new DirectoryError(
+      `${node.id} found data inconsistency with peers: ${formatFindings(findings)}. --initial-corrupt-check keeps it from starting; replace the member that differs from the others`,
+    )
+}
+
+interface MemberParts {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
+  readonly api: RunningEtcdServer
+  readonly log: Log
+  readonly security?: Security
+}
+
+class Member implements Server {
+  readonly node: RaftNode<KvResult>
+  readonly ready: Promise<boolean>
+  readonly #api: RunningEtcdServer
+  readonly #stateMachine: KvStateMachine
+  readonly #log: Log
+  readonly #electionMs: number
+  readonly #disposed = new AbortController()
+  #disposal: Promise<void> | null = null
+
+  constructor(config: ServerConfig, parts: MemberParts) {
+    this.node = parts.node
+    this.#api = parts.api
+    this.#stateMachine = parts.stateMachine
+    this.#log = parts.log
+    this.#electionMs = config.electionMs
+    this.ready = this.#publish(config)
+    remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
+    const asking = (): ReturnType<typeof askingOf> => askingOf(config, parts.security)
+    if (config.corruptCheckMs > 0) this.#scheduleCorruptionChecks(asking, config.corruptCheckMs)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return (this.#disposal ??= this.#dispose())
+  }
+
+  #scheduleCorruptionChecks(asking: () => ReturnType<typeof askingOf>, intervalMs: number): void {
+    const timer = setInterval(() => {
+      this.#checkCorruption(asking()).catch((error: unknown) =>
+        this.#log.warn({ error: String(error) }, 'could not run the data corruption check'),
+      )
+    }, intervalMs)
+    this.#disposed.signal.addEventListener('abort', () => clearInterval(timer))
+  }
+
+  /** The leader compares hashes with the other members, and raises a CORRUPT alarm for each that differs. */
+  async #checkCorruption(asking: ReturnType<typeof askingOf>): Promise<void> {
+    const { id, role, membership } = this.node.status()
+    if (role !== 'leader') return
+    const stateMachine = this.#stateMachine
+    const findings = await compareWith(id, membership.peers, { ...asking, stateMachine })
+    if (findings === null) return
+    for (const member of differing(findings.holdings, membership.peers.length)) {
+      this.#log.error(
+        { 'member-id': member, hashes: formatFindings(findings) },
+        'found data inconsistency',
+      )
+      this.#api.raiseAlarm('corrupt', member)
+    }
+  }
+
+  async #publish(config: ServerConfig): Promise<boolean> {
+    const { signal } = this.#disposed
+    const isPublished = await publishMember(this.node, attributesOf(config), { signal })
+    if (!isPublished) return false
+    this.#api.endInitialSync()
+    this.#logCompaction(config.autoCompaction)
+    const addresses = config.listenClients.map(formatEndpoint)
+    this.#log.info({ addresses }, 'ready to serve client requests')
+    return true
+  }
+
+  /** A member that joins knows only now whether its cluster came from etcd. */
+  #logCompaction(policy: ServerConfig['autoCompaction']): void {
+    if (policy === null) this.#log.info({}, 'auto-compaction disabled')
+    else if (
+      policy.mode !== 'periodic' ||
+      !policy.unlessFromEtcd ||
+      !isFromEtcd(this.#stateMachine)
+    )
+      this.#log.info({ ...policy, unlessFromEtcd: undefined }, 'auto-compaction enabled')
+    else
+      this.#log.warn(
+        {},
+        'auto-compaction disabled: this cluster was moved from etcd, and keeps all history as etcd does. Set --auto-compaction-retention to a time such as 1h, or to 0 to go on keeping it',
+      )
+  }
+
+  async #dispose(): Promise<void> {
+    this.#disposed.abort()
+    await this.#transferLeadership()
+    await this.#api[Symbol.asyncDispose]()
+    await this.node[Symbol.asyncDispose]()
+  }
+
+  /** Transfers leadership, so that the cluster does not wait for an election timeout (thesis 3.10). */
+  async #transferLeadership(): Promise<void> {
+    const { role, membership } = this.node.status()
+    if (role !== 'leader' || membership.voters.length < 2) return
+    try {
+      await this.node.transferLeadership(undefined, {
+        signal: AbortSignal.timeout(2 * this.#electionMs),
+      })
+      this.#log.info({ 'leader-id': this.node.status().leader }, 'leadership transfer finished')
+    } catch (error) {
+      this.#log.warn({ error: String(error) }, 'leadership transfer failed; stopping anyway')
+    }
+  }
+}

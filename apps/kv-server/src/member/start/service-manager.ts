@@ -1,0 +1,86 @@
+/** Notifies systemd of readiness, liveness and shutdown (sd_notify(3)), as etcd does. */
+import { getSystemErrorName } from 'node:util'
+import type { Log } from '../../base/log/log.ts'
+
+/** Sends a message. False if the receive buffer is full: retry. Throws if the socket is unusable. */
+type Send = (state: string) => boolean
+
+const RETRY_MS = 100
+
+/**
+ * Sends READY=1 once the member serves clients, WATCHDOG=1 periodically if the service has a watchdog, and
+ * STOPPING=1 on disposal. Does nothing without NOTIFY_SOCKET.
+ */
+export async function reportToServiceManager(
+  ready: Promise<boolean>,
+  { log, env = process.env }: { readonly log: Log; readonly env?: NodeJS.ProcessEnv },
+): Promise<Disposable> {
+  const address = env['NOTIFY_SOCKET'] ?? ''
+  if (address === '') return { [Symbol.dispose]() {} }
+  const send = await openSocket(address).catch((error: unknown) => () => {
+    throw error
+  })
+  const warn = (error: unknown): void => {
+    const why = error instanceof Error ? error.message : String(error)
+    log.warn(`failed to notify systemd: ${why}; a unit with Type=exec needs no notification`)
+  }
+  const tell = (state: string): void => {
+    try {
+      if (!send(state)) setTimeout(() => tell(state), RETRY_MS).unref()
+    } catch (error) {
+      warn(error)
+    }
+  }
+  const tellWhenReady = async (): Promise<void> => {
+    if (await ready) tell('READY=1')
+  }
+  tellWhenReady().catch(warn)
+  // Until the process exits, so that a slow shutdown does not trigger the watchdog.
+  const watchdogMs = watchdogOf(env)
+  if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), watchdogMs / 2).unref()
+  return { [Symbol.dispose]: () => tell('STOPPING=1') }
+}
+
+/** The timeout of the watchdog. Null if it is disabled. */
+function watchdogOf({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv): number | null {
+  const isMeant = WATCHDOG_PID === undefined || Number(WATCHDOG_PID) === process.pid
+  const ms = Number(WATCHDOG_USEC) / 1_000
+  return isMeant && ms > 0 ? ms : null
+}
+
+/** Constants of Linux, the only platform with systemd. */
+const AF_UNIX = 1
+const SOCK_DGRAM = 2
+const SOCK_CLOEXEC = 0o2000000
+const MSG_DONTWAIT = 0x40
+const MSG_NOSIGNAL = 0x4000
+const EAGAIN = 11
+
+/**
+ * Calls libc, because Node does not support Unix datagram sockets. A child process cannot send the messages:
+ * systemd accepts them from the main process only, by its credentials. The socket stays open, so that the
+ * watchdog still works if the process runs out of file descriptors.
+ */
+async function openSocket(address: string): Promise<Send> {
+  if (process.platform !== 'linux' || !/^[/@]./.test(address))
+    throw new Error(`NOTIFY_SOCKET=${address} is not a supported socket address`)
+  const { default: koffi } = await import('koffi')
+  const libc = koffi.load(null)
+  const socket = libc.func('int socket(int domain, int type, int protocol)')
+  const sendto = libc.func(
+    'long sendto(int fd, const uint8_t *data, size_t bytes, int flags, const uint8_t *to, uint32_t toBytes)',
+  )
+  const failure = (): Error => new Error(getSystemErrorName(-koffi.errno()))
+  const fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) as number
+  if (fd < 0) throw failure()
+  // An abstract socket address is written with @ and starts with a zero byte.
+  const path = Buffer.from(address.replace(/^@/, '\0'))
+  const to = Buffer.concat([new Uint8Array(Uint16Array.of(AF_UNIX).buffer), path])
+  return (state) => {
+    const data = Buffer.from(state)
+    const flags = MSG_DONTWAIT | MSG_NOSIGNAL
+    const sent = sendto(fd, data, data.length, flags, to, to.length) as number
+    if (sent < 0 && koffi.errno() !== EAGAIN) throw failure()
+    return sent >= 0
+  }
+}

@@ -1,0 +1,211 @@
+/** Loads certificates, keys, CAs and revocation lists, and reloads them when the files change. */
+import { X509Certificate } from 'node:crypto'
+import { stat } from 'node:fs/promises'
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { trustAuthorities } from '@coracle/etcd-client'
+import type { Log } from '../../base/log/log.ts'
+import {
+  blameFlags,
+  CertificateError,
+  readAuthorities,
+  readPair,
+  readRevoked,
+} from '../../base/certificates/files.ts'
+import type { Revoked } from '../../base/certificates/revoked.ts'
+import { ensureSelfSigned } from './self-signed.ts'
+import type { TlsConfig } from '../config/tls.ts'
+import { nameCertificate, remarksOn } from './verdicts.ts'
+
+export interface Material {
+  /** For incoming connections. */
+  readonly listening: SecureContextOptions
+  /** For outgoing connections. */
+  readonly calling: SecureContextOptions
+  /** Revoked certificates. */
+  readonly revoked: Revoked
+  /** Warnings about the files, such as an expired certificate. */
+  readonly remarks: readonly string[]
+}
+
+export interface Certificates extends Disposable {
+  readonly config: TlsConfig
+  /** The most recent valid files. */
+  readonly material: Material
+  /** Calls the listener after each reload. Its errors are logged. */
+  onRenewed(listener: (material: Material) => void): void
+}
+
+export interface CertificatesOptions {
+  readonly log: Log
+  /** The polling interval for changed files. Default 1000. */
+  readonly intervalMs?: number
+}
+
+/**
+ * Loads the files, generates self-signed certificates if configured, and polls for changes. If changed files
+ * are invalid, logs a warning and keeps the previous ones. Rejects with a {@link CertificateError} if the files
+ * are invalid at the start.
+ */
+export async function openCertificates(
+  config: TlsConfig,
+  { log, intervalMs = 1_000 }: CertificatesOptions,
+): Promise<Certificates> {
+  const { certFile, keyFile, selfSigned } = config
+  if (selfSigned !== null) {
+    const isNew = await ensureSelfSigned({ certFile, keyFile, ...selfSigned }, new Date())
+    if (isNew) log.info({ 'cert-file': certFile }, 'generated a self-signed certificate')
+  }
+  const marks = await marksOf(config)
+  const material = await readMaterial(config)
+  for (const remark of material.remarks) log.warn(remark)
+  const certificates = new Watched(config, material, marks, log)
+  certificates.watch(intervalMs)
+  return certificates
+}
+
+class Watched implements Certificates {
+  readonly config: TlsConfig
+  readonly #log: Log
+  readonly #listeners: ((material: Material) => void)[] = []
+  #material: Material
+  #marks: string
+  #timer: NodeJS.Timeout | undefined
+  #isPolling = false
+
+  constructor(config: TlsConfig, material: Material, marks: string, log: Log) {
+    this.config = config
+    this.#material = material
+    this.#marks = marks
+    this.#log = log
+  }
+
+  get material(): Material {
+    return this.#material
+  }
+
+  onRenewed(listener: (material: Material) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  watch(intervalMs: number): void {
+    this.#timer = setInterval(() => {
+      this.#poll().catch((error: unknown) => this.#report(error))
+    }, intervalMs)
+    this.#timer.unref()
+  }
+
+  /** While a pair is replaced, certificate and key may not match. The next poll loads the complete pair. */
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return
+    this.#isPolling = true
+    try {
+      const marks = await marksOf(this.config)
+      if (marks === this.#marks) return
+      this.#marks = marks
+      this.#material = await readMaterial(this.config)
+      for (const listener of this.#listeners) listener(this.#material)
+      this.#log.info({ side: this.config.side }, 'reloaded certificates')
+      for (const remark of this.#material.remarks) this.#log.warn(remark)
+    } finally {
+      this.#isPolling = false
+    }
+  }
+
+  #report(error: unknown): void {
+    const why = error instanceof Error ? error.message : String(error)
+    this.#log.warn(
+      { error: why },
+      'cannot load the new certificates; the previous ones stay in use',
+    )
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer)
+  }
+}
+
+function filesOf({ certFile, keyFile, calling, trustedCaFile, crlFile }: TlsConfig): string[] {
+  const files = [certFile, keyFile, calling?.certFile, calling?.keyFile, trustedCaFile, crlFile]
+  return files.filter((file) => typeof file === 'string')
+}
+
+/** Changes whenever a file changes. */
+async function marksOf(config: TlsConfig): Promise<string> {
+  const marks = filesOf(config).map((file) =>
+    stat(file).then(
+      ({ mtimeMs, size, ino }) => `${mtimeMs} ${size} ${ino}`,
+      () => 'none',
+    ),
+  )
+  return (await Promise.all(marks)).join('\n')
+}
+
+const FLAGS = {
+  clients: { pair: ['cert-file', 'key-file'], ca: 'trusted-ca-file', crl: 'client-crl-file' },
+  members: {
+    pair: ['peer-cert-file', 'peer-key-file'],
+    ca: 'peer-trusted-ca-file',
+    crl: 'peer-crl-file',
+  },
+} as const
+
+async function readMaterial(config: TlsConfig): Promise<Material> {
+  const { minVersion, maxVersion, ciphers, side, trustedCaFile, crlFile } = config
+  const flags = FLAGS[side]
+  const ignored: X509Certificate[] = []
+  const authorities =
+    trustedCaFile === null ? null : await readAuthorities(trustedCaFile).catch(blameFlags(flags.ca))
+  const shared = {
+    minVersion,
+    maxVersion,
+    ...(authorities === null ? {} : trustAuthorities(authorities, (each) => ignored.push(each))),
+    ...(ciphers === null ? {} : { ciphers }),
+  }
+  const pair = await readPair(config).catch(blameFlags(...flags.pair))
+  const listening = { ...shared, ...pair }
+  const callingPair =
+    config.calling === null
+      ? pair
+      : await readPair(config.calling).catch(
+          blameFlags('peer-client-cert-file', 'peer-client-key-file'),
+        )
+  const calling = { ...shared, ...callingPair }
+  check(listening, `TLS for ${side}`)
+  check(calling, `TLS for ${side}`)
+  const { revoked, nextUpdate } =
+    crlFile === null ? NO_LIST : await readRevoked(crlFile).catch(blameFlags(flags.crl))
+  const isOld = nextUpdate !== null && nextUpdate.getTime() < Date.now()
+  const remarks = [
+    ...remarksOn(new X509Certificate(pair.cert), {
+      file: config.certFile,
+      purposes: side === 'members' && config.calling === null ? BOTH : ['serverAuth'],
+    }),
+    ...(config.calling === null
+      ? []
+      : remarksOn(new X509Certificate(callingPair.cert), {
+          file: config.calling.certFile,
+          purposes: ['clientAuth'],
+        })),
+    ...ignored.map(
+      (each) =>
+        `the certificate of ${nameCertificate(each)} in ${trustedCaFile} is not trusted: it may sign others, but has no basic constraints. Issue it again with them`,
+    ),
+    ...(isOld
+      ? [`revocation list ${crlFile} expired at ${nextUpdate.toISOString()}; it stays in use`]
+      : []),
+  ]
+  return { listening, calling, revoked, remarks }
+}
+
+/** Without a separate client certificate, a member uses the same one for outgoing connections. */
+const BOTH = ['serverAuth', 'clientAuth'] as const
+const NO_LIST = { revoked: new Set<string>(), nextUpdate: null }
+
+function check(material: SecureContextOptions, what: string): void {
+  try {
+    createSecureContext(material)
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new CertificateError(`invalid configuration of ${what}: ${why}`, { cause })
+  }
+}

@@ -1,0 +1,109 @@
+/** TLS options for client connections and for peer connections, and the checks of their certificates. */
+import { X509Certificate } from 'node:crypto'
+import type { PeerCertificate, TLSSocket } from 'node:tls'
+import type { EtcdServerOptions } from '@coracle/etcd-api'
+import { checkHostName } from '@coracle/etcd-client'
+import type { TlsMaterial } from '@coracle/transport-tcp'
+import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
+import type { Certificates } from './certificates.ts'
+import { isRevoked } from '../../base/certificates/revoked.ts'
+import type { TlsConfig } from '../config/tls.ts'
+import { NO_CERTIFICATE, nameCertificate, verdictOn, whyFailed } from './verdicts.ts'
+
+/** The certificate of a connection was rejected after the handshake. */
+export class ObjectionError extends Error {
+  override readonly name = 'ObjectionError'
+}
+
+type ClientSecurity = Required<Pick<EtcdServerOptions, 'tls' | 'checkClient'>>
+
+/** For connections of clients. */
+export function clientSecurity(certificates: Certificates): ClientSecurity {
+  const { requiresCertificate } = certificates.config
+  return {
+    tls: {
+      ...certificates.material.listening,
+      requestCert: requiresCertificate,
+      rejectUnauthorized: requiresCertificate,
+    },
+    checkClient(socket) {
+      const objection = objectionOf(socket, certificates)
+      if (objection !== null) throw new ObjectionError(objection)
+    },
+  }
+}
+
+/** For connections between members, in both directions. */
+export function peerSecurity(
+  certificates: Certificates,
+  resolver: Resolver = systemResolver,
+): TlsMaterial & Required<Pick<TlsMaterial, 'checkServerIdentity' | 'whenCalling'>> {
+  const { config, material } = certificates
+  const { listening, calling } = material
+  return {
+    ...listening,
+    requestCert: config.requiresCertificate,
+    // If Node rejects a certificate, its subject is lost. `checkCaller` rejects it instead, and names it.
+    rejectUnauthorized: false,
+    // As in etcd, self-signed certificates are for encryption only, not for authentication.
+    whenCalling: { ...calling, rejectUnauthorized: config.selfSigned === null },
+    ...(config.serverName === null ? {} : { servername: config.serverName }),
+    checkServerIdentity: (host, certificate) => checkPeer(host, certificate, certificates),
+    explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
+    async checkCaller(socket) {
+      const objection =
+        objectionOf(socket, certificates) ?? (await objectionToSource(socket, config, resolver))
+      if (objection !== null) throw new ObjectionError(objection)
+    },
+  }
+}
+
+function checkPeer(
+  host: string,
+  shown: PeerCertificate,
+  { config, material }: Certificates,
+): Error | undefined {
+  const wrong = checkHostName(host, shown, material.calling.ca)
+  if (wrong !== undefined || config.selfSigned !== null) return wrong
+  const objection = objectionTo(new X509Certificate(shown.raw), config)
+  return objection === null ? undefined : new Error(objection)
+}
+
+/** The reason to reject the certificate of a connection, or null. */
+function objectionOf(socket: TLSSocket, { config, material }: Certificates): string | null {
+  const certificate = socket.getPeerX509Certificate()
+  // Must come first: Node reports a resumed TLS 1.3 session without a certificate as authorized.
+  if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
+  if (config.requiresCertificate && !socket.authorized)
+    return verdictOn(certificate, String(socket.authorizationError), config)
+  for (const each of chainOf(certificate))
+    if (isRevoked(each, material.revoked))
+      return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
+  const objection = objectionTo(certificate, config)
+  return objection === null ? null : `${objection}: ${nameCertificate(certificate)}`
+}
+
+/** The certificate and its issuers. A self-signed CA is its own issuer. */
+function chainOf(certificate: X509Certificate): readonly X509Certificate[] {
+  const chain: X509Certificate[] = []
+  let next: X509Certificate | undefined = certificate
+  while (
+    next !== undefined &&
+    !chain.some((each) => each.fingerprint256 === next?.fingerprint256)
+  ) {
+    chain.push(next)
+    next = next.issuerCertificate
+  }
+  return chain
+}
+
+async function objectionToSource(
+  socket: TLSSocket,
+  { checksCallerAddress }: TlsConfig,
+  resolver: Resolver,
+): Promise<string | null> {
+  const certificate = socket.getPeerX509Certificate()
+  if (certificate === undefined || !checksCallerAddress) return null
+  // A Unix socket has no address; its client is on this host.
+  return objectionToAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
+}

@@ -1,0 +1,99 @@
+/** Sets up TLS for clients and for peers, and applies reloaded certificates to both. */
+import type { ConnectionOptions } from 'node:tls'
+import type { EtcdServer, EtcdServerOptions } from '@coracle/etcd-api'
+import type { TcpTransport, TcpTransportOptions } from '@coracle/transport-tcp'
+import type { ServerConfig } from '../config/config.ts'
+import type { Log } from '../../base/log/log.ts'
+import { type Certificates, openCertificates } from './certificates.ts'
+import { clientSecurity, ObjectionError, peerSecurity } from './connections.ts'
+import type { TlsConfig } from '../config/tls.ts'
+import { isProbe, whyFailed } from './verdicts.ts'
+
+export interface Security extends Disposable {
+  /** For the client API. */
+  readonly forClients: Pick<EtcdServerOptions, 'tls' | 'checkClient' | 'onRefused'>
+  /** For the transport between members. */
+  readonly forPeers: Pick<TcpTransportOptions, 'tls' | 'mixed'>
+  /** TLS options for requests to peers, with the present certificates. Null: no TLS. */
+  askingPeers(): ConnectionOptions | null
+  /** Applies reloaded certificates to the client API. */
+  renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void
+  /** Applies reloaded certificates to the transport. */
+  renewPeers(transport: Pick<TcpTransport, 'renewTls'>): void
+}
+
+/** Rejects with a CertificateError if files are missing or invalid. */
+export async function openSecurity(
+  { clientTls, peerTls }: Pick<ServerConfig, 'clientTls' | 'peerTls'>,
+  log: Log,
+): Promise<Security> {
+  const clients = clientTls === null ? null : await openCertificates(clientTls, { log })
+  try {
+    const peers = peerTls === null ? null : await openCertificates(peerTls, { log })
+    return new MemberSecurity({ clients, peers }, log)
+  } catch (error) {
+    clients?.[Symbol.dispose]()
+    throw error
+  }
+}
+
+interface Parts {
+  readonly clients: Certificates | null
+  readonly peers: Certificates | null
+}
+
+class MemberSecurity implements Security {
+  readonly forClients: Security['forClients']
+  readonly forPeers: Security['forPeers']
+  readonly #clients: Certificates | null
+  readonly #peers: Certificates | null
+
+  constructor({ clients, peers }: Parts, log: Log) {
+    this.#clients = clients
+    this.#peers = peers
+    this.forClients =
+      clients === null
+        ? {}
+        : { ...clientSecurity(clients), onRefused: reportTo(log, clients.config) }
+    this.forPeers =
+      peers === null
+        ? {}
+        : // Each listen address selects TLS itself.
+          { tls: peerSecurity(peers), mixed: { listen: 'plain' } }
+  }
+
+  askingPeers(): ConnectionOptions | null {
+    if (this.#peers === null) return null
+    const { whenCalling, checkServerIdentity, servername } = peerSecurity(this.#peers)
+    const named = servername === undefined ? {} : { servername }
+    return { ...whenCalling, ...named, checkServerIdentity }
+  }
+
+  renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void {
+    this.#clients?.onRenewed(({ listening }) => server.setSecureContext(listening))
+  }
+
+  renewPeers(transport: Pick<TcpTransport, 'renewTls'>): void {
+    const peers = this.#peers
+    peers?.onRenewed(() => transport.renewTls(peerSecurity(peers)))
+  }
+
+  [Symbol.dispose](): void {
+    this.#clients?.[Symbol.dispose]()
+    this.#peers?.[Symbol.dispose]()
+  }
+}
+
+function reportTo(log: Log, config: TlsConfig): NonNullable<EtcdServerOptions['onRefused']> {
+  return (error, socket, shown) => {
+    const { remoteAddress, remotePort } = socket
+    // The address is undefined if the client has already disconnected, or for a Unix socket.
+    const from =
+      remoteAddress === undefined ? {} : { 'remote-addr': `${remoteAddress}:${remotePort}` }
+    const why =
+      error instanceof ObjectionError
+        ? error.message
+        : whyFailed(error, socket, { ...config, shown })
+    log[isProbe(error, socket) ? 'debug' : 'warn']({ ...from, error: why }, 'rejected connection')
+  }
+}

@@ -1,0 +1,115 @@
+/** Explains rejected certificates and failed handshakes for the operator. */
+import type { X509Certificate } from 'node:crypto'
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import type { TlsConfig } from '../config/tls.ts'
+
+/** Identifies a certificate: `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
+export function nameCertificate({ subject, serialNumber, issuer }: X509Certificate): string {
+  const oneLine = (name: string): string => name.replaceAll('\n', ', ') || '(no name)'
+  return `${oneLine(subject)} (serial number ${serialNumber}, issued by ${oneLine(issuer)})`
+}
+
+type Files = Pick<TlsConfig, 'certFile' | 'trustedCaFile'>
+
+/** Explains an error code of OpenSSL. `certificate` is undefined if Node does not provide it. */
+export function verdictOn(
+  certificate: X509Certificate | undefined,
+  code: string,
+  { trustedCaFile }: Pick<Files, 'trustedCaFile'>,
+): string {
+  const whose = certificate === undefined ? '' : ` of ${nameCertificate(certificate)}`
+  const authorities = trustedCaFile ?? "Node's default CAs"
+  return `the certificate${whose} ${whatIsWrong(code, certificate, authorities)}`
+}
+
+function whatIsWrong(
+  code: string,
+  certificate: X509Certificate | undefined,
+  authorities: string,
+): string {
+  if (code === 'CERT_HAS_EXPIRED') {
+    const itself = certificate === undefined ? null : objectionToTime(certificate, new Date())
+    return itself ?? `has expired, or a certificate of its issuers has: see ${authorities}`
+  }
+  if (code === 'CERT_NOT_YET_VALID') return 'is not valid yet, or a clock is wrong'
+  if (code === 'INVALID_PURPOSE')
+    return 'is not valid for this purpose (extended key usage), or its key usage or an issuer forbids it'
+  if (code === 'INVALID_CA') return 'was signed by a certificate that is no CA'
+  if (code === 'PATH_LENGTH_EXCEEDED') return 'has more intermediate CAs than one of them allows'
+  if (/ISSUER|LEAF_SIGNATURE/.test(code))
+    return `was not signed by a CA in ${authorities}, or came without its intermediate certificates`
+  if (/SELF_SIGNED/.test(code)) return `was not signed by a CA in ${authorities}`
+  if (/SIGNATURE_FAILURE/.test(code))
+    return `was not signed by a CA in ${authorities}, or has no authority key identifier to choose among CAs of one name`
+  // Node's code for the verdicts of OpenSSL that it has no name for.
+  if (code === 'UNSPECIFIED')
+    return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'
+  return `was rejected: ${code}`
+}
+
+const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
+
+/** Warnings about a certificate of this member that clients or peers will reject. */
+export function remarksOn(
+  certificate: X509Certificate,
+  {
+    file,
+    purposes,
+  }: { readonly file: string; readonly purposes: readonly (keyof typeof PURPOSES)[] },
+): readonly string[] {
+  const time = objectionToTime(certificate, new Date())
+  // Without extended key usage, a certificate is valid for all purposes.
+  const allowed = certificate.keyUsage as readonly string[] | undefined
+  const missing = purposes.filter((purpose) => allowed?.includes(PURPOSES[purpose]) === false)
+  return [
+    ...(time === null ? [] : [time]),
+    ...missing.map((purpose) => `is not valid for ${purpose}`),
+  ].map(
+    (what) =>
+      `connections will fail with ${file}: the certificate of ${nameCertificate(certificate)} ${what}`,
+  )
+}
+
+function objectionToTime({ validFrom, validTo }: X509Certificate, now: Date): string | null {
+  if (new Date(validTo) < now) return `expired at ${timeOf(validTo)}`
+  return new Date(validFrom) > now ? `is not valid before ${timeOf(validFrom)}` : null
+}
+
+function timeOf(text: string): string {
+  return new Date(text).toISOString()
+}
+
+/** Explains a failed handshake. `shown` is the certificate of the other side, if known. */
+export function whyFailed(
+  error: Error,
+  socket: Socket,
+  { certFile, trustedCaFile, shown }: Files & { readonly shown: X509Certificate | undefined },
+): string {
+  const code = 'code' in error ? String(error.code) : ''
+  const verdict = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
+  if (verdict !== '') return verdictOn(shown, verdict, { trustedCaFile })
+  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE
+  if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
+  if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))
+    return `the remote side rejected the certificate in ${certFile}: ${reasonOf(error)}`
+  if (isProbe(error, socket))
+    return 'connection closed before the handshake, as by a TCP health check'
+  if (code === 'ECONNRESET')
+    return `connection closed during the handshake: the remote side may not trust the certificate in ${certFile}`
+  return reasonOf(error)
+}
+
+/** Whether the remote side closed the connection before it was sent a certificate. */
+export function isProbe(error: Error, socket: Socket): boolean {
+  // A TLS socket counts only plain text, and Node has no public name for the socket below it.
+  const below = Reflect.get(socket, '_parent') as Socket | null | undefined
+  return 'code' in error && error.code === 'ECONNRESET' && below?.bytesWritten === 0
+}
+
+export const NO_CERTIFICATE = "client didn't provide a certificate"
+
+/** OpenSSL's reason, without the position in its source code. */
+function reasonOf(error: Error): string {
+  return 'reason' in error ? String(error.reason) : error.message
+}

@@ -1,0 +1,45 @@
+/** Finds the command of a command line, and runs it. */
+import { COMMANDS, type Run } from './commands.ts'
+import { surviveHangUp } from './base/terminal/hang-up.ts'
+import { splitCommand } from './base/arguments/split-command.ts'
+import { ConfigFileError, UsageError } from './base/arguments/usage.ts'
+
+const FAILED = 1
+const BAD_USAGE = 2
+
+/**
+ * Resolves with the exit code. `program` is the path of the main program, which starts a member. `onLoaded`
+ * is called between loading the code of the command and running it.
+ */
+export async function runCommand(
+  args: readonly string[],
+  { program, onLoaded }: { readonly program: string; readonly onLoaded?: (() => void) | undefined },
+): Promise<number> {
+  surviveHangUp()
+  try {
+    const [run, rest] = await load(args)
+    onLoaded?.()
+    return await run(rest, { program })
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    process.stderr.write(`coracle: ${error.message}\n`)
+    return error instanceof ConfigFileError ? FAILED : BAD_USAGE
+  }
+}
+
+async function load(args: readonly string[]): Promise<readonly [Run, readonly string[]]> {
+  const { word, rest } = splitCommand(args)
+  if (args[0] === 'help') return load([...rest, '--help'])
+  if (args[0] === 'version') return load(['--version', ...rest])
+  // The other commands of `snapshot` work on files, with the flags of etcdutl.
+  const isOfFiles = word === 'snapshot' && splitCommand(rest).word !== 'save'
+  const entry = isOfFiles ? undefined : COMMANDS.get(word)
+  if (entry !== undefined && (args[0] === word || entry.mayFollowFlags))
+    return [await entry.load(), rest]
+  if (args.includes('snapshot')) {
+    const { runSnapshotCommand, snapshotArguments } = await import('./tools/snapshot/command.ts')
+    const ofSnapshot = snapshotArguments(args)
+    if (ofSnapshot !== null) return [runSnapshotCommand, ofSnapshot]
+  }
+  return [(await import('./member/command.ts')).runMemberCommand, args]
+}

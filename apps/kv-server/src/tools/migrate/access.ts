@@ -1,0 +1,72 @@
+/** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
+import type { ClientTls, User } from '@coracle/etcd-client'
+import { askPassword } from '../../base/terminal/password.ts'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { endpointOf } from '../../member/config/discovery.ts'
+import { blameFlags, readAuthorities, readPair } from '../../base/certificates/files.ts'
+
+export interface AccessFlags {
+  readonly from?: string
+  readonly to?: string
+  readonly cacert?: string
+  readonly cert?: string
+  readonly key?: string
+  readonly user?: string
+  readonly destCacert?: string
+  readonly destCert?: string
+  readonly destKey?: string
+}
+
+export interface Access {
+  /** At least one. */
+  readonly endpoints: readonly string[]
+  readonly tls: ClientTls | undefined
+  readonly user: User | undefined
+}
+
+type Side = 'from' | 'to'
+
+/** Null for a side without endpoints. Rejects with a UsageError or a CertificateError. */
+export async function accessOf(flags: AccessFlags): Promise<Record<Side, Access | null>> {
+  const user = await userOf(flags.user ?? process.env['ETCDCTL_USER'] ?? '')
+  const sideOf = async (side: Side): Promise<Access | null> => {
+    const endpoints = flags[side]?.split(',').map((url) => url.trim())
+    if (endpoints === undefined) return null
+    for (const url of endpoints) endpointOf(url, false, side)
+    return { endpoints, tls: await tlsOf(flags, side), user }
+  }
+  return { from: await sideOf('from'), to: await sideOf('to') }
+}
+
+async function tlsOf(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
+  const [caFile, certFile, keyFile] =
+    side === 'from'
+      ? [flags.cacert, flags.cert, flags.key]
+      : [flags.destCacert, flags.destCert, flags.destKey]
+  const prefix = side === 'from' ? '' : 'dest-'
+  if ((certFile === undefined) !== (keyFile === undefined))
+    throw new UsageError(
+      `a client certificate needs its key, and a key its certificate: set both --${prefix}cert and --${prefix}key`,
+    )
+  const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
+  if (caFile === undefined && pair === null) return undefined
+  return {
+    ...(caFile === undefined
+      ? {}
+      : { ca: await readAuthorities(caFile).catch(blameFlags(`${prefix}cacert`)) }),
+    ...(pair === null
+      ? {}
+      : await readPair(pair).catch(blameFlags(`${prefix}cert`, `${prefix}key`))),
+  }
+}
+
+async function userOf(text: string): Promise<User | undefined> {
+  if (text === '') return undefined
+  const at = text.indexOf(':')
+  if (at === 0) throw new UsageError('--user must be name:password, or a name')
+  if (at > 0) return { name: text.slice(0, at), password: text.slice(at + 1) }
+  return {
+    name: text,
+    password: process.env['ETCDCTL_PASSWORD'] ?? (await askPassword('Password: ')),
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * `coracle migrate`: takes over the data directory of a stopped etcd, or the data of a running cluster, or
+ * follows a running cluster until clients move.
+ */
+import { Command, type CommanderError } from 'commander'
+import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
+import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { explain } from '../../base/log/explain.ts'
+import { addMemberFlags } from '../snapshot/member-flags.ts'
+import { type Access, type AccessFlags, accessOf } from './access.ts'
+import { copyCluster } from './directory/copy.ts'
+import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
+import { MigrationError } from './error.ts'
+import { connectTarget } from './live/connect-target.ts'
+import { finish, release } from './live/endings.ts'
+import { runStep, type Step } from './live/steps.ts'
+import { say } from './say.ts'
+
+const OK = 0
+const FAILED = 1
+const INTERRUPTED = 130
+
+const STEPS = ['follow', 'compare', 'switch', 'abort', 'finish'] as const
+
+type Flags = TakeOverFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
+
+/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+export async function runMigrateCommand(args: readonly string[]): Promise<number> {
+  const command = commandLine()
+  try {
+    command.parse(args, { from: 'user' })
+  } catch (error) {
+    if ((error as Partial<CommanderError>).exitCode === OK) return OK
+    throw refusalOf(error, { flags: command.options.map((option) => option.name()) })
+  }
+  const interruption = new AbortController()
+  // From then on the command ends in order, so that it leaves no cluster frozen.
+  const interruptible = (): AbortSignal => {
+    for (const name of ENDING_SIGNALS)
+      process.on(name, () => interruption.abort(new Error('the command was interrupted')))
+    return interruption.signal
+  }
+  try {
+    await run(command.opts<Flags>(), interruptible)
+    return OK
+  } catch (error) {
+    if (error instanceof UsageError) throw error
+    const { aborted } = interruption.signal
+    const isExpected = aborted && !(error instanceof MigrationError)
+    say(`coracle: ${isExpected ? 'interrupted; repeat the command to continue' : explain(error)}`)
+    return aborted ? INTERRUPTED : FAILED
+  }
+}
+
+async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void> {
+  const step = stepOf(flags)
+  if (flags.from === undefined && flags.to === undefined) return takeOverDirectory(flags)
+  const { from, to } = await accessOf(flags)
+  if (to === null) return copyCluster(from as Access, flags)
+  await using target = await connectTarget(to).catch((cause: unknown) => {
+    throw new MigrationError(`the new cluster: ${explain(cause)}`, { cause })
+  })
+  if (step === 'finish') await finish(target, from)
+  else if (from === null) await release(target, to)
+  else await runStep(step, { from, target, signal: interruptible() })
+}
+
+/** Throws a {@link UsageError} unless the flags name one thing to do. */
+function stepOf(flags: Flags): Step | 'finish' {
+  const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
+  const { from, to, dataDir } = flags
+  if (other !== undefined) throw new UsageError(`--${step} and --${other} exclude each other`)
+  if (to === undefined && (step === 'finish' || step === 'abort' || step === 'compare'))
+    throw new UsageError(`--${step} needs --from and --to, the endpoints of both clusters`)
+  if (from === undefined && to !== undefined && step !== 'switch' && step !== 'finish')
+    throw new UsageError(
+      '--to needs --from, the endpoints of the old cluster, or --switch, to accept writes without it',
+    )
+  if (from === undefined && to === undefined && dataDir === '')
+    throw new UsageError(
+      'migrate needs --data-dir, the directory of a stopped etcd, or --from, the endpoints of a running one; see --help',
+    )
+  return step
+}
+
+function commandLine(): Command {
+  return addMemberFlags(new Command('coracle migrate'))
+    .description(
+      `Moves the data of etcd to this server, or back.
+
+  coracle migrate --data-dir DIR             takes over the directory of a stopped etcd
+  coracle migrate --from URLS --data-dir DIR creates a member with the data of a running cluster
+  coracle migrate --from URLS --to URLS      follows a running cluster until clients move
+
+The last form asks before it switches; with --follow it never switches. It can be stopped and repeated at any time.`,
+    )
+    .usage('[flags]')
+    .option('--from <urls>', 'endpoints of the old cluster')
+    .option('--to <urls>', 'endpoints of the new cluster')
+    .option('--cacert <file>', 'CA certificates of the old cluster')
+    .option('--cert <file>', 'client certificate for the old cluster')
+    .option('--key <file>', 'key of the client certificate')
+    .option(
+      '--user <name[:password]>',
+      'user with the role root, at both clusters; also ETCDCTL_USER and ETCDCTL_PASSWORD, or a prompt',
+    )
+    .option('--dest-cacert <file>', 'CA certificates of the new cluster')
+    .option('--dest-cert <file>', 'client certificate for the new cluster')
+    .option('--dest-key <file>', 'key of the client certificate')
+    .option('--switch', 'move clients as soon as the new cluster has caught up', false)
+    .option('--compare', 'compare keys, users and roles, and change nothing')
+    .option('--abort', 'undo a switch, unless clients have written to the new cluster')
+    .option('--finish', 'confirm that the old cluster is stopped: copied leases expire again')
+    .option('--wal-dir <path>', 'the log of a stopped etcd, if it ran with this flag')
+    .option('--force-new-cluster', 'take the directory of one member of several', false)
+    .option('--skip-log-check', 'take a database that may lack the last writes', false)
+    .showSuggestionAfterError(false)
+    .configureOutput({ writeErr: () => {} })
+    .exitOverride()
+}

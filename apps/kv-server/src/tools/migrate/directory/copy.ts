@@ -1,0 +1,39 @@
+/** Creates the data directory of a member from the data of a running cluster. */
+import { open } from 'node:fs/promises'
+import { etcdClient } from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
+import { restoreSnapshot } from '../../snapshot/restore.ts'
+import { progressBar } from '../../../base/terminal/status-line.ts'
+import type { Access } from '../access.ts'
+import { say } from '../say.ts'
+import { giveToOwnerOf } from './owner.ts'
+
+/** Takes a snapshot of a running cluster, and restores it. */
+export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
+  const { text, migration = 'copied', ...member } = newMemberOf(flags)
+  const { dataDir } = member
+  const revision = await restoreSnapshot((path) => saveSnapshot(from, path), {
+    ...member,
+    migration,
+    bumpRevision: 0,
+    skipHashCheck: false,
+  })
+  await giveToOwnerOf(dataDir, dataDir)
+  say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
+Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
+}
+
+async function saveSnapshot(from: Access, path: string): Promise<void> {
+  await using client = etcdClient({ ...from, waitForReady: false })
+  await using file = await open(path, 'w', 0o600)
+  using bar = progressBar(process.stderr)
+  let count: ((bytes: number) => void) | null = null
+  for await (const { blob, remaining_bytes: left } of client.raw.stream(
+    'etcdserverpb.Maintenance/Snapshot',
+  )) {
+    count ??= bar.begin('copying', blob.length + toSafeInteger(left))
+    count(blob.length)
+    await file.appendFile(blob)
+  }
+}

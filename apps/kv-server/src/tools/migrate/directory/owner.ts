@@ -1,0 +1,17 @@
+import { lchown, lstat, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ETCD_FINGERPRINT } from '../../../member/data-dir/etcd-data.ts'
+import { MEMBER_FILES } from '../../../member/data-dir/identity.ts'
+
+/** If root has created a member, gives its files to the owner of `model`, who is the user of the service. */
+export async function giveToOwnerOf(model: string, dataDir: string): Promise<void> {
+  if (process.getuid?.() !== 0) return
+  const { uid, gid } = await stat(model)
+  const give = async (path: string): Promise<void> => {
+    if ((await lstat(path)).isDirectory())
+      for (const name of await readdir(path)) await give(join(path, name))
+    await lchown(path, uid, gid)
+  }
+  for (const name of await readdir(dataDir))
+    if (name === ETCD_FINGERPRINT || MEMBER_FILES.includes(name)) await give(join(dataDir, name))
+}

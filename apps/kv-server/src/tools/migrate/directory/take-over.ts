@@ -1,0 +1,104 @@
+/** Creates a member in the data directory of a stopped etcd. */
+import { join } from 'node:path'
+import { quoted } from '../../../base/text/quoted.ts'
+import {
+  etcdDatabaseLocation,
+  isEtcdDataRecorded,
+  recordEtcdData,
+} from '../../../member/data-dir/etcd-data.ts'
+import { ETCD_MEMBER, reasonAgainst } from '../../../member/data-dir/foreign-files.ts'
+import {
+  contentOf,
+  foreignAmong,
+  howToChooseData,
+  MEMBER_FILES,
+} from '../../../member/data-dir/identity.ts'
+import { readRestored } from '../../../member/data-dir/restored.ts'
+import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
+import { restoreSnapshot } from '../../snapshot/restore.ts'
+import { MigrationError } from '../error.ts'
+import { say } from '../say.ts'
+import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
+import { giveToOwnerOf } from './owner.ts'
+
+export interface TakeOverFlags extends MemberFlags {
+  readonly walDir?: string
+  readonly skipLogCheck: boolean
+  readonly forceNewCluster: boolean
+}
+
+/** Writes the new data beside the files of etcd, which stay as they are. */
+export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
+  const { text, ...member } = newMemberOf(flags)
+  const { dataDir } = member
+  const etcd = await inspectDirectory(dataDir, flags.walDir)
+  if (!flags.skipLogCheck) checkLog(dataDir, etcd)
+  checkMembers(flags, etcd)
+  const besides = await otherFilesOf(dataDir)
+  const database = etcdDatabaseLocation(dataDir)
+  await recordEtcdData(dataDir)
+  const revision = await restoreSnapshot(database, {
+    ...member,
+    bumpRevision: 0,
+    skipHashCheck: true,
+    besides,
+  })
+  await giveToOwnerOf(database, dataDir)
+  if (etcd.hasV2Keys)
+    say(
+      'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not taken over',
+    )
+  say(`took over the data of etcd: data-dir ${dataDir}, ${text}, revision ${revision}
+${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
+}
+
+function howToStart(dataDir: string): string {
+  return `\`coracle --data-dir ${quoted(dataDir)}\` with the other flags of etcd starts it`
+}
+
+function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: EtcdDirectory): void {
+  const remedy =
+    'If etcd was killed, start it again and stop it with SIGTERM. --skip-log-check takes the database as it is'
+  if (!hasLog)
+    throw new MigrationError(
+      `the log of etcd is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, --skip-log-check does without the log`,
+    )
+  if (missingWrites > 0)
+    throw new MigrationError(
+      `the database of etcd in ${dataDir} may lack the last ${missingWrites} writes of the log. ${remedy}`,
+    )
+  if (!isStopped)
+    throw new MigrationError(
+      `etcd has not closed its log in ${dataDir}, and may be running. ${remedy}`,
+    )
+}
+
+/** With --initial-cluster, the operator has named the members of a new cluster. */
+function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
+  if (members <= 1) return
+  const problem = `${flags.dataDir} belongs to one of ${members} members, which may lack the last writes of the others, and etcd and Coracle cannot share a cluster`
+  if (flags.forceNewCluster || flags.initialCluster !== undefined) return say(`warning: ${problem}`)
+  throw new MigrationError(
+    `${problem}. Create every new member from one snapshot with \`coracle snapshot restore\`. --force-new-cluster makes a new cluster of this member alone`,
+  )
+}
+
+/** The files that stay. Rejects if a member could not start beside them. */
+async function otherFilesOf(dataDir: string): Promise<readonly string[]> {
+  const names = await contentOf(dataDir)
+  const others = names.filter((name) => !MEMBER_FILES.includes(name))
+  if (others.length < names.length && readRestored(dataDir)?.isWhole !== false) {
+    const advice = (await isEtcdDataRecorded(dataDir))
+      ? `Nothing was changed, and etcd has not run there since. ${howToStart(dataDir)}`
+      : howToChooseData(dataDir, names)
+    throw new MigrationError(
+      `data-dir "${dataDir}" not empty: it has data of Coracle already. ${advice}`,
+    )
+  }
+  const reason = await reasonAgainst(
+    dataDir,
+    foreignAmong(names).filter((name) => name !== ETCD_MEMBER),
+  )
+  if (reason !== null) throw new MigrationError(`data directory ${dataDir} ${reason}`)
+  return others
+}

@@ -1,0 +1,157 @@
+/** Takes a move from wherever it stands to the switch. */
+import { createInterface } from 'node:readline'
+import { explain } from '../../../base/log/explain.ts'
+import { MigrationError } from '../error.ts'
+import { say } from '../say.ts'
+import { revisionOf } from './cluster.ts'
+import { compareKeys, compareUsers } from './compare.ts'
+import { HOW_TO_FINISH } from './endings.ts'
+import { Follower } from './follower.ts'
+import { freezeFor } from './freeze.ts'
+import { settleLeases } from './leases.ts'
+import { fetchFreezeWarning } from './old-etcd.ts'
+import { Progress } from './progress.ts'
+import { follow, revisionsOf, type Standing, standingOf } from './standing.ts'
+import { switchOver } from './switch.ts'
+import type { Clusters } from './target.ts'
+import { alongside, persistent, type Task } from './tasks.ts'
+
+export interface MoveOptions {
+  /** Whether the command switches when the operator says so, as soon as it can, or only follows. */
+  readonly mode: 'ask' | 'switch' | 'follow'
+  readonly signal: AbortSignal
+}
+
+export async function moveClients(clusters: Clusters, options: MoveOptions): Promise<void> {
+  const { target } = clusters
+  const standing = await standingOf(clusters)
+  if (standing.phase === 'split')
+    throw new MigrationError(
+      'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
+    )
+  const warning = await fetchFreezeWarning(clusters.source)
+  if (warning !== null) say(warning)
+  const move = standing.phase === 'switched' ? null : new Move(clusters, standing, options)
+  const pause = (await move?.run()) ?? 'An earlier command has switched.'
+  try {
+    // A target without phases does not tell whether the earlier command came this far.
+    if (!target.hasPhases) await target.enter('switched', standing.state)
+    // Clients cannot write until they have moved, so this waits for nothing that grows with the leases.
+    say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
+    await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
+    say(`The new cluster has everything up to revision ${await revisionOf(clusters.source)}. ${pause}
+The old cluster serves reads only, until \`etcdctl alarm disarm\`; they are stale from now on.
+${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(standing)}`)
+  } catch (cause) {
+    throw new MigrationError(
+      `the switch is done, and clients use ${target.urls.join(',')}. Repeat the command to copy the last leases without keys: ${explain(cause)}`,
+      { cause },
+    )
+  }
+}
+
+function adviceOnLeases({ isSourceCoracle }: Standing): string {
+  return isSourceCoracle
+    ? 'The old cluster renews no leases any more: their holders must move within the TTL.'
+    : 'Stop the old cluster now: it still renews leases whose copies expire, so a lock can get two holders.'
+}
+
+class Move {
+  readonly #clusters: Clusters
+  readonly #standing: Standing
+  readonly #options: MoveOptions
+  readonly #follower: Follower
+  readonly #progress = new Progress()
+
+  constructor(clusters: Clusters, standing: Standing, options: MoveOptions) {
+    this.#clusters = clusters
+    this.#standing = standing
+    this.#options = options
+    this.#follower = new Follower(clusters)
+  }
+
+  /** The leases that were copied. */
+  get leases(): ReadonlySet<bigint> {
+    return this.#follower.leases
+  }
+
+  /** Resolves after the switch, with a sentence about the pause. */
+  async run(): Promise<string> {
+    const { source, target } = this.#clusters
+    using progress = this.#progress
+    const hold = this.#persistent((signal) => target.holdLeases(signal))
+    const replay = this.#persistent((signal) => this.#follower.run(signal))
+    const show = this.#persistent((signal) => progress.showLag(source, this.#follower, signal))
+    return await alongside([hold], this.#options.signal, async (held) => {
+      await this.#begin(held)
+      return alongside([replay, show], held, (signal) =>
+        this.#isInterrupted && this.#options.mode !== 'follow'
+          ? this.#resume(signal)
+          : this.#switch(signal),
+      )
+    })
+  }
+
+  /** Whether the latest attempt to switch has compared the clusters, and frozen the source. */
+  get #isInterrupted(): boolean {
+    const { phase, state, freezes } = this.#standing
+    const { attempt } = freezeFor(this.#clusters.target, state)
+    return phase === 'frozen' && freezes.some((each) => each.attempt === attempt)
+  }
+
+  /** A cluster that was not made to follow may serve clients, so it must prove to be a copy first. */
+  async #begin(signal: AbortSignal): Promise<void> {
+    const { phase, state } = this.#standing
+    const { copied } = await revisionsOf(this.#clusters)
+    if (phase === 'apart') await compareKeys(this.#clusters, signal)
+    if (state.source === '') await follow(this.#clusters, state, copied)
+  }
+
+  async #switch(signal: AbortSignal): Promise<string> {
+    const follower = this.#follower
+    const isResumed = this.#standing.freezes.length > 0
+    const catchUp = this.#persistent((ended) => follower.caughtUp(ended))
+    const tidy = this.#persistent((ended) => follower.tidy(ended))
+    const keepTidy = this.#persistent((ended) => follower.keepTidy(ended))
+    if (isResumed)
+      this.#progress.say(
+        'The old cluster rejects writes since an earlier switch; --abort ends that.',
+      )
+    if (this.#options.mode === 'follow') return keepTidy(signal)
+    if (this.#options.mode === 'ask')
+      await alongside([keepTidy], signal, (ended) => this.#ask(ended))
+    await catchUp(signal)
+    this.#progress.say('comparing the clusters')
+    await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
+    await this.#persistent(() => compareUsers(this.#clusters))(signal)
+    await tidy(signal)
+    await catchUp(signal)
+    this.#progress.say('stopping writes at the old cluster')
+    const pauseMs = await switchOver(this.#clusters, { follower, isResumed, signal })
+    return isResumed ? RESUMED : `No cluster accepted writes for ${Math.ceil(pauseMs)} ms.`
+  }
+
+  async #resume(signal: AbortSignal): Promise<string> {
+    this.#progress.say('completing an interrupted switch: no cluster accepts writes')
+    await switchOver(this.#clusters, { follower: this.#follower, isResumed: true, signal })
+    return RESUMED
+  }
+
+  /** Resolves when the operator enters `switch`. */
+  async #ask(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    this.#progress.say('Enter `switch` to move clients to the new cluster.')
+    const lines = createInterface({ input: process.stdin, signal })
+    for await (const line of lines) if (line.trim() === 'switch') return lines.close()
+    signal.throwIfAborted()
+    throw new MigrationError(
+      'the input has ended; --switch moves clients without a question, and --follow only follows',
+    )
+  }
+
+  #persistent<Result>(task: Task<Result>): Task<Result> {
+    return persistent(task, (problem) => this.#progress.problem(problem))
+  }
+}
+
+const RESUMED = 'No cluster had accepted writes since the earlier switch.'

@@ -1,0 +1,43 @@
+/** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
+import { statusLine } from '../../../base/terminal/status-line.ts'
+import { say } from '../say.ts'
+import { type Cluster, revisionOf } from './cluster.ts'
+import type { Follower } from './follower.ts'
+import { sleep } from './tasks.ts'
+
+const TERMINAL_INTERVAL_MS = 250
+const LOG_INTERVAL_MS = 5_000
+
+export class Progress implements Disposable {
+  readonly #line = statusLine(process.stderr)
+  #lastProblem = { text: '', at: 0 }
+
+  say(text: string): void {
+    this.#line.clear()
+    say(text)
+  }
+
+  /** Reports a failure that is retried. */
+  problem(text: string): void {
+    const at = performance.now()
+    if (text === this.#lastProblem.text && at - this.#lastProblem.at < LOG_INTERVAL_MS) return
+    this.#lastProblem = { text, at }
+    this.say(`${text}; trying again`)
+  }
+
+  async showLag(source: Cluster, follower: Follower, signal: AbortSignal): Promise<never> {
+    const { isTTY } = process.stderr
+    await follower.reached(1, signal)
+    for (;;) {
+      const lag = Math.max(0, (await revisionOf(source, signal)) - follower.revision)
+      const text = `revision ${follower.revision}, ${lag} revisions behind`
+      if (isTTY) this.#line.show(text)
+      else say(text)
+      await sleep(isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS, signal)
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#line.clear()
+  }
+}

@@ -1,0 +1,37 @@
+/** Queries the status of members. */
+import type { Status } from '@coracle/etcd-client'
+import type { MemberStatus } from '../../deprecated.ts'
+
+/** A client of one member: of `etcdClient`, or of the deprecated `memberClient`. */
+interface Asked<Answer = Status | MemberStatus> {
+  status(options: { readonly timeoutMs: number }): Promise<Answer>
+}
+
+/** Slower members are ignored when the leader is determined. */
+const LEADER_TIMEOUT_MS = 500
+
+/** Null if the member does not respond in time. */
+export async function statusOf<Answer = MemberStatus>(
+  client: Asked<Answer>,
+  timeoutMs: number,
+): Promise<Answer | null> {
+  try {
+    return await client.status({ timeoutMs })
+  } catch {
+    return null
+  }
+}
+
+/** The leader according to all members that respond. Null if they disagree or none responds. */
+export async function agreedLeader<Member extends { readonly client: Asked }>(
+  members: readonly Member[],
+): Promise<Member | null> {
+  const statuses = await Promise.all(
+    members.map(({ client }) => statusOf(client, LEADER_TIMEOUT_MS)),
+  )
+  const known = statuses.filter((status) => status !== null)
+  const [first] = known
+  if (first === undefined || known.some(({ leader }) => leader !== first.leader)) return null
+  const leading = known.find((each) => ('id' in each ? each.id : each.memberId) === first.leader)
+  return leading === undefined ? null : (members[statuses.indexOf(leading)] ?? null)
+}

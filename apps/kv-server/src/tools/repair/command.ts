@@ -1,0 +1,84 @@
+/** `coracle repair`: takes the flags of the member, for its data directory and its certificates. */
+import { stat } from 'node:fs/promises'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { dataDirOf, resolveConfig } from '../../member/config/config.ts'
+import { isInitialized, storageLocation } from '../../member/data-dir/identity.ts'
+import { parseCommandLine } from '../../member/flags/parse.ts'
+import { explain } from '../../base/log/explain.ts'
+import { createLog } from '../../base/log/log.ts'
+import { type Credentials, splitCredentials } from '../../member/peers/protocol.ts'
+import { progressBar } from '../../base/terminal/status-line.ts'
+import { openSecurity } from '../../member/tls/security.ts'
+import { repairState } from './repair-state.ts'
+
+const OK = 0
+const FAILED = 1
+
+const HELP = `Usage: coracle repair --from PEER_URL --data-dir DIR [flags of the member]
+
+Replaces the corrupted or lost state of a stopped member by a copy from a running one. The member keeps its
+identity and its log. The disk needs space for the copy.
+
+Flags:
+  --from <url>              a peer URL of another member, as in \`etcdctl member list\`
+  --data-dir <dir>          the data directory to repair
+  --user <name[:password]>  a user with the role root, if authentication is enabled and members have no
+                            certificates (default: $ETCDCTL_USER)
+  --password <password>     its password (default: $ETCDCTL_PASSWORD)
+
+With TLS between members, add the --peer-... flags of this member, or its --config-file.
+`
+
+/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+export async function runRepairCommand(args: readonly string[]): Promise<number> {
+  const words = args.flatMap(
+    (arg) => /^(--(?:from|user|password))=(.*)$/s.exec(arg)?.slice(1) ?? [arg],
+  )
+  const take = (flag: string): string | undefined =>
+    words.includes(flag) ? words.splice(words.indexOf(flag), 2)[1] : undefined
+  const from = take('--from')
+  const user = take('--user') ?? process.env['ETCDCTL_USER']
+  const password = take('--password') ?? process.env['ETCDCTL_PASSWORD']
+  const asked = parseCommandLine(words, process.env, { isTerminal: false })
+  if (asked.type !== 'run') {
+    process.stdout.write(HELP)
+    return OK
+  }
+  if (from === undefined)
+    throw new UsageError('repair needs --from, a peer URL of another member; see --help')
+  const credentials = credentialsOf({ user, password })
+  const dataDir = dataDirOf(asked.settings)
+  await checkDirectory(dataDir)
+  const { peerTls } = resolveConfig(asked.settings, { isInitialized: true })
+  try {
+    using security = await openSecurity(
+      { clientTls: null, peerTls },
+      createLog('error', process.stderr),
+    )
+    using progress = progressBar(process.stderr)
+    await repairState({ dataDir, from, credentials, tls: security.askingPeers(), progress })
+  } catch (error) {
+    process.stderr.write(`coracle: the state was not repaired: ${explain(error)}\n`)
+    return FAILED
+  }
+  process.stdout.write(`Copied the state of ${from} to ${dataDir}. Start the member as before.\n`)
+  return OK
+}
+
+/** As in etcdctl, a separate password is not looked for in the name. */
+function credentialsOf({
+  user = '',
+  password,
+}: Record<keyof Credentials, string | undefined>): Credentials | undefined {
+  if (user === '') return undefined
+  return password === undefined ? (splitCredentials(user) ?? undefined) : { user, password }
+}
+
+async function checkDirectory(dataDir: string): Promise<void> {
+  if (!isInitialized(dataDir))
+    throw new UsageError(`${dataDir} is not the data directory of a member: see --data-dir`)
+  // The member could not read the files of another user.
+  const log = await stat(storageLocation({ dataDir })).catch(() => null)
+  if (log !== null && log.uid !== (process.getuid?.() ?? log.uid))
+    throw new UsageError(`run repair as the user of the member, with the ID ${log.uid}`)
+}

@@ -1,0 +1,101 @@
+/**
+ * Replaces the state of a stopped member by that of another one. The log stays, and with it the votes
+ * and acknowledgements of the member: to Raft, this is a snapshot from the leader (Fig. 13).
+ */
+import { readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { LogIndex, StoredSnapshot } from '@coracle/raft-core'
+import { fileStateFiles, syncDirectory } from '@coracle/storage-file'
+import { durableDirectory } from '../../member/data-dir/durable.ts'
+import { type Identity, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
+import { describeOrigin } from '../../member/peers/origin.ts'
+import { askCluster, type AskOptions, askState } from '../../member/peers/peer-client.ts'
+import type { Credentials } from '../../member/peers/protocol.ts'
+import { stateOf } from '../../member/start/state.ts'
+import { storageOf } from '../../member/start/storage.ts'
+import type { ProgressBar } from '../../base/terminal/status-line.ts'
+
+export interface Repair extends Pick<AskOptions, 'tls'> {
+  readonly dataDir: string
+  /** The peer URL of a running member. */
+  readonly from: string
+  readonly credentials: Credentials | undefined
+  readonly progress: ProgressBar
+}
+
+const CONNECT_TIMEOUT_MS = 5_000
+/** Inside the directory of the state, which may be a link or a disk of its own. A member ignores it. */
+const COPY = '.repair'
+
+/** The old state stays until the new one is complete. */
+export async function repairState(repair: Repair): Promise<void> {
+  const { dataDir } = repair
+  await durableDirectory(dataDir)
+  const { clusterId, origin } = await readIdentity(dataDir)
+  // The lock of the log keeps the member from running.
+  await using storage = await storageOf({ dataDir, storage: 'file', fsync: true })
+  const { compacted } = await storage.load()
+  await checkSource(repair, origin)
+  const state = stateLocation(repair)
+  const location = join(state, COPY)
+  await remove(location)
+  try {
+    await copyState(repair, { location, clusterId, minIndex: compacted.index })
+    await adoptCopy(state)
+  } finally {
+    await remove(location)
+  }
+}
+
+/** The cluster ID does not tell members apart that were restored from different snapshots. */
+async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
+  const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
+  // The request for the state reports why a member does not respond.
+  if (view === null || view.origin === origin) return
+  throw new Error(
+    `${from} ${describeOrigin(view.origin)}, but this member ${describeOrigin(origin)}`,
+  )
+}
+
+/** A crash leaves some files of one state, never of both: then the member asks for a repair again. */
+async function adoptCopy(state: string): Promise<void> {
+  await using old = fileStateFiles({ location: state })
+  for (const name of await old.names()) await old.remove(name)
+  await syncDirectory(state)
+  for (const name of await readdir(join(state, COPY)))
+    await rename(join(state, COPY, name), join(state, name))
+  await durableDirectory(state)
+}
+
+async function copyState(
+  { dataDir, from, credentials, tls, progress }: Repair,
+  {
+    location,
+    clusterId,
+    minIndex,
+  }: { readonly location: string; readonly clusterId: string; readonly minIndex: LogIndex },
+): Promise<void> {
+  await using state = stateOf({ dataDir, fsync: true }, { location })
+  const { stateMachine } = state
+  await stateMachine.loadSnapshot(new AbortController())
+  const options = { clusterId, credentials, tls, timeoutMs: CONNECT_TIMEOUT_MS }
+  const snapshot = await askState(from, stateMachine.snapshotBase(), options)
+  if (snapshot.meta.position.index < minIndex)
+    throw new Error(`${from} is behind this member: use the leader, or try again later`)
+  await stateMachine.writeSnapshot(snapshot.meta, withProgress(snapshot, progress))
+}
+
+async function* withProgress(
+  { bytes, chunks }: StoredSnapshot,
+  progress: ProgressBar,
+): AsyncGenerator<Uint8Array> {
+  const count = progress.begin('copying', bytes)
+  for await (const chunk of chunks) {
+    count(chunk.length)
+    yield chunk
+  }
+}
+
+function remove(directory: string): Promise<void> {
+  return rm(directory, { recursive: true, force: true })
+}

@@ -1,0 +1,178 @@
+/** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
+import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
+import { tableOf } from '../../base/text/table.ts'
+import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { explain } from '../../base/log/explain.ts'
+import { SnapshotError } from './error.ts'
+import { addMemberFlags, type MemberFlags, newMemberOf } from './member-flags.ts'
+import { withSnapshot } from './open.ts'
+import { restoreSnapshot } from './restore.ts'
+
+const OK = 0
+const FAILED = 1
+
+const COMMANDS = ['restore', 'status']
+/** Flags of etcdctl and etcdutl that guides contain and that have no effect here. */
+const UNUSED = [
+  'endpoints',
+  'cacert',
+  'cert',
+  'key',
+  'user',
+  'password',
+  'wal-dir',
+  'initial-memory-map-size',
+]
+
+interface StatusFlags {
+  readonly writeOut: 'simple' | 'table' | 'json'
+  readonly skipHashCheck: boolean
+}
+
+const ABOUT_FILE =
+  '\n<file> is a snapshot, also in gzip or zip, or the data directory of a stopped member.'
+
+interface RestoreFlags extends MemberFlags {
+  readonly bumpRevision: number
+  readonly markCompacted: boolean
+  readonly skipHashCheck: boolean
+}
+
+/**
+ * The arguments of `snapshot`, or null for another command. Flags may precede the command, as in
+ * `etcdutl --data-dir DIR snapshot restore FILE`.
+ */
+export function snapshotArguments(args: readonly string[]): readonly string[] | null {
+  const at = args.findIndex(
+    (word, i) => word === 'snapshot' && (i === 0 || COMMANDS.includes(args[i + 1] ?? '')),
+  )
+  if (at < 0) return null
+  return [...args.slice(at + 1, at + 2), ...args.slice(0, at), ...args.slice(at + 2)]
+}
+
+/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+export async function runSnapshotCommand(args: readonly string[]): Promise<number> {
+  let work: (() => Promise<void>) | null = null
+  const command = commandLine((chosen) => {
+    work = chosen
+  })
+  try {
+    command.parse(args, { from: 'user' })
+  } catch (error) {
+    const { exitCode, code } = error as Partial<CommanderError>
+    if (exitCode === OK) return OK
+    if (code === 'commander.help')
+      throw new UsageError('snapshot needs a command: status FILE or restore FILE; see --help')
+    const flags = command.commands.flatMap(({ options }) => options.map((option) => option.name()))
+    throw refusalOf(error, { flags, commands: [...COMMANDS, 'save'] })
+  }
+  try {
+    await (work as (() => Promise<void>) | null)?.()
+    return OK
+  } catch (error) {
+    if (error instanceof UsageError) throw error
+    process.stderr.write(`coracle: ${explain(error)}\n`)
+    return FAILED
+  } finally {
+    // The list of lost keys may be longer than a pipe holds, and the process is about to exit.
+    await new Promise((flushed) => process.stderr.write('', flushed))
+  }
+}
+
+function commandLine(choose: (work: () => Promise<void>) => void): Command {
+  const quiet = { writeErr: (): void => {} }
+  const snapshot = new Command('coracle snapshot').exitOverride().configureOutput(quiet)
+  snapshot.addHelpText(
+    'after',
+    '\n`coracle snapshot save <file>` saves a backup of a running cluster.',
+  )
+  snapshot
+    .command('status <file>')
+    .description('verify a snapshot, and print its hash, revision, number of keys and size')
+    .option('--skip-hash-check', 'accept a file without a valid hash', false)
+    .addOption(
+      new Option('-w, --write-out <format>', 'output format')
+        .choices(['simple', 'table', 'json'])
+        .default('simple'),
+    )
+    .exitOverride()
+    .configureOutput(quiet)
+    .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
+  addMemberFlags(snapshot.command('restore <file>'))
+    .description('create the data directory of a member of a new cluster')
+    .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
+    .option('--mark-compacted', 'mark revisions before the new one as compacted', false)
+    .option(
+      '--skip-hash-check',
+      'accept a file without a valid hash, such as the database of a stopped etcd',
+      false,
+    )
+    .addOption(new Option('-w, --write-out <format>').hideHelp())
+    .exitOverride()
+    .configureOutput(quiet)
+    .action((file: string, flags: RestoreFlags) => {
+      if (flags.bumpRevision > 0 !== flags.markCompacted)
+        throw new UsageError(
+          '--mark-compacted required if --bump-revision > 0, and not allowed otherwise',
+        )
+      choose(() => restore(file, flags))
+    })
+  for (const command of snapshot.commands)
+    for (const name of UNUSED) command.addOption(new Option(`--${name} <value>`).hideHelp())
+  return snapshot.addHelpText('afterAll', ABOUT_FILE)
+}
+
+function whole(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('It must be a whole number.')
+}
+
+async function restore(file: string, flags: RestoreFlags): Promise<void> {
+  const { bumpRevision, skipHashCheck } = flags
+  const { text, ...member } = newMemberOf(flags)
+  const revision = await restoreSnapshot(file, {
+    ...member,
+    bumpRevision,
+    skipHashCheck,
+    onDamage: warn,
+  })
+  process.stderr.write(
+    `restored snapshot: data-dir ${member.dataDir}, ${text}, revision ${revision}\n`,
+  )
+}
+
+/** In the order of etcdutl: hash, revision, keys, size. */
+async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
+  const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
+    // First, because it names the place of a damage.
+    const read = { ...file, status: await file.status() }
+    if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
+    return read
+  })
+  const { hash, revision, totalKey, totalSize, version } = status
+  const cells = [hash.toString(16), revision, totalKey, sizeText(totalSize)].map(String)
+  const text = {
+    json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
+    table: () => tableOf(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
+    simple: () => cells.join(', '),
+  }[writeOut]()
+  process.stdout.write(`${text}\n`)
+  if (lacksDigest) warn(`${path} has no hash, so its values cannot be verified`)
+  for (const each of damage) warn(each)
+  if (damage.length > 0)
+    throw new SnapshotError(
+      `${path} is damaged; \`coracle snapshot restore\` restores what is intact`,
+    )
+}
+
+function warn(text: string): void {
+  process.stderr.write(`warning: ${text}\n`)
+}
+
+function sizeText(bytes: number): string {
+  const units = ['B', 'kB', 'MB', 'GB', 'TB']
+  let size = bytes
+  let unit = 0
+  for (; size >= 1_000 && unit < units.length - 1; unit++) size /= 1_000
+  return `${size < 10 && unit > 0 ? size.toFixed(1) : Math.round(size)} ${units[unit]}`
+}

@@ -1,0 +1,103 @@
+/** The data directory of a stopped member as a snapshot. Nothing is written to it: it may be the last copy. */
+import { isUtf8 } from 'node:buffer'
+import { existsSync } from 'node:fs'
+import { access, constants, copyFile, mkdir, symlink } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { crc32 } from 'node:zlib'
+import { ETCD_STORAGE_VERSION } from '@coracle/etcd-api'
+import { encodeSnapshot, type KvContents, salvageKvState } from '@coracle/kv-state-machine'
+import { type StateFiles, StorageError } from '@coracle/raft-core'
+import { fileStateFiles, isDirectoryInUse } from '@coracle/storage-file'
+import { ETCD_MEMBER } from '../../member/data-dir/foreign-files.ts'
+import { filesIn, partsOf, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
+import { stateOf } from '../../member/start/state.ts'
+import type { SnapshotSource, SnapshotStatus } from './content.ts'
+import type { Scratch } from './scratch.ts'
+import { findingOf, openStoppedLog } from './stopped-log.ts'
+
+/** `path` may also be that of `state` or `raft`. Rejects if a member runs there, or nothing can be read. */
+export async function openDirectory(path: string, scratch: Scratch): Promise<SnapshotSource> {
+  const dataDir = dataDirOf(resolve(path))
+  for (const part of partsOf(dataDir))
+    if (await isDirectoryInUse(part))
+      throw new Error('its member is running: stop it, or use `etcdctl snapshot save`')
+  await using log = await openStoppedLog(dataDir, scratch)
+  await using files = await linkedState(dataDir, scratch)
+  const rebuilt = stateOf({ dataDir: scratch.pathOf('rebuilt'), fsync: false })
+  try {
+    const { stateMachine } = rebuilt
+    const { contents, lostKeys, ...state } = await salvageKvState(files, {
+      log,
+      scratch: stateMachine,
+    })
+    const damage = [...(await identityDamage(dataDir)), ...state.damage]
+    if (log.damage !== null) damage.push(log.damage)
+    if (contents === null)
+      throw new Error(
+        [...damage, 'it has no checkpoint, no index and no log from the first write on'].join('; '),
+      )
+    if (log.damage !== null)
+      damage.push(`writes after revision ${contents.revision} are lost, if there were any`)
+    return {
+      damage: [...damage, ...lostKeys.map((key) => `the key ${nameOf(key)} is lost`)],
+      lacksDigest: false,
+      // Every record has a checksum, and all were verified.
+      checkDigest: () => Promise.resolve(),
+      contents: () => Promise.resolve(contents),
+      status: () => statusOf(contents, stateMachine.keyCount - lostKeys.length),
+      [Symbol.asyncDispose]: () => rebuilt[Symbol.asyncDispose](),
+    }
+  } catch (error) {
+    await rebuilt[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+function dataDirOf(path: string): string {
+  if (partsOf(path).some((part) => existsSync(part))) return path
+  if (partsOf(dirname(path)).includes(path)) return dirname(path)
+  throw new Error(
+    existsSync(join(path, ETCD_MEMBER))
+      ? 'it is a data directory of etcd: use its file member/snap/db, or `coracle migrate`'
+      : 'it is neither a file nor the data directory of a member',
+  )
+}
+
+/** Through links, because opening a directory locks it and removes unfinished files. */
+async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFiles> {
+  const [from, location] = [stateLocation({ dataDir }), scratch.pathOf('state')]
+  // On Windows, a link needs a privilege.
+  const link = process.platform === 'win32' ? copyFile : symlink
+  await mkdir(location)
+  for (const name of await filesIn(from)) {
+    // A file of another user must not pass for a damaged one.
+    await access(join(from, name), constants.R_OK)
+    await link(join(from, name), join(location, name))
+  }
+  return fileStateFiles({ location, fsync: false })
+}
+
+/** The data does not depend on the identity, which a directory lacks before its first start. */
+async function identityDamage(dataDir: string): Promise<readonly string[]> {
+  try {
+    await readIdentity(dataDir)
+  } catch (error) {
+    if (error instanceof StorageError) return [findingOf(error)]
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  }
+  return []
+}
+
+async function statusOf(contents: KvContents, totalKey: number): Promise<SnapshotStatus> {
+  let [hash, totalSize] = [0, 0]
+  for await (const chunk of encodeSnapshot(contents)) {
+    hash = crc32(chunk, hash)
+    totalSize += chunk.length
+  }
+  return { hash, revision: contents.revision, totalKey, totalSize, version: ETCD_STORAGE_VERSION }
+}
+
+function nameOf(key: Uint8Array): string {
+  const bytes = Buffer.from(key)
+  return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`
+}

@@ -1,0 +1,76 @@
+/** The flags of a member that is created from the data of another cluster. */
+import { type Command, Option } from 'commander'
+import { dataDirOf } from '../../member/config/config.ts'
+import { beginningOf } from '../../member/config/initial-cluster.ts'
+import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
+import type { StorageSettings } from '../../member/flags/storage.ts'
+import type { RestoreOptions } from './restore.ts'
+
+export interface MemberFlags {
+  readonly dataDir: string
+  readonly name: string
+  readonly initialCluster?: string
+  readonly initialClusterToken: string
+  readonly initialAdvertisePeerUrls?: string
+  readonly storage: StorageSettings['storage']
+  readonly follow?: boolean
+}
+
+/** With the names and defaults of etcdutl. */
+export function addMemberFlags(command: Command): Command {
+  return command
+    .option('--data-dir <path>', 'path of the data directory (default: <name>.coracle)', '')
+    .option('--name <name>', 'name of the member', 'default')
+    .option(
+      '--initial-cluster <name=url,...>',
+      'initial members (default: the flags of the first start)',
+    )
+    .option(
+      '--initial-cluster-token <token>',
+      'makes cluster and member IDs unique',
+      CLUSTER_FLAGS['initial-cluster-token'].default,
+    )
+    .option('--initial-advertise-peer-urls <urls>', 'peer URLs of the member')
+    .option(
+      '--follow',
+      'for a live move: reject writes and keep leases until `coracle migrate` switches',
+    )
+    .addOption(
+      new Option('--storage <kind>', 'storage of the data directory: log files, or LevelDB')
+        .choices(['file', 'level'])
+        .default('file'),
+    )
+}
+
+export interface NewMember extends Pick<
+  RestoreOptions,
+  'dataDir' | 'beginning' | 'storage' | 'migration'
+> {
+  /** Describes the member in messages. */
+  readonly text: string
+}
+
+/** Throws a UsageError if the flags contradict each other. */
+export function newMemberOf(flags: MemberFlags): NewMember {
+  const { name, initialCluster, initialAdvertisePeerUrls, storage } = flags
+  const beginning = {
+    name,
+    'initial-cluster': initialCluster ?? '',
+    'initial-cluster-token': flags.initialClusterToken,
+    'initial-advertise-peer-urls':
+      initialAdvertisePeerUrls ?? CLUSTER_FLAGS['initial-advertise-peer-urls'].default,
+  }
+  const { member, clusterId } = beginningOf(beginning)
+  const dataDir = dataDirOf({ name, 'data-dir': flags.dataDir })
+  const migration = flags.follow === true ? 'following' : undefined
+  if ((initialCluster ?? initialAdvertisePeerUrls) === undefined)
+    return {
+      dataDir,
+      storage,
+      migration,
+      beginning: null,
+      text: 'initial members by the flags of the first start',
+    }
+  const text = `member ${member.nodeId} of cluster ${clusterId.toString(16)}`
+  return { dataDir, storage, migration, beginning, text }
+}

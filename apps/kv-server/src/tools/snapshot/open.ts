@@ -1,0 +1,49 @@
+/** Opens whatever `snapshot status` and `snapshot restore` are given. */
+import { stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { progressBar } from '../../base/terminal/status-line.ts'
+import type { SnapshotSource } from './content.ts'
+import { openDirectory } from './directory.ts'
+import { SnapshotError } from './error.ts'
+import { openFile } from './file.ts'
+import { scratchIn } from './scratch.ts'
+import { unpack } from './unpack.ts'
+
+/** Its methods reject with a {@link SnapshotError} if it is corrupted. */
+export interface SnapshotFile extends SnapshotSource {
+  /** Encodes its contents as a snapshot of the state machine. */
+  readonly encode: typeof encodeSnapshot
+}
+
+/** Opens a file or a data directory for as long as `use` runs. A terminal shows the progress. */
+export async function withSnapshot<Result>(
+  path: string,
+  use: (file: SnapshotFile) => Promise<Result>,
+  { temporaryDir = tmpdir() }: { readonly temporaryDir?: string } = {},
+): Promise<Result> {
+  const failure = (problem: string) => (cause: unknown) => {
+    const reason = cause instanceof Error ? cause.message : String(cause)
+    throw new SnapshotError(`snapshot ${path} ${problem}: ${reason}`, { cause })
+  }
+  const corrupted = failure('is corrupted')
+  using scratch = scratchIn(temporaryDir)
+  using bar = progressBar(process.stderr)
+  const open = async (): Promise<SnapshotSource> =>
+    (await stat(path)).isDirectory()
+      ? openDirectory(path, scratch)
+      : openFile(await unpack(path, scratch), bar)
+  await using source = await open().catch(failure('cannot be read'))
+  return await use({
+    ...source,
+    status: () => source.status().catch(corrupted),
+    contents: () => source.contents().catch(corrupted),
+    async *encode(...args) {
+      try {
+        yield* encodeSnapshot(...args)
+      } catch (error) {
+        corrupted(error)
+      }
+    },
+  })
+}

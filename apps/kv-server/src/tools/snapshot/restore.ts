@@ -1,0 +1,176 @@
+/** Restores a snapshot: creates the data directory of a member of a new cluster. */
+import { existsSync } from 'node:fs'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { KvContents } from '@coracle/kv-state-machine'
+import type { Position } from '@coracle/raft-core'
+import { type BeginningSettings, beginningOf } from '../../member/config/initial-cluster.ts'
+import { newNameOf } from '../../member/data-dir/durable.ts'
+import { contentOf, filesIn, partsOf, storageLocation } from '../../member/data-dir/identity.ts'
+import {
+  forgetRestored,
+  readRestored,
+  RESTORED_FILE,
+  writeRestored,
+} from '../../member/data-dir/restored.ts'
+import type { StorageSettings } from '../../member/flags/storage.ts'
+import { foundersOf } from '../../member/peers/addresses.ts'
+import { originOf } from '../../member/peers/origin.ts'
+import { storageOf } from '../../member/start/storage.ts'
+import { SnapshotError } from './error.ts'
+import { type SnapshotFile, withSnapshot } from './open.ts'
+import { reserveDirectory } from './reservation.ts'
+import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
+
+export interface RestoreOptions {
+  readonly dataDir: string
+  /** The initial members. Null: those of the flags of the first start. */
+  readonly beginning: BeginningSettings | null
+  /**
+   * Added to the revision of the snapshot; all revisions before the result are marked as compacted. So clients
+   * with a newer revision of the old cluster get an error instead of older data. 0: unchanged.
+   */
+  readonly bumpRevision: number
+  readonly skipHashCheck: boolean
+  readonly storage: StorageSettings['storage']
+  /** The phase of a migration in which the cluster begins. Default: none. */
+  readonly migration?: KvContents['migration']
+  /** Receives a sentence about each damage in a data directory that is restored. */
+  readonly onDamage?: (damage: string) => void
+  /** Files that may be in the directory, and stay there. Default: none. */
+  readonly besides?: readonly string[]
+}
+
+/** Writes a snapshot to this path. It is called once the data directory is reserved. */
+type Download = (path: string) => Promise<void>
+
+const MOST_CHECKSUM_BYTES = 32
+
+/** The position of the restored snapshot. The log of every member starts after it. */
+const BEGINNING: Position = { term: 1, index: 1 }
+
+/**
+ * Resolves with the revision of the restored state. Every initial member must be restored from the same file,
+ * with the same members. An interrupted restore can be repeated. Rejects with a {@link SnapshotError} if the
+ * file is corrupt or the directory is not empty; then the directory is as before.
+ */
+export async function restoreSnapshot(
+  source: string | Download,
+  options: RestoreOptions,
+): Promise<number> {
+  const { dataDir } = options
+  await checkFree(options)
+  await using _ = await reserveDirectory(dataDir)
+  // Another restore may have ended meanwhile.
+  await checkFree(options)
+  // Of a restore that was killed.
+  for (const name of await readdir(dataDir))
+    if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
+  using scratch = scratchIn(dataDir)
+  const path = typeof source === 'string' ? source : scratch.pathOf('snapshot.db')
+  if (typeof source !== 'string') await source(path)
+  const log = storageLocation(options)
+  const hadLog = existsSync(log)
+  const restore = async (file: SnapshotFile): Promise<number> => {
+    for (const damage of file.damage) options.onDamage?.(damage)
+    if (!options.skipHashCheck) await file.checkDigest()
+    return await restoreInto(file, options)
+  }
+  try {
+    // The directory for temporary files is often in memory, or read-only.
+    return await withSnapshot(path, restore, { temporaryDir: dataDir })
+  } catch (error) {
+    if (hadLog) for (const name of await filesIn(log)) await remove(join(log, name))
+    else await remove(log)
+    await forgetRestored(dataDir)
+    throw error
+  }
+}
+
+function remove(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true })
+}
+
+/** Rejects unless the directory is missing, empty, or left by an interrupted restore. */
+async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<void> {
+  const found = await contentOf(dataDir).catch((error: unknown) => {
+    if ((error as { code?: unknown }).code === 'ENOENT') return []
+    throw new SnapshotError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
+  })
+  const isFree = async (name: string): Promise<boolean> => {
+    const path = join(dataDir, name)
+    // An empty one is a disk or a link that was prepared for the member.
+    if (partsOf(dataDir).includes(path)) return (await contentOf(path)).length === 0
+    return besides.includes(name) || name === newNameOf(RESTORED_FILE)
+  }
+  if (
+    (await Promise.all(found.map(isFree))).includes(false) &&
+    readRestored(dataDir)?.isWhole !== false
+  )
+    throw new SnapshotError(`data-dir "${dataDir}" not empty or could not be read`)
+}
+
+async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {
+  const { dataDir, beginning } = options
+  const contents = startOf(await file.contents(), options)
+  const { revision } = contents
+  await writeRestored(dataDir, { beginning, state: '', isWhole: false })
+  let checksum = ''
+  const chunks = withChecksum(file.encode(contents), (text) => {
+    checksum = text
+  })
+  await writeState(chunks, options)
+  const state = `${checksum}-${revision}`
+  await writeRestored(dataDir, {
+    beginning,
+    state,
+    origin: originOf(checksum, revision),
+    isWhole: true,
+  })
+  return revision
+}
+
+/** The first state of the new cluster. Alarms are about members of the old one. */
+function startOf(saved: KvContents, { bumpRevision, migration }: RestoreOptions): KvContents {
+  const contents = { ...saved, alarms: [], migration }
+  if (bumpRevision === 0) return contents
+  if (migration !== undefined)
+    throw new SnapshotError(
+      '--follow needs the revisions of the old cluster: leave out --bump-revision',
+    )
+  const revision = contents.revision + bumpRevision
+  if (!Number.isSafeInteger(revision))
+    throw new SnapshotError(`--bump-revision=${bumpRevision} exceeds the largest revision`)
+  return { ...contents, revision, compactRevision: revision }
+}
+
+/** Passes the chunks on. The last one contains a checksum of all of them. */
+async function* withChecksum(
+  chunks: AsyncIterable<Uint8Array>,
+  onChecksum: (text: string) => void,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let last = new Uint8Array(0)
+  for await (const chunk of chunks) {
+    last = chunk.slice(0, MOST_CHECKSUM_BYTES)
+    yield chunk
+  }
+  onChecksum(Buffer.from(last).toString('hex'))
+}
+
+async function writeState(
+  chunks: AsyncIterable<Uint8Array>,
+  { dataDir, beginning, storage }: RestoreOptions,
+): Promise<void> {
+  const members = beginning === null ? [] : beginningOf(beginning).initialMembers
+  await using log = await storageOf({ dataDir, storage, fsync: true }, { createIfMissing: true })
+  await log.load()
+  await log.writeSnapshot(
+    { position: BEGINNING, membership: foundersOf(members), membershipIndex: 0 },
+    chunks,
+  )
+  await log.append({
+    reset: BEGINNING,
+    entries: [],
+    hardState: { term: BEGINNING.term, votedFor: null, commitIndex: BEGINNING.index },
+  })
+}

@@ -1,0 +1,83 @@
+/** The log of a stopped member: it has the acknowledged writes after the last checkpoint. */
+import { chmod, constants, copyFile, mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { SalvagedLog } from '@coracle/kv-state-machine'
+import {
+  type Entry,
+  type Position,
+  type Storage,
+  StorageError,
+  type Stored,
+} from '@coracle/raft-core'
+import { salvageEntries } from '@coracle/storage-file'
+import { filesIn, storageLocation } from '../../member/data-dir/identity.ts'
+import { storageOf } from '../../member/start/storage.ts'
+import type { Scratch } from './scratch.ts'
+
+const BATCH_BYTES = 1 << 20
+
+export interface StoppedLog extends SalvagedLog, AsyncDisposable {
+  /** Why a member could not load it, or null. */
+  readonly damage: string | null
+}
+
+/** Opens a copy, because loading a log writes to it. */
+export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise<StoppedLog> {
+  const copy = { dataDir: scratch.pathOf('log'), storage: 'file', fsync: false } as const
+  const [from, to] = [storageLocation({ dataDir }), storageLocation(copy)]
+  await mkdir(to, { recursive: true })
+  for (const name of await filesIn(from)) {
+    await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
+    await chmod(join(to, name), 0o600)
+  }
+  const storage = await storageOf(copy)
+  const disposable = { [Symbol.asyncDispose]: () => storage[Symbol.asyncDispose]() }
+  try {
+    const stored = await storage.load()
+    const snapshot = await storage.readSnapshot()
+    return {
+      ...disposable,
+      damage: null,
+      stored,
+      snapshot,
+      entriesAfter: (position) => entriesAfter(position, storage, stored),
+    }
+  } catch (error) {
+    if (!(error instanceof StorageError && ['CORRUPT', 'NOT_A_STORAGE'].includes(error.code)))
+      throw error
+    return {
+      ...disposable,
+      damage: findingOf(error).replaceAll(to, from),
+      stored: null,
+      snapshot: null,
+      async *entriesAfter(position) {
+        yield await salvageEntries(to, position)
+      },
+    }
+  }
+}
+
+/** The message without its advice, which is for a member that should run again. */
+export function findingOf({ message }: Error): string {
+  return message.replace(/; replace this member.*/, '')
+}
+
+/** Also those that are not known to be committed: the stored commit index lags behind acknowledgements. */
+async function* entriesAfter(
+  { index, term }: Position,
+  storage: Storage,
+  { compacted, lastIndex }: Stored,
+): AsyncGenerator<readonly Entry[]> {
+  if (index < compacted.index || index > lastIndex) return
+  const [own] =
+    index === compacted.index
+      ? [compacted]
+      : await storage.entries(index, index + 1, { maxBytes: BATCH_BYTES })
+  // A snapshot from the leader has replaced this log.
+  if (own?.term !== term) return
+  for (let next = index + 1; next <= lastIndex;) {
+    const entries = await storage.entries(next, lastIndex + 1, { maxBytes: BATCH_BYTES })
+    next += entries.length
+    yield entries
+  }
+}
