@@ -4,7 +4,7 @@
  */
 import type * as current from '@coracle/etcd-client'
 import type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
-import { earlierSnapshotPieces } from './maintenance/earlier-snapshot.ts'
+import { earlierSnapshotPieces } from './database/earlier-snapshot.ts'
 
 /** @deprecated etcd cannot read this format: use `etcdSnapshotPieces`. */
 export const snapshotPieces: typeof earlierSnapshotPieces = earlierSnapshotPieces

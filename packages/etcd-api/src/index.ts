@@ -8,7 +8,7 @@ export {
   type EtcdServerOptions,
   etcdServer,
   type RunningEtcdServer,
-} from './server.ts'
+} from './server/server.ts'
 export {
   type EmbeddedServer,
   startServer,
@@ -25,41 +25,46 @@ export {
   startCluster,
   type StartClusterOptions,
 } from './embedded/start-cluster.ts'
-export type { InProcessClient } from './embedded/client.ts'
+export type { InProcessClient } from './server/in-process/client.ts'
 export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
-export { createEtcdServices, type EtcdServices } from './services.ts'
-export type { AutoCompaction } from './maintenance/auto-compaction.ts'
-export type { Call, DuplexCall, Receiver } from './call/call.ts'
-export type { Rpc } from './call/method.ts'
-export type { Forward, ForwardedAnswer, ForwardedCall } from './call/forwarding.ts'
-export { describeMembers, type MemberInfo } from './cluster/members.ts'
+export { createEtcdServices, type EtcdServices } from './services/services.ts'
+export type { AutoCompaction } from './services/maintenance/auto-compaction.ts'
+export type { Call, DuplexCall, Receiver } from './services/call/call.ts'
+export type { Rpc } from './services/context/method.ts'
+export type { Forward, ForwardedAnswer, ForwardedCall } from './services/options/forwarding.ts'
+export { describeMembers, type MemberInfo } from './services/cluster/members.ts'
 export type { MethodSchema } from '@coracle/etcd-protocol'
 export type { EtcdError } from '@coracle/etcd-protocol/errors'
-export type { AuthEnvironment } from './auth/environment.ts'
-export { checkJwtKeys, JWT_METHODS, type JwtMethod, type JwtOptions } from './auth/jwt-tokens.ts'
-export type { EtcdAuthOptions, EtcdLimits, EtcdNode } from './call/settings.ts'
-export type { EtcdServicesOptions } from './options.ts'
-export { etcdMetrics, type EtcdMetrics } from './metrics/etcd-metrics.ts'
+export type { AuthEnvironment } from './services/options/environment.ts'
+export {
+  checkJwtKeys,
+  JWT_METHODS,
+  type JwtMethod,
+  type JwtOptions,
+} from './services/access/jwt-tokens.ts'
+export type { EtcdAuthOptions, EtcdLimits, EtcdNode } from './services/options/settings.ts'
+export type { EtcdServicesOptions } from './services/options/options.ts'
+export { etcdMetrics, type EtcdMetrics } from './services/metrics/etcd-metrics.ts'
 export { clusterId, type EtcdId, memberId, memberIdOf, nodeIdOf } from './protocol/ids.ts'
 export {
   decodeSnapshotInfo,
   SNAPSHOT_BLOCK_BYTES,
   type SnapshotInfo,
-} from './maintenance/earlier-snapshot.ts'
+} from './database/earlier-snapshot.ts'
 export {
   SNAPSHOT_DIGEST_BYTES,
   type SnapshotPiece,
   etcdSnapshotPieces,
   type SnapshotSource,
-} from './maintenance/snapshot-file.ts'
+} from './database/snapshot-file.ts'
 export {
   appliedIndexOf,
   describeEtcdDatabase,
   type EtcdDatabaseFile,
   type EtcdDatabaseStatus,
   readEtcdDatabase,
-} from './backend/read-database.ts'
+} from './database/read-database.ts'
 export { ETCD_STORAGE_VERSION, ETCD_VERSION } from './protocol/version.ts'
-export { describeMigration } from './call/following.ts'
-export { checkJsonLimits, type JsonLimits } from './gateway/json-splitter.ts'
+export { describeMigration } from './services/context/following.ts'
+export { checkJsonLimits, type JsonLimits } from './server/encoding/json-splitter.ts'
 export * from './deprecated.ts'

@@ -1,6 +1,6 @@
 import { METHODS, type MethodSchema } from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ruleOf } from '../src/auth/method-permissions.ts'
+import { ruleOf } from '../src/services/access/method-permissions.ts'
 import { type Guarded, type Outcome, outcomeOf, refusalIn, startGuarded } from './guarded.ts'
 import { text } from './harness.ts'
 

@@ -1,9 +1,9 @@
 import { METHODS } from '@coracle/etcd-protocol'
 import { expect, test } from 'vitest'
-import type { Call } from '../src/call/call.ts'
-import type { Rpc } from '../src/call/method.ts'
-import { Activity } from '../src/inspection/activity.ts'
-import { LoadTable, prefixOf } from '../src/inspection/load-table.ts'
+import type { Call } from '../src/services/call/call.ts'
+import type { Rpc } from '../src/services/context/method.ts'
+import { Activity } from '../src/services/inspection/activity.ts'
+import { LoadTable, prefixOf } from '../src/services/inspection/load-table.ts'
 import { stagedTime } from './staged-time.ts'
 
 function recording() {

@@ -3,14 +3,14 @@ import { codecOf } from '@coracle/etcd-protocol'
 import { attributeCommand, type AuthRequest, encodeCommand } from '@coracle/kv-state-machine'
 import { SignJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import type { Call } from '../src/call/call.ts'
+import type { Call } from '../src/services/call/call.ts'
 import {
   type AuthEnvironment,
   createEtcdServices,
   type EtcdServerOptions,
   type JwtMethod,
 } from '../src/index.ts'
-import { systemAuthEnvironment } from '../src/auth/environment.ts'
+import { systemAuthEnvironment } from '../src/services/options/environment.ts'
 import { enable, FAST, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 import { stagedTime } from './staged-time.ts'

@@ -6,8 +6,8 @@ import {
   type KvStateMachine,
 } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
-import { type AutoCompaction, autoCompactor } from '../src/maintenance/auto-compaction.ts'
-import type { ServiceContext } from '../src/call/context.ts'
+import { type AutoCompaction, autoCompactor } from '../src/services/maintenance/auto-compaction.ts'
+import type { ServiceContext } from '../src/services/context/context.ts'
 import { stagedTime } from './staged-time.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,6 +1,6 @@
 import type { OperationResult } from '@coracle/kv-state-machine'
 import { expect, test, vi } from 'vitest'
-import { withPairs } from '../src/kv/deferred-pairs.ts'
+import { withPairs } from '../src/services/kv/deferred-pairs.ts'
 
 test('short lists are pinned until they are fetched, and long ones until the call ends', async () => {
   const pinned = new Set<string>()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { dueQueue } from '../src/lease/due-queue.ts'
+import { dueQueue } from '../src/services/lease/due-queue.ts'
 
 /** A reproducible pseudo-random number generator. */
 function dice(seed: number): (sides: number) => number {

@@ -1,4 +1,4 @@
-import type { DuplexCall, Receiver } from '../src/call/call.ts'
+import type { DuplexCall, Receiver } from '../src/services/call/call.ts'
 import { type Encoded, isEncoded, joined } from '../src/protocol/encoded.ts'
 import type { EtcdError } from '../src/protocol/errors.ts'
 

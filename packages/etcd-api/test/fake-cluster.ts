@@ -10,9 +10,9 @@ import {
   RaftError,
 } from '@coracle/raft-core'
 import { decodeCommand, type KvCommand } from '@coracle/kv-state-machine'
-import { serviceContext } from '../src/call/context.ts'
-import { resolveOptions } from '../src/options.ts'
-import { leaseService } from '../src/lease/lease-service.ts'
+import { serviceContext } from '../src/services/context/context.ts'
+import { resolveOptions } from '../src/services/options/options.ts'
+import { leaseService } from '../src/services/lease/lease-service.ts'
 import type { EtcdNode } from '../src/index.ts'
 import { FakeCall } from './fake-call.ts'
 

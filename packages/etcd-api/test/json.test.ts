@@ -3,10 +3,10 @@ import { codecNamed, codecOf, fromBigInt, MESSAGES, METHODS } from '@coracle/etc
 import * as fc from 'fast-check'
 import protobuf, { type Field } from 'protobufjs'
 import { describe, expect, test } from 'vitest'
-import { jsonDecoder } from '../src/gateway/json-decode.ts'
-import { jsonEncoder } from '../src/gateway/json-encode.ts'
-import { JsonError, JsonSplitter } from '../src/gateway/json-splitter.ts'
-import { parseJson } from '../src/gateway/json-text.ts'
+import { jsonDecoder } from '../src/server/encoding/json-decode.ts'
+import { jsonEncoder } from '../src/server/encoding/json-encode.ts'
+import { JsonError, JsonSplitter } from '../src/server/encoding/json-splitter.ts'
+import { parseJson } from '../src/server/encoding/json-text.ts'
 import { messageType } from './proto-files.ts'
 
 const LIMITS = { maxDepth: 256, maxValues: 100_000 }

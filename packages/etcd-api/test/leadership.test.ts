@@ -1,7 +1,7 @@
 import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import { expect, test } from 'vitest'
-import { followLeadership } from '../src/call/leadership.ts'
+import { followLeadership } from '../src/services/call/leadership.ts'
 import { fakeNode } from './fake-node.ts'
 
 /** Two sources report the status: a request, and a watch whose events may arrive later. */

@@ -10,7 +10,7 @@ import {
 import { systemEnvironment } from '@coracle/raft-core'
 import { collectGarbage, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { jsonEncoder } from '../src/gateway/json-encode.ts'
+import { jsonEncoder } from '../src/server/encoding/json-encode.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 import { base64, http } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'

@@ -3,7 +3,7 @@ import { enumOf, type FieldSchema, fieldsOf, METHODS } from '@coracle/etcd-proto
 import { COSTLY_JSON, measureCpuMs } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { gatewayPaths } from '../src/gateway/paths.ts'
+import { gatewayPaths } from '../src/server/gateway/paths.ts'
 import { type Guarded, startGuarded } from './guarded.ts'
 import { base64, post } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'

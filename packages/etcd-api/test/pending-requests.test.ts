@@ -2,9 +2,9 @@ import { bootstrapMembership, type Environment } from '@coracle/raft-core'
 import { kvStateMachine } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
 import { unexpected } from '../src/protocol/errors.ts'
-import { followLeadership } from '../src/call/leadership.ts'
-import { resolveOptions } from '../src/options.ts'
-import { pendingRequests } from '../src/call/pending-requests.ts'
+import { followLeadership } from '../src/services/call/leadership.ts'
+import { resolveOptions } from '../src/services/options/options.ts'
+import { pendingRequests } from '../src/services/call/pending-requests.ts'
 import { fakeNode } from './fake-node.ts'
 
 const never = (): Promise<never> => new Promise(() => {})

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { respondInOrder } from '../src/call/respond-in-order.ts'
+import { respondInOrder } from '../src/services/call/respond-in-order.ts'
 import { FakeCall } from './fake-call.ts'
 
 type Call = FakeCall<number, number>

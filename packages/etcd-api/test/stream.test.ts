@@ -5,7 +5,7 @@ import { taskScheduler } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { createEtcdServices } from '../src/index.ts'
-import { handlerOf } from '../src/grpc/grpc-adapter.ts'
+import { handlerOf } from '../src/server/grpc/grpc-adapter.ts'
 import { startHarness, text } from './harness.ts'
 
 /** A client with room for a single message. */

@@ -35,7 +35,7 @@ export async function profileOf(
 export function shareOfStatistics({ nodes }: Profiler.Profile): number {
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const hits = (node: Profiler.ProfileNode, isWithin: boolean): number => {
-    const isOwn = isWithin || sourceOf(node).includes('/etcd-api/src/inspection/')
+    const isOwn = isWithin || sourceOf(node).includes('/etcd-api/src/services/inspection/')
     const ownsChildren = isOwn && !WRAPPERS.has(node.callFrame.functionName)
     return (node.children ?? []).reduce(
       (sum, id) => sum + hits(byId.get(id)!, ownsChildren),

@@ -3,7 +3,7 @@ import type { ClientOptions } from '@coracle/etcd-client'
 import { type Carrier, type Connection, NotSentError } from '@coracle/etcd-client/carrier'
 import type { Environment } from '@coracle/raft-core'
 import { stopped } from '../protocol/errors.ts'
-import { type InProcessClient, inProcessClient } from './client.ts'
+import { type InProcessClient, inProcessClient } from '../server/in-process/client.ts'
 import type { Member } from './member.ts'
 import { MovableClock } from './movable-clock.ts'
 

@@ -8,7 +8,7 @@ import {
 } from '@coracle/kv-state-machine'
 import { checkInteger } from '@coracle/raft-core/checks'
 import { kvError } from '../protocol/errors.ts'
-import type { InProcessClient } from './client.ts'
+import type { InProcessClient } from '../server/in-process/client.ts'
 import type { Clients, Seat } from './clients.ts'
 import type { Member } from './member.ts'
 

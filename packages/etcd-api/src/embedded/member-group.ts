@@ -2,8 +2,8 @@
 import { bootstrapMembership, type Environment } from '@coracle/raft-core'
 import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
-import type { ForwardedAnswer, ForwardedCall } from '../call/forwarding.ts'
-import { sleep } from '../call/sleep.ts'
+import type { ForwardedAnswer, ForwardedCall } from '../services/options/forwarding.ts'
+import { sleep } from '../services/call/sleep.ts'
 import { clusterId, type EtcdId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import {
   clientUrlsOf,

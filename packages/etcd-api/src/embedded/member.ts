@@ -7,9 +7,9 @@ import {
 } from '@coracle/kv-state-machine'
 import { type RaftNode, startNode, type StartOptions, systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkObject, checkString } from '@coracle/raft-core/checks'
-import { etcdMetrics } from '../metrics/etcd-metrics.ts'
+import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { nodeIdOf } from '../protocol/ids.ts'
-import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server.ts'
+import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 
 export interface Member {
   readonly node: RaftNode<KvResult>

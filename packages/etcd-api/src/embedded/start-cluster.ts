@@ -2,7 +2,7 @@
 import { systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkInteger } from '@coracle/raft-core/checks'
 import type { EtcdId } from '../protocol/ids.ts'
-import type { InProcessClient } from './client.ts'
+import type { InProcessClient } from '../server/in-process/client.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'

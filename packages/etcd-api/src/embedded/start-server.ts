@@ -4,7 +4,7 @@ import { checkMethods } from '@coracle/raft-core/checks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
-import type { RunningEtcdServer } from '../server.ts'
+import type { RunningEtcdServer } from '../server/server.ts'
 import { Clients } from './clients.ts'
 import {
   type ClusteredServer,
@@ -20,7 +20,7 @@ import {
   publish,
   startMember,
 } from './member.ts'
-import { releasedClient } from './released-client.ts'
+import { releasedClient } from '../server/in-process/released-client.ts'
 
 export interface StartServerOptions extends EmbeddedOptions {
   /**

@@ -1,0 +1,148 @@
+/**
+ * Converts requests from the wire format to the state machine's types.
+ *
+ * Requests that only the wire format can express, such as an operation without a type or an unknown
+ * sort order, are rejected here with etcd's errors.
+ */
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
+import type * as kv from '@coracle/kv-state-machine'
+import { checkDeleteRange, checkPut, checkTxn } from '@coracle/kv-state-machine'
+import * as errors from './errors.ts'
+
+const NO_BYTES = new Uint8Array(0)
+
+/** The shared empty array for absent bytes. */
+export function bytes(value: Uint8Array | null): Uint8Array {
+  return value === null || value.length === 0 ? NO_BYTES : value
+}
+
+const SORT_ORDERS: readonly kv.SortOrder[] = ['none', 'ascend', 'descend']
+const SORT_TARGETS: readonly kv.SortTarget[] = ['key', 'version', 'create', 'mod', 'value']
+
+/** Throws `emptyKey` and `invalidSortOption`. */
+export function rangeRequest(request: wire.RangeRequest): kv.RangeRequest {
+  if (request.key.length === 0) throw errors.emptyKey
+  const sortOrder = SORT_ORDERS[request.sort_order]
+  const sortTarget = SORT_TARGETS[request.sort_target]
+  if (sortOrder === undefined || sortTarget === undefined) throw errors.invalidSortOption
+  return {
+    key: request.key,
+    rangeEnd: bytes(request.range_end),
+    limit: toSafeInteger(request.limit),
+    revision: toSafeInteger(request.revision),
+    sortOrder,
+    sortTarget,
+    keysOnly: request.keys_only,
+    countOnly: request.count_only,
+    minModRevision: toSafeInteger(request.min_mod_revision),
+    maxModRevision: toSafeInteger(request.max_mod_revision),
+    minCreateRevision: toSafeInteger(request.min_create_revision),
+    maxCreateRevision: toSafeInteger(request.max_create_revision),
+  }
+}
+
+/** Throws `emptyKey`, `valueProvided` and `leaseProvided`. */
+export function putRequest(request: wire.PutRequest): kv.PutRequest {
+  const converted = {
+    key: bytes(request.key),
+    value: bytes(request.value),
+    lease: toBigInt(request.lease),
+    prevKv: request.prev_kv,
+    ignoreValue: request.ignore_value,
+    ignoreLease: request.ignore_lease,
+  }
+  errors.throwIf(checkPut(converted))
+  return converted
+}
+
+/** Throws `emptyKey`. */
+export function deleteRangeRequest(request: wire.DeleteRangeRequest): kv.DeleteRangeRequest {
+  const { prev_kv: prevKv } = request
+  const converted = { key: bytes(request.key), rangeEnd: bytes(request.range_end), prevKv }
+  errors.throwIf(checkDeleteRange(converted))
+  return converted
+}
+
+/**
+ * Throws the error of the first invalid operation; `duplicateKey` is checked last. Each list may have
+ * `maxOps` operations; a nested transaction may have as many as the longest list around it leaves.
+ */
+export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
+  const converted = txnOf(request, maxOps)
+  errors.throwIf(checkTxn(converted, { maxOps }))
+  return converted
+}
+
+/** Throws `tooManyOperations`, `emptyKey` and the errors of its operations. */
+function txnOf(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
+  const { compare, success, failure } = request
+  const longest = Math.max(compare.length, success.length, failure.length)
+  if (longest > maxOps) throw errors.tooManyOperations
+  for (const each of compare) if (each.key.length === 0) throw errors.emptyKey
+  return {
+    compare: compare.flatMap(compareOf),
+    success: success.map((operation) => operationOf(operation, maxOps - longest)),
+    failure: failure.map((operation) => operationOf(operation, maxOps - longest)),
+  }
+}
+
+function operationOf(operation: wire.RequestOp, maxOps: number): kv.Operation {
+  if (operation.request_range)
+    return { type: 'range', request: rangeRequest(operation.request_range) }
+  if (operation.request_put) return { type: 'put', request: putRequest(operation.request_put) }
+  if (operation.request_delete_range)
+    return { type: 'delete-range', request: deleteRangeRequest(operation.request_delete_range) }
+  if (operation.request_txn) return { type: 'txn', request: txnOf(operation.request_txn, maxOps) }
+  throw errors.keyNotFound
+}
+
+const OPERATORS: readonly kv.CompareOperator[] = ['equal', 'greater', 'less', 'not-equal']
+
+/**
+ * etcd accepts unknown operators and targets. An unknown operator is true for everything but the
+ * value of a missing key; an unknown target compares as equal. Comparisons that are always true are
+ * omitted, and those that are always false become "version less than 0".
+ */
+function compareOf(compare: wire.Compare): kv.Compare[] {
+  const interval = { key: compare.key, rangeEnd: bytes(compare.range_end) }
+  const operator = OPERATORS[compare.result]
+  const target = targetOf(compare)
+  const noVersion: kv.CompareTarget = { type: 'version', value: 0 }
+  if (operator === undefined)
+    return target?.type === 'value' ? [{ ...interval, operator: 'greater', target: noVersion }] : []
+  if (target !== null) return [{ ...interval, operator, target }]
+  return operator === 'equal' ? [] : [{ ...interval, operator: 'less', target: noVersion }]
+}
+
+/** The union member for the target; 0 or empty if a different member is set. */
+function targetOf(compare: wire.Compare): kv.CompareTarget | null {
+  const { VERSION, CREATE, MOD, VALUE, LEASE } = wire.Compare_CompareTarget
+  switch (compare.target) {
+    case VERSION:
+      return { type: 'version', value: toSafeInteger(compare.version) }
+    case CREATE:
+      return { type: 'create', value: toSafeInteger(compare.create_revision) }
+    case MOD:
+      return { type: 'mod', value: toSafeInteger(compare.mod_revision) }
+    case VALUE:
+      return { type: 'value', value: bytes(compare.value) }
+    case LEASE:
+      return { type: 'lease', value: toBigInt(compare.lease) }
+    default:
+      return null
+  }
+}
+
+/** Whether both branches contain only ranges: such a transaction is a read and never enters the log. */
+export function isReadOnly(request: kv.TxnRequest): boolean {
+  const isRange = (operation: kv.Operation): boolean => operation.type === 'range'
+  return request.success.every(isRange) && request.failure.every(isRange)
+}
+
+/** Whether every range is serializable. For read-only transactions. */
+export function isSerializable(request: wire.TxnRequest): boolean {
+  const accepts = (operation: wire.RequestOp): boolean =>
+    operation.request_range?.serializable === true
+  return request.success.every(accepts) && request.failure.every(accepts)
+}

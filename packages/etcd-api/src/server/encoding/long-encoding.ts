@@ -1,0 +1,161 @@
+/** Encodes long responses as protobuf or JSON, piece by piece. */
+import { codecNamed, codecOf, fieldNumber, type Init } from '@coracle/etcd-protocol'
+import type { ResponseOp } from '@coracle/etcd-protocol/wire'
+import type { LongMessage } from '@coracle/grpc-server'
+import { isPlanned, type Pairs, type PlannedPairs, type Task } from '@coracle/kv-state-machine'
+import { jsonEncoder } from './json-encode.ts'
+import { keyValue } from '../../protocol/key-value.ts'
+import {
+  fetchedPairs,
+  longPartOf,
+  type LongResponse,
+  PAIRS_PER_TURN,
+} from '../../protocol/long-response.ts'
+import { elementBytes, elementPieces, varints } from '../../protocol/key-value-encoding.ts'
+
+const PAIR = 'mvccpb.KeyValue'
+const RESPONSE_OP = 'etcdserverpb.ResponseOp'
+/** Protobuf's wire type for length-delimited fields. */
+const DELIMITED = 2
+
+/** Pieces of a message. A promise between them is a read of the disk: await it before the next. */
+export type Pieces<Piece> = Generator<Piece | Promise<void>>
+
+interface LongPart {
+  readonly byteLength: number
+  pieces(): Pieces<Uint8Array>
+}
+
+/**
+ * Protobuf puts the length before a message, so the sizes of all pairs are computed before the first
+ * one is encoded.
+ */
+export function* protobufOf(response: LongResponse): Task<LongMessage> {
+  const message = yield* messageOf(response)
+  const pieces = message.pieces()
+  let peeked: IteratorResult<Uint8Array> | null = null
+  const ready = (): Promise<void> | undefined => {
+    if (peeked !== null) return undefined
+    const step = pieces.next()
+    if (step.value instanceof Promise) return step.value
+    peeked = step as IteratorResult<Uint8Array>
+    return undefined
+  }
+  const next = (): IteratorResult<Uint8Array> => {
+    const step = peeked
+    if (step === null) {
+      // For a caller that does not wait, the read is repeated at once, and throws any error then.
+      ready()?.catch(() => {})
+      return next()
+    }
+    peeked = null
+    return step
+  }
+  // Any other call may have changed the store.
+  const isRepeatable = response.parts.type === 'etcdserverpb.RangeResponse'
+  return { byteLength: message.byteLength, isRepeatable, ready, pieces: () => ({ next }) }
+}
+
+function* messageOf(response: LongResponse): Task<LongPart> {
+  const { type, rest, list } = response.parts
+  const parts: Part[] = [codecNamed(type).encode(rest)]
+  const tag = (list.number << 3) | DELIMITED
+  if ('pairs' in list) parts.push(yield* elementsOf(list.pairs, tag))
+  else for (const each of list.responses) parts.push(...delimited(tag, yield* protobufOfOp(each)))
+  return joined(parts)
+}
+
+function* protobufOfOp(response: Init<ResponseOp>): Task<Part> {
+  const long = longPartOf(response)
+  if (long === null) return codecOf(RESPONSE_OP).encode(response)
+  const [name, part] = long
+  const tag = (fieldNumber(RESPONSE_OP, name) << 3) | DELIMITED
+  return joined(delimited(tag, yield* messageOf(part)))
+}
+
+type Part = Uint8Array | LongPart
+
+function* elementsOf(pairs: Pairs, tag: number): Task<LongPart> {
+  if (isPlanned(pairs))
+    return { byteLength: yield* pairs.measure(), pieces: () => storedElements(pairs, tag >> 3) }
+  let byteLength = 0
+  let measured = 0
+  for (const pair of pairs) {
+    byteLength += elementBytes(pair, tag)
+    measured += 1
+    if (measured % PAIRS_PER_TURN === 0) yield
+  }
+  return { byteLength, pieces: () => elementPieces(pairs, tag) }
+}
+
+/** The store has its pairs encoded already. */
+function* storedElements(pairs: PlannedPairs, field: number): Pieces<Uint8Array> {
+  for (const batch of pairs.batches()) {
+    const fetching = batch.fetch()
+    if (fetching instanceof Promise) yield fetching
+    yield batch.encode(field)
+  }
+}
+
+function delimited(tag: number, part: Part): Part[] {
+  return [varints(tag, part.byteLength), part]
+}
+
+function joined(parts: readonly Part[]): LongPart {
+  return {
+    byteLength: parts.reduce((bytes, part) => bytes + part.byteLength, 0),
+    *pieces() {
+      for (const part of parts) {
+        if (part instanceof Uint8Array) yield part
+        else yield* part.pieces()
+      }
+    },
+  }
+}
+
+/** The maximum number of pairs in a piece of text. */
+const PAIRS_PER_PIECE = 200
+
+/** Encodes JSON with the long list as the last field. */
+export function* jsonOf(response: LongResponse): Pieces<string> {
+  const { type, rest, list } = response.parts
+  const fields = jsonEncoder(type)(rest).slice(0, -1)
+  yield `${fields}${fields === '{' ? '' : ','}"${list.name}":[`
+  if ('pairs' in list) yield* jsonOfPairs(list.pairs)
+  else
+    for (const [at, each] of list.responses.entries()) {
+      if (at > 0) yield ','
+      yield* jsonOfOp(each)
+    }
+  yield ']}'
+}
+
+function* jsonOfOp(response: Init<ResponseOp>): Pieces<string> {
+  const long = longPartOf(response)
+  if (long === null) return yield jsonEncoder(RESPONSE_OP)(response)
+  const [name, part] = long
+  yield `{"${name}":`
+  yield* jsonOf(part)
+  yield '}'
+}
+
+function* jsonOfPairs(pairs: Pairs): Pieces<string> {
+  const encode = jsonEncoder(PAIR)
+  let separator = ''
+  let piece = ''
+  let count = 0
+  for (const some of fetchedPairs(pairs))
+    if (some instanceof Promise) yield some
+    else
+      for (const pair of some) {
+        piece += separator + encode(keyValue(pair))
+        separator = ','
+        count += 1
+        if (count % PAIRS_PER_PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue
+        yield piece
+        piece = ''
+      }
+  if (piece !== '') yield piece
+}
+
+const PIECE_CHARACTERS = 32 * 1024

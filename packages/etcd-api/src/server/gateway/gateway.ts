@@ -1,0 +1,167 @@
+/**
+ * The JSON gateway: etcd's API as JSON over HTTP, compatible with grpc-gateway. It calls the methods
+ * directly, without gRPC.
+ */
+import type { Environment } from '@coracle/raft-core'
+import type { Rpc } from '../../services/context/method.ts'
+import { yieldToEventLoop } from '../../services/call/sleep.ts'
+import { timeout, unexpected } from '../../protocol/errors.ts'
+import { LongResponse } from '../../protocol/long-response.ts'
+import {
+  type Exchange,
+  HttpCall,
+  HttpDuplexCall,
+  sendError,
+  sendLine,
+  sendMessage,
+} from './http-call.ts'
+import { invalidTimeout, malformedJson, notFound, notPost } from './http-errors.ts'
+import { type JsonCodec, type JsonCodecOptions, textBytesFor } from './json-codec.ts'
+import { gatewayRoutes, isGatewayPath, type Route } from './routes.ts'
+import { type WebSockets, webSockets } from './web-sockets.ts'
+
+export interface GatewayOptions extends JsonCodecOptions {
+  readonly rpcs: ReadonlyMap<string, Rpc>
+  readonly environment: Environment
+}
+
+export interface Gateway {
+  /** Serves a request for a path of the gateway. Returns false for other paths. */
+  serve(path: string, exchange: Exchange): boolean
+  /** The same methods at the same paths over WebSockets, for duplex streams in browsers. */
+  readonly webSockets: WebSockets
+}
+
+export function jsonGateway(options: GatewayOptions): Gateway {
+  const routeOf = gatewayRoutes(options.rpcs, options)
+  return {
+    webSockets: webSockets({
+      routeOf,
+      maxTextBytes: textBytesFor(options.maxMessageBytes),
+      environment: options.environment,
+    }),
+    serve(path, exchange) {
+      if (!isGatewayPath(path)) return false
+      const route = routeOf(path)
+      if (route === null) sendError(exchange, notFound)
+      else if (exchange.request.method !== 'POST') sendError(exchange, notPost)
+      else serveRoute(route, exchange, options)
+      return true
+    },
+  }
+}
+
+function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayOptions): void {
+  if (rpc.kind === 'duplex') {
+    rpc.call(new HttpDuplexCall(exchange, codec))
+    return
+  }
+  const call = new HttpCall(exchange)
+  let stopDeadline = (): void => {}
+  const respond = async (): Promise<void> => {
+    stopDeadline = startDeadline(call, options.environment)
+    const body = await readBody(exchange, codec)
+    await codec.admit(body.length, call)
+    const request = codec.decode(body.toString())
+    if (rpc.kind === 'unary') {
+      const response = await rpc.call(request, call)
+      if (exchange.response.headersSent) return
+      if (!(response instanceof LongResponse)) sendMessage(exchange, codec.encode(response))
+      else await sendPieces(call, codec.encodeLong(response), options.environment)
+    } else await sendAll(rpc.call(request, call), call, codec)
+  }
+  respond()
+    .catch((error: unknown) => call.fail(unexpected(malformedJson(error))))
+    .finally(() => stopDeadline())
+}
+
+/** Streams a long message with backpressure. */
+async function sendPieces(
+  call: HttpCall,
+  pieces: AsyncIterable<string>,
+  environment: Environment,
+): Promise<void> {
+  const { response } = call.exchange
+  call.beginMessage()
+  for await (const piece of pieces) {
+    if (call.cancelled) return
+    if (!response.write(piece)) await drained(call)
+    await yieldToEventLoop(environment)
+  }
+  response.end()
+}
+
+/** Backpressure: the next message is requested when the client has room for it. */
+async function sendAll(
+  messages: AsyncIterable<object>,
+  call: HttpCall,
+  codec: JsonCodec,
+): Promise<void> {
+  const { exchange } = call
+  for await (const message of messages) {
+    if (call.cancelled) return
+    if (!sendLine(exchange, codec.encode(message))) await drained(call)
+  }
+  exchange.response.end()
+}
+
+/** Resolves when the written data has been sent or the client has gone. */
+function drained({ exchange: { response } }: HttpCall): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off('drain', done).off('close', done)
+      resolve()
+    }
+    response.once('drain', done).once('close', done)
+    if (response.destroyed) done()
+  })
+}
+
+/** Stops reading when the body exceeds the limit. */
+function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const chunks: Uint8Array[] = []
+    let bytes = 0
+    request.on('data', (chunk: Uint8Array) => {
+      bytes += chunk.length
+      if (bytes <= codec.maxTextBytes) {
+        chunks.push(chunk)
+        return
+      }
+      // The rest of the body would be parsed as the next request.
+      response.setHeader('Connection', 'close')
+      request.pause()
+      reject(codec.tooLarge(bytes))
+    })
+    request.once('end', () => resolve(Buffer.concat(chunks)))
+    request.once('error', reject)
+  })
+}
+
+const UNITS_MS: Readonly<Record<string, number>> = {
+  H: 3_600_000,
+  M: 60_000,
+  S: 1_000,
+  m: 1,
+  u: 0.001,
+  n: 0.000_001,
+}
+
+/** Enforces the client's deadline (`Grpc-Timeout: 500m`). */
+function startDeadline(call: HttpCall, environment: Environment): () => void {
+  const given = call.exchange.request.headers['grpc-timeout']
+  if (given === undefined) return () => {}
+  const stop = environment.every(timeoutMsOf(String(given)), () => {
+    stop()
+    call.fail(timeout)
+  })
+  return stop
+}
+
+/** At least 1. Throws an EtcdError for an invalid value. */
+function timeoutMsOf(given: string): number {
+  const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(given) ?? []
+  if (amount === undefined) throw invalidTimeout(given)
+  const timeoutMs = Math.min(Number(amount) * (UNITS_MS[unit] ?? 0), 0x7fff_ffff)
+  return Math.max(timeoutMs, 1)
+}

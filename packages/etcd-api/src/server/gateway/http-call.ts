@@ -1,0 +1,164 @@
+/** The JSON transport of calls over HTTP/1.1 and HTTP/2. */
+import type { Socket } from 'node:net'
+import { StringDecoder } from 'node:string_decoder'
+import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
+import type { Call, Receiver } from '../../services/call/call.ts'
+import type { EtcdError } from '../../protocol/errors.ts'
+import { errorBody, errorLine, httpStatusOf } from './http-errors.ts'
+import type { JsonCodec } from './json-codec.ts'
+import { JsonRequests, type TextCall } from './json-requests.ts'
+
+/** An HTTP request with its response. */
+export interface Exchange {
+  readonly request: HttpRequest
+  readonly response: HttpResponse
+}
+
+const HEADERS = {
+  'Content-Type': 'application/json',
+  'Grpc-Metadata-Content-Type': 'application/grpc',
+}
+
+/** Responds with a single message. */
+export function sendMessage({ response }: Exchange, json: string): void {
+  send(response, 200, json)
+}
+
+/** Responds with an error; after the first message of a stream, as its last line. */
+export function sendError({ response }: Exchange, error: EtcdError): void {
+  if (response.headersSent) response.end(`${errorLine(error)}\n`)
+  else {
+    const status = httpStatusOf(error)
+    if (status === 401) response.setHeader('WWW-Authenticate', visible(error.message))
+    send(response, status, errorBody(error))
+  }
+}
+
+function send(response: HttpResponse, status: number, json: string): void {
+  response.writeHead(status, { ...HEADERS, 'Content-Length': Buffer.byteLength(json) }).end(json)
+}
+
+/** Sends a message of a stream. Returns whether there is room for more. */
+export function sendLine({ response }: Exchange, json: string, taken?: () => void): boolean {
+  if (!response.headersSent) response.writeHead(200, HEADERS)
+  return response.write(`{"result":${json}}\n`, () => taken?.())
+}
+
+function visible(text: string): string {
+  return text.replaceAll(/[^\x20-\x7e]/g, '?')
+}
+
+/** `authorization` is a header of its own; other metadata has grpc-gateway's prefix. */
+export function metadataOf({ headers }: HttpRequest, name: string): string | undefined {
+  const value = headers[name === 'authorization' ? name : `grpc-metadata-${name}`]
+  return Array.isArray(value) ? value[0] : value
+}
+
+/** Only requests of HTTP/1.1 over TCP have an address. */
+export function peerOf({ socket }: HttpRequest): string {
+  const { remoteAddress = 'unknown', remotePort = 0 }: Partial<Socket> = socket ?? {}
+  return `${remoteAddress}:${remotePort}`
+}
+
+/** The call as the services see it. As in etcd, client certificates do not authenticate gateway calls. */
+export class HttpCall implements Call {
+  readonly commonName = undefined
+  readonly exchange: Exchange
+  #isOver = false
+  #isWithinMessage = false
+
+  constructor(exchange: Exchange) {
+    this.exchange = exchange
+    exchange.response.once('close', () => {
+      this.#isOver = true
+    })
+  }
+
+  get peer(): string {
+    return peerOf(this.exchange.request)
+  }
+
+  get cancelled(): boolean {
+    return this.#isOver
+  }
+
+  metadata(name: string): string | undefined {
+    return metadataOf(this.exchange.request, name)
+  }
+
+  onceOver(listener: () => void): void {
+    if (this.#isOver) queueMicrotask(listener)
+    else this.exchange.response.once('close', listener)
+  }
+
+  /** Starts a response that is one message of unknown length. */
+  beginMessage(): void {
+    this.#isWithinMessage = true
+    this.exchange.response.writeHead(200, HEADERS)
+  }
+
+  /**
+   * Cancels the call with an error. After a part of a message it breaks the connection instead, since a
+   * regular end would pass that part off as the whole response.
+   */
+  fail(error: EtcdError): void {
+    const { response } = this.exchange
+    this.#isOver = true
+    if (response.writableEnded || response.destroyed) return
+    if (this.#isWithinMessage) response.destroy()
+    else sendError(this.exchange, error)
+  }
+}
+
+/**
+ * The request body is a sequence of JSON objects, the response one JSON object per line. The end of
+ * the body half-closes the stream.
+ */
+export class HttpDuplexCall extends HttpCall implements TextCall {
+  readonly #codec: JsonCodec
+  #hasEnded = false
+
+  constructor(exchange: Exchange, codec: JsonCodec) {
+    super(exchange)
+    this.#codec = codec
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded || this.cancelled
+  }
+
+  receive(receiver: Receiver<object>): void {
+    const { request } = this.exchange
+    const text = new StringDecoder('utf8')
+    const requests = new JsonRequests(this, this.#codec, receiver)
+    request.on('data', (chunk: Uint8Array) => requests.push(text.write(Buffer.from(chunk))))
+    request.once('end', () => requests.finish())
+    // If the body is cut off, the connection closes, which ends the call.
+    request.on('error', () => {})
+  }
+
+  pause(): void {
+    this.exchange.request.pause()
+  }
+
+  resume(): void {
+    this.exchange.request.resume()
+  }
+
+  write(message: object, taken?: () => void): boolean {
+    if (this.hasEnded) return true
+    return sendLine(this.exchange, this.#codec.encode(message), taken)
+  }
+
+  onRoom(listener: () => void): void {
+    this.exchange.response.on('drain', listener)
+  }
+
+  end(error?: EtcdError): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    if (error !== undefined) return sendError(this.exchange, error)
+    if (!this.exchange.response.headersSent) this.exchange.response.writeHead(200, HEADERS)
+    this.exchange.response.end()
+  }
+}

@@ -1,0 +1,102 @@
+/** Turns the text of a stream into the requests of its method. */
+import type { DuplexCall, Receiver } from '../../services/call/call.ts'
+import { unexpected } from '../../protocol/errors.ts'
+import { malformedJson } from './http-errors.ts'
+import type { JsonCodec } from './json-codec.ts'
+import { JsonSplitter } from '../encoding/json-splitter.ts'
+
+/** A call whose requests arrive as text. */
+export interface TextCall extends DuplexCall<object, object> {
+  /** It takes no more requests. */
+  readonly hasEnded: boolean
+}
+
+/** What has arrived while the caller is being checked. */
+interface Held {
+  readonly texts: string[]
+  length: number
+  isFinished: boolean
+}
+
+/** A request that is malformed, too large or not admitted ends the call. */
+export class JsonRequests {
+  readonly #call: TextCall
+  readonly #codec: JsonCodec
+  readonly #receiver: Receiver<object>
+  readonly #splitter: JsonSplitter
+  #isCallerKnown = false
+  /** Null unless the caller is being checked. */
+  #held: Held | null = null
+
+  constructor(call: TextCall, codec: JsonCodec, receiver: Receiver<object>) {
+    this.#call = call
+    this.#codec = codec
+    this.#receiver = receiver
+    this.#splitter = new JsonSplitter(codec.limits)
+  }
+
+  /** Adds text, and delivers the requests that are complete. */
+  push(text: string): void {
+    this.#attempt(() => {
+      if (this.#held === null && !this.#isCallerKnown) this.#maybeCheckCaller(text)
+      if (this.#held === null) return this.#deliver(text)
+      this.#held.texts.push(text)
+      this.#held.length += text.length
+      // One request of the largest size, and the next one.
+      if (this.#held.length > 2 * this.#codec.maxTextBytes)
+        throw this.#codec.tooLarge(this.#held.length)
+    })
+  }
+
+  /** The end of the text. */
+  finish(): void {
+    if (this.#held !== null) this.#held.isFinished = true
+    else
+      this.#attempt(() => {
+        if (this.#splitter.rest.trim() !== '') this.#codec.decode(this.#splitter.rest)
+        this.#receiver.end()
+      })
+  }
+
+  #maybeCheckCaller(text: string): void {
+    const check = this.#codec.admit(this.#splitter.rest.length + text.length, this.#call)
+    if (check === null) return
+    const held: Held = { texts: [], length: 0, isFinished: false }
+    this.#held = held
+    check.then(
+      () => this.#release(held),
+      (error: unknown) => this.#fail(error),
+    )
+  }
+
+  #release({ texts, isFinished }: Held): void {
+    this.#isCallerKnown = true
+    this.#held = null
+    for (const text of texts) this.push(text)
+    if (isFinished) this.finish()
+  }
+
+  #deliver(text: string): void {
+    for (const value of this.#splitter.push(text)) {
+      this.#receiver.message(this.#codec.decode(value))
+      if (this.#call.hasEnded) return
+    }
+    const { rest, hasStrayText } = this.#splitter
+    if (rest.length > this.#codec.maxTextBytes) throw this.#codec.tooLarge(rest.length)
+    // The rest can never become a request, so it is rejected immediately.
+    if (hasStrayText) this.#codec.decode(rest)
+  }
+
+  #attempt(step: () => void): void {
+    if (this.#call.hasEnded) return
+    try {
+      step()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #fail(error: unknown): void {
+    this.#call.end(unexpected(malformedJson(error)))
+  }
+}

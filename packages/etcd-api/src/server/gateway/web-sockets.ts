@@ -1,0 +1,136 @@
+/**
+ * The gateway for browsers, whose HTTP requests have only one response: a WebSocket at a gateway path
+ * is a call of its method, as with etcd's grpc-websocket-proxy.
+ */
+import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { Environment } from '@coracle/raft-core'
+import { WebSocketServer } from 'ws'
+import type { Rpc } from '../../services/context/method.ts'
+import { yieldToEventLoop } from '../../services/call/sleep.ts'
+import { unexpected } from '../../protocol/errors.ts'
+import { LongResponse } from '../../protocol/long-response.ts'
+import { errorBody, notFound } from './http-errors.ts'
+import { isGatewayPath, type RouteOf } from './routes.ts'
+import { NORMAL_CLOSURE, type OpenWebSocket, WebSocketCall } from './web-socket-call.ts'
+
+export interface WebSocketsOptions {
+  readonly routeOf: RouteOf
+  /** The maximum size of a client's message, in bytes. */
+  readonly maxTextBytes: number
+  readonly environment: Environment
+}
+
+export interface WebSockets {
+  /** Whether the request is a WebSocket upgrade at a gateway path. */
+  isUpgrade(path: string, request: IncomingMessage): boolean
+  /** Accepts the upgrade and takes over the connection. */
+  open(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void
+  /** Graceful shutdown: calls in progress continue, and idle WebSockets are closed. */
+  close(): void
+}
+
+export function webSockets({ routeOf, maxTextBytes, environment }: WebSocketsOptions): WebSockets {
+  const idle = new Set<WebSocketCall>()
+  let isClosing = false
+  const server = new WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    // No compression: it would allow decompression bombs.
+    perMessageDeflate: false,
+    maxPayload: maxTextBytes,
+    // Confirms the subprotocol of a client that sends a token, without repeating the token.
+    handleProtocols: (protocols) => protocols.has('Bearer') && 'Bearer',
+  })
+  const serve = (path: string, open: OpenWebSocket): void => {
+    // `ws` closes the connection after a protocol error, which ends the call.
+    open.webSocket.on('error', () => {})
+    const route = routeOf(path)
+    if (route === null) {
+      open.webSocket.send(errorBody(notFound))
+      open.webSocket.close(NORMAL_CLOSURE)
+      return
+    }
+    const call = new WebSocketCall(open, route.codec)
+    if (route.rpc.kind === 'duplex') return route.rpc.call(call)
+    idle.add(call)
+    call.onceOver(() => idle.delete(call))
+    serveFirst(route.rpc, call, { environment, onRequest: () => idle.delete(call) })
+    if (isClosing) call.goAway()
+  }
+  return {
+    isUpgrade: (path, { method, headers: { upgrade = '' } }) =>
+      method === 'GET' && upgrade.toLowerCase() === 'websocket' && isGatewayPath(path),
+    open(path, request, socket, head) {
+      server.handleUpgrade(request, socket, head, (webSocket) =>
+        serve(path, { request, socket, webSocket }),
+      )
+    },
+    close() {
+      isClosing = true
+      for (const call of idle) call.goAway()
+    },
+  }
+}
+
+/** Serves the first request; further ones are ignored. */
+function serveFirst(
+  rpc: Exclude<Rpc, { kind: 'duplex' }>,
+  call: WebSocketCall,
+  { environment, onRequest }: { readonly environment: Environment; readonly onRequest: () => void },
+): void {
+  let hasRequest = false
+  const serve = async (request: object): Promise<void> => {
+    if (rpc.kind === 'server-stream') return sendAll(rpc.call(request, call), call)
+    const response = await rpc.call(request, call)
+    if (response instanceof LongResponse) await sendPieces(response, call, environment)
+    else call.respond(response)
+  }
+  call.receive({
+    message(request) {
+      if (hasRequest) return
+      hasRequest = true
+      onRequest()
+      serve(request).catch((error: unknown) => call.end(unexpected(error)))
+    },
+    end() {},
+  })
+}
+
+/** Backpressure: the next message is requested when the client has room for it. */
+async function sendAll(messages: AsyncIterable<object>, call: WebSocketCall): Promise<void> {
+  const untilDrained = drainOf(call)
+  for await (const message of messages) {
+    if (call.cancelled) return
+    if (!call.write(message)) await untilDrained()
+  }
+  call.end()
+}
+
+/** Streams a long message with backpressure. */
+async function sendPieces(
+  response: LongResponse,
+  call: WebSocketCall,
+  environment: Environment,
+): Promise<void> {
+  const untilDrained = drainOf(call)
+  for await (const piece of call.piecesOf(response)) {
+    if (call.cancelled) return
+    if (!call.writePiece(piece)) await untilDrained()
+    await yieldToEventLoop(environment)
+  }
+  call.endPieces()
+}
+
+/** Resolves when enough of the written data has been sent or the client has gone. */
+function drainOf(call: WebSocketCall): () => Promise<void> {
+  let wake = (): void => {}
+  call.onRoom(() => wake())
+  call.onceOver(() => wake())
+  return async () => {
+    if (call.cancelled) return
+    await new Promise<void>((resolve) => {
+      wake = resolve
+    })
+  }
+}

@@ -1,0 +1,167 @@
+/** The gRPC transport of calls: encodes and decodes messages. */
+import { codecNamed } from '@coracle/etcd-protocol'
+import type {
+  DuplexCall as GrpcCall,
+  Handler,
+  LongMessage,
+  OutgoingMessage,
+  ServerStreamCall,
+} from '@coracle/grpc-server'
+import type { TaskScheduler } from '@coracle/kv-state-machine'
+import type { DuplexCall, Receiver } from '../../services/call/call.ts'
+import type { Rpc } from '../../services/context/method.ts'
+import type { Traffic } from '../../services/metrics/rpc-metrics.ts'
+import { type Encoded, isEncoded, lengthOf } from '../../protocol/encoded.ts'
+import { EtcdError, malformed, unexpected } from '../../protocol/errors.ts'
+import { protobufOf } from '../encoding/long-encoding.ts'
+import { LongResponse } from '../../protocol/long-response.ts'
+
+/** The codec of a method. It also counts the bytes of its messages. */
+interface MethodCodec {
+  /** Returns an EtcdError for malformed bytes; the method's interceptors reject it. */
+  decode(bytes: Uint8Array): object
+  encode(message: object): Uint8Array
+  /** Encodes a long response while it is being sent. */
+  encodeLong(message: LongResponse): Promise<LongMessage>
+  /** Accepts a message or an encoded one. */
+  outgoing(message: object): Encoded
+}
+
+function methodCodec({ schema }: Rpc, { traffic, scheduler }: AdapterOptions): MethodCodec {
+  const request = codecNamed(schema.requestType)
+  const response = codecNamed(schema.responseType)
+  const count = <Message extends Encoded>(encoded: Message): Message => {
+    traffic.sent += lengthOf(encoded)
+    return encoded
+  }
+  return {
+    decode(bytes) {
+      traffic.received += bytes.length
+      try {
+        return request.decode(bytes)
+      } catch (error) {
+        return malformed(error)
+      }
+    },
+    encode: (message) => count(response.encode(message)),
+    async encodeLong(message) {
+      const encoded = await scheduler.run(protobufOf(message))
+      traffic.sent += encoded.byteLength
+      return encoded
+    },
+    outgoing: (message) => count(isEncoded(message) ? message : response.encode(message)),
+  }
+}
+
+interface AdapterOptions {
+  /** Counts the bytes of messages. */
+  readonly traffic: Traffic
+  /** Encodes long responses in steps, so that the event loop is not blocked. */
+  readonly scheduler: TaskScheduler
+}
+
+/** The gRPC handler of a method. */
+export function handlerOf(rpc: Rpc, options: AdapterOptions): Handler {
+  const codec = methodCodec(rpc, options)
+  switch (rpc.kind) {
+    case 'unary':
+      return unaryHandler(rpc, codec)
+    case 'server-stream':
+      return { kind: 'server-stream', handle: (bytes, call) => writeAll(rpc, codec, bytes, call) }
+    case 'duplex':
+      return { kind: 'duplex', handle: (call) => rpc.call(new GrpcDuplexCall(call, codec)) }
+  }
+}
+
+function unaryHandler(rpc: Extract<Rpc, { kind: 'unary' }>, codec: MethodCodec): Handler {
+  const encode = (answer: object): OutgoingMessage | Promise<OutgoingMessage> =>
+    answer instanceof LongResponse ? codec.encodeLong(answer) : codec.encode(answer)
+  return {
+    kind: 'unary',
+    handle(bytes, call) {
+      const answer = rpc.call(codec.decode(bytes), call)
+      return answer instanceof Promise ? answer.then(encode) : encode(answer)
+    },
+  }
+}
+
+async function writeAll(
+  rpc: Extract<Rpc, { kind: 'server-stream' }>,
+  codec: MethodCodec,
+  request: Uint8Array,
+  call: ServerStreamCall,
+): Promise<void> {
+  let wake = (): void => {}
+  call.onRoom(() => wake())
+  call.onceOver(() => wake())
+  for await (const message of rpc.call(codec.decode(request), call)) {
+    if (call.cancelled) return
+    if (call.write(codec.encode(message)) || call.cancelled) continue
+    await new Promise<void>((resolve) => {
+      wake = resolve
+    })
+  }
+  call.end()
+}
+
+/** A gRPC call with messages instead of bytes. */
+class GrpcDuplexCall implements DuplexCall<object, object> {
+  readonly #call: GrpcCall
+  readonly #codec: MethodCodec
+
+  constructor(call: GrpcCall, codec: MethodCodec) {
+    this.#call = call
+    this.#codec = codec
+  }
+
+  get cancelled(): boolean {
+    return this.#call.cancelled
+  }
+
+  get peer(): string | undefined {
+    return this.#call.peer
+  }
+
+  get commonName(): string | undefined {
+    return this.#call.commonName
+  }
+
+  metadata(name: string): string | undefined {
+    return this.#call.metadata(name)
+  }
+
+  onceOver(listener: () => void): void {
+    this.#call.onceOver(listener)
+  }
+
+  receive(receiver: Receiver<object>): void {
+    this.#call.receive({
+      message: (bytes) => {
+        const request = this.#codec.decode(bytes)
+        if (request instanceof EtcdError) this.end(request)
+        else receiver.message(request)
+      },
+      end: () => receiver.end(),
+    })
+  }
+
+  pause(): void {
+    this.#call.pause()
+  }
+
+  resume(): void {
+    this.#call.resume()
+  }
+
+  write(response: object, taken?: () => void): boolean {
+    return this.#call.write(this.#codec.outgoing(response), taken)
+  }
+
+  onRoom(listener: () => void): void {
+    this.#call.onRoom(listener)
+  }
+
+  end(error?: EtcdError): void {
+    this.#call.end(error === undefined ? undefined : unexpected(error))
+  }
+}

@@ -1,0 +1,70 @@
+/** HTTP endpoints besides the gateway, with one response per GET. */
+import type { Call } from '../../services/call/call.ts'
+import { HttpCall, type Exchange } from '../gateway/http-call.ts'
+
+export interface EndpointResponse {
+  readonly status: number
+  readonly type: string
+  readonly body: string
+}
+
+export type Endpoint = (request: {
+  readonly query: URLSearchParams
+  readonly call: Call
+}) => EndpointResponse | Promise<EndpointResponse>
+
+const TEXT = 'text/plain; charset=utf-8'
+
+export function text(status: number, body: string): EndpointResponse {
+  return { status, type: TEXT, body }
+}
+
+export function json(status: number, body: object): EndpointResponse {
+  return { status, type: 'application/json', body: JSON.stringify(body) }
+}
+
+/** The endpoints that accept HEAD, as in Prometheus's handler for Go. etcd's own endpoints reject it. */
+const WITH_HEAD: ReadonlySet<string> = new Set(['/metrics'])
+
+const NOT_FOUND = text(404, '404 page not found\n')
+const NOT_GET = text(405, 'Method Not Allowed\n')
+const INTERNAL_ERROR = text(500, 'Internal Server Error\n')
+
+/** Serves the request from its endpoint, or responds with 404. */
+export async function serveEndpoint(
+  endpoints: ReadonlyMap<string, Endpoint>,
+  { pathname, searchParams }: URL,
+  exchange: Exchange,
+): Promise<void> {
+  const { request, response } = exchange
+  const endpoint = endpoints.get(pathname)
+  const isAllowed =
+    request.method === 'GET' || (request.method === 'HEAD' && WITH_HEAD.has(pathname))
+  if (endpoint !== undefined && !isAllowed) response.setHeader('Allow', 'GET')
+  const result = await responseOf(endpoint, { query: searchParams, isAllowed, exchange })
+  response.writeHead(result.status, {
+    'Content-Type': result.type,
+    'Content-Length': Buffer.byteLength(result.body),
+    'X-Content-Type-Options': 'nosniff',
+  })
+  response.end(result.body)
+}
+
+interface EndpointRequest {
+  readonly query: URLSearchParams
+  readonly isAllowed: boolean
+  readonly exchange: Exchange
+}
+
+async function responseOf(
+  endpoint: Endpoint | undefined,
+  { query, isAllowed, exchange }: EndpointRequest,
+): Promise<EndpointResponse> {
+  if (endpoint === undefined) return NOT_FOUND
+  if (!isAllowed) return NOT_GET
+  try {
+    return await endpoint({ query, call: new HttpCall(exchange) })
+  } catch {
+    return INTERNAL_ERROR
+  }
+}

@@ -1,0 +1,95 @@
+/** Carries the calls of a client to the services in the same process. */
+import type {
+  Carrier,
+  Connection,
+  Metadata,
+  Method,
+  PendingCall,
+  Stream,
+} from '@coracle/etcd-client/carrier'
+import { complete } from '@coracle/etcd-protocol'
+import type { IoScheduler } from '@coracle/kv-state-machine'
+import type { Rpc } from '../../services/context/method.ts'
+import { isEncoded } from '../../protocol/encoded.ts'
+import { canceled, unexpected } from '../../protocol/errors.ts'
+import { LongResponse } from '../../protocol/long-response.ts'
+import { InProcessCall, InProcessStream } from './in-process-call.ts'
+import { copyOfLong } from './long-copy.ts'
+
+/** It is its own and only connection. Responses are copied, since their bytes are those of the store. */
+export class InProcessCarrier implements Carrier, Connection {
+  readonly endpoint = 'in-process'
+  readonly ended: AbortSignal
+  readonly #rpcs: ReadonlyMap<string, Rpc>
+  readonly #scheduler: IoScheduler
+
+  constructor(rpcs: ReadonlyMap<string, Rpc>, scheduler: IoScheduler, ended: AbortSignal) {
+    this.#rpcs = rpcs
+    this.#scheduler = scheduler
+    this.ended = ended
+  }
+
+  ready(): Connection {
+    return this
+  }
+
+  async connect(): Promise<void> {}
+
+  async close(): Promise<void> {}
+
+  abandon(): void {}
+
+  call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
+    const rpc = this.#rpcOf(method)
+    if (rpc.kind !== 'unary') return firstResponse(this.open(method, metadata), request)
+    const call = new InProcessCall(metadata)
+    const respond = async (): Promise<object> =>
+      this.#copy(method, await rpc.call(method.requests.decode(request), call))
+    const cancel = (): void => call.finish()
+    return { response: respond().catch(rethrow).finally(cancel), cancel }
+  }
+
+  open(method: Method, metadata: Metadata): Stream {
+    const rpc = this.#rpcOf(method)
+    const stream = new InProcessStream(metadata)
+    if (rpc.kind === 'duplex') rpc.call(stream)
+    if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))
+    return {
+      send: (request) => stream.send(method.requests.decode(request)),
+      next: () =>
+        stream
+          .next()
+          .then((message) => message && this.#copy(method, message))
+          .catch(rethrow),
+      cancel: () => stream.finish(),
+    }
+  }
+
+  #rpcOf({ route }: Method): Rpc {
+    const rpc = this.#rpcs.get(route)
+    if (rpc === undefined) throw new TypeError(`unknown method ${route}`)
+    return rpc
+  }
+
+  #copy({ responses }: Method, response: object): object | Promise<object> {
+    if (response instanceof LongResponse) return this.#scheduler.run(copyOfLong(response))
+    if (isEncoded(response)) return responses.decode(Buffer.concat([response].flat()))
+    return complete(responses, response)
+  }
+}
+
+function firstResponse(stream: Stream, request: Uint8Array): PendingCall {
+  const cancel = (): void => stream.cancel()
+  stream.send(request)
+  return {
+    response: stream
+      .next()
+      .then((first) => first ?? rethrow(canceled))
+      .finally(cancel),
+    cancel,
+  }
+}
+
+function rethrow(error: unknown): never {
+  throw unexpected(error)
+}

@@ -1,0 +1,40 @@
+/** Copies a long response in steps, so that the event loop is not blocked. */
+import { codecNamed, codecOf, complete } from '@coracle/etcd-protocol'
+import { type IoTask, waitFor } from '@coracle/kv-state-machine'
+import { keyValue } from '../../protocol/key-value.ts'
+import {
+  fetchedPairs,
+  longPartOf,
+  type LongResponse,
+  PAIRS_PER_TURN,
+} from '../../protocol/long-response.ts'
+
+const operations = codecOf('etcdserverpb.ResponseOp')
+
+/** The response as a client would decode it. */
+export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTask<object> {
+  const items: object[] = []
+  if ('pairs' in list)
+    for (const some of fetchedPairs(list.pairs)) {
+      if (some instanceof Promise) yield* waitFor(() => some)
+      else
+        for (const pair of some) {
+          const copy = {
+            ...keyValue(pair),
+            key: new Uint8Array(pair.key),
+            value: new Uint8Array(pair.value),
+          }
+          if (items.push(copy) % PAIRS_PER_TURN === 0) yield
+        }
+    }
+  else
+    for (const response of list.responses) {
+      const long = longPartOf(response)
+      if (long === null) items.push(complete(operations, response))
+      else
+        items.push(
+          Object.assign(complete(operations, {}), { [long[0]]: yield* copyOfLong(long[1]) }),
+        )
+    }
+  return Object.assign(complete(codecNamed(type), rest), { [list.name]: items })
+}

@@ -1,0 +1,236 @@
+/**
+ * Authentication and authorization of every call, once authentication is enabled.
+ *
+ * A member may lag behind the leader, so a permission that it does not find may have been granted
+ * already. A refusal is therefore confirmed behind a read barrier. If there is no leader to confirm
+ * it, a unary call is refused all the same, but a request of a stream never is: its client would take
+ * the refusal as final.
+ */
+import type { Identity } from '@coracle/kv-state-machine'
+import type { Call, Cancellable } from '../call/call.ts'
+import type { Leadership } from '../call/leadership.ts'
+import type { ResolvedOptions } from '../options/settings.ts'
+import * as errors from '../../protocol/errors.ts'
+import { EtcdError, kvError } from '../../protocol/errors.ts'
+import type { Check, Rule } from './method-permissions.ts'
+import type { Caller } from './stream-permissions.ts'
+import type { Tokens } from './tokens.ts'
+
+/**
+ * Authorizes a request of a stream: null if permitted; otherwise a promise of the refusal, or of
+ * null. The promise rejects if the permission cannot be determined now; the error then ends the
+ * stream, and the client reopens it.
+ */
+export type Permit<Request> = (request: Request) => null | Promise<EtcdError | null>
+
+export interface Authorizer {
+  /** Authentication is disabled. */
+  readonly isDisabled: boolean
+  /** Runs `execute` if the rule permits the call. Rejects with an EtcdError if not. */
+  run<Answer>(
+    rule: Rule,
+    request: object,
+    call: Call,
+    execute: () => Answer | Promise<Answer>,
+  ): Answer | Promise<Answer>
+  /** The authorization for the requests of a stream. */
+  permitOf(rule: Rule, call: Call): Permit<never>
+  /** Null if authentication is disabled. Otherwise it rejects with an EtcdError unless the caller is a user. */
+  checkCaller(call: Call): Promise<void> | null
+  /** The authenticated identity; null if authentication is disabled or the client sent no credentials. */
+  identityOf(call: Cancellable): Identity | null
+  /** The same with the credential's password hash, for streams, whose permission is checked again later. */
+  callerOf(call: Cancellable): Caller | null
+  /** Authenticates the call again. Returns whether its identity now has a newer auth revision. */
+  reauthenticate(call: Cancellable): boolean
+}
+
+interface AuthorizerContext {
+  readonly options: ResolvedOptions
+  readonly leadership: Leadership
+  readonly tokens: Tokens
+  /** Resolves when the store may be read linearizably. Rejects with an EtcdError. */
+  readBarrier(call: Cancellable): Promise<unknown>
+}
+
+export function authorizer(context: AuthorizerContext): Authorizer {
+  return new CallAuthorizer(context)
+}
+
+class CallAuthorizer implements Authorizer {
+  readonly #context: AuthorizerContext
+  /** Kept here and not in the calls, so that transports need not know about authentication. */
+  readonly #callers = new WeakMap<Cancellable, Caller & { readonly call: Call }>()
+
+  constructor(context: AuthorizerContext) {
+    this.#context = context
+  }
+
+  get isDisabled(): boolean {
+    return !this.#context.options.stateMachine.auth.enabled
+  }
+
+  identityOf(call: Cancellable): Identity | null {
+    return this.isDisabled ? null : (this.#callers.get(call)?.identity ?? null)
+  }
+
+  callerOf(call: Cancellable): Caller | null {
+    return this.#callers.get(call) ?? null
+  }
+
+  reauthenticate(call: Cancellable): boolean {
+    const found = this.#callers.get(call)
+    if (found === undefined) return false
+    const identity = this.#authenticate(found.call)
+    return identity !== null && !(identity instanceof Promise)
+      ? identity.revision > found.identity.revision
+      : false
+  }
+
+  run<Answer>(
+    rule: Rule,
+    request: object,
+    call: Call,
+    execute: () => Answer | Promise<Answer>,
+  ): Answer | Promise<Answer> {
+    switch (rule.when) {
+      case 'never':
+        return execute()
+      case 'applied':
+        return after(this.#authenticateIfEnabled(call), () =>
+          this.isDisabled || this.identityOf(call) !== null
+            ? execute()
+            : this.#authorize(rule.check, request, call).then(execute),
+        )
+      case 'delegated':
+        return after(this.#authenticateIfEnabled(call), execute)
+      case 'before':
+        return this.#authorize(rule.check, request, call).then(execute)
+      case 'reading':
+        return this.#read(rule, request, call, execute)
+      case 'each-message':
+        throw new TypeError('a unary method cannot have a rule for each message')
+    }
+  }
+
+  permitOf(rule: Rule, call: Call): Permit<never> {
+    if (rule.when !== 'each-message') throw new TypeError('a stream needs a rule for each message')
+    const { check } = rule
+    return (request) => {
+      if (this.isDisabled) return null
+      return this.#confirmedRefusalOf(check, request, call).catch((error: unknown) => {
+        throw errors.retryable(error)
+      })
+    }
+  }
+
+  checkCaller(call: Call): Promise<void> | null {
+    return this.isDisabled ? null : this.#checkUser(call)
+  }
+
+  async #checkUser(call: Call): Promise<void> {
+    const refusal = await this.#confirmedRefusalOf((access) => access.user(), {}, call)
+    if (refusal !== null) throw refusal
+  }
+
+  async #confirmedRefusalOf(check: Check, request: object, call: Call): Promise<EtcdError | null> {
+    if (typeof (await this.#refusalOf(check, request, call)) === 'number') return null
+    await this.#context.readBarrier(call)
+    const confirmed = await this.#refusalOf(check, request, call)
+    return typeof confirmed === 'number' ? null : confirmed
+  }
+
+  /**
+   * If users or roles changed during the read, the result is discarded, and the call is authorized
+   * and read anew.
+   */
+  async #read<Answer>(
+    { check, writes }: Extract<Rule, { when: 'reading' }>,
+    request: object,
+    call: Call,
+    execute: () => Answer | Promise<Answer>,
+  ): Promise<Answer> {
+    for (;;) {
+      const revision = await this.#authorize(check, request, call)
+      const answer = await execute()
+      if (revision === this.#revision || writes?.(request as never, this.#context.options))
+        return answer
+    }
+  }
+
+  /** The auth revision at which the call was permitted. Rejects with the refusal. */
+  async #authorize(check: Check, request: object, call: Call): Promise<number> {
+    const { leadership } = this.#context
+    const refusal = await this.#refusalOf(check, request, call)
+    if (typeof refusal === 'number') return refusal
+    if (leadership.isLeaderless) throw refusal
+    await this.#context.readBarrier(call)
+    const confirmed = await this.#refusalOf(check, request, call)
+    if (typeof confirmed === 'number') return confirmed
+    throw confirmed
+  }
+
+  /**
+   * The refusal, or the auth revision at which the call is permitted. Rejects if the caller cannot be
+   * authenticated now.
+   */
+  async #refusalOf(check: Check, request: object, call: Call): Promise<EtcdError | number> {
+    const { stateMachine, limits } = this.#context.options
+    try {
+      const access = stateMachine.accessOf(await this.#authenticateIfEnabled(call))
+      const code = check(access, request as never, { stateMachine, limits })
+      return code === null ? this.#revision : kvError(code)
+    } catch (error) {
+      if (error instanceof EtcdError && !errors.isTemporary(error)) return error
+      throw error
+    }
+  }
+
+  get #revision(): number {
+    return this.#context.options.stateMachine.auth.revision
+  }
+
+  /** Throws or rejects if the token is invalid. */
+  #authenticateIfEnabled(call: Call): Identity | null | Promise<Identity | null> {
+    return this.isDisabled ? null : this.#authenticate(call)
+  }
+
+  #authenticate(call: Call): Identity | null | Promise<Identity | null> {
+    const token = tokenOf(call)
+    if (token === undefined) {
+      const identity = this.#identityOfCertificate(call)
+      if (identity !== null) this.#callers.set(call, { call, identity, passwordHash: null })
+      return identity
+    }
+    const identity = this.#context.tokens.identify(token, call)
+    if (identity instanceof Promise) return identity.then((found) => this.#remember(call, found))
+    return this.#remember(call, identity)
+  }
+
+  /** The certificate of etcd's gRPC gateway, which it presents for all its clients, identifies no user. */
+  #identityOfCertificate(call: Call): Identity | null {
+    const { commonName: user = '' } = call
+    if (!this.#context.options.auth.clientCertificates || user === '') return null
+    if (call.metadata('grpcgateway-accept') !== undefined) return null
+    return { user, revision: this.#revision }
+  }
+
+  #remember(call: Call, identity: Identity | null): Identity {
+    if (identity === null) throw errors.invalidAuthToken
+    const { passwordHash = '' } = this.#context.options.stateMachine.auth.user(identity.user) ?? {}
+    this.#callers.set(call, { call, identity, passwordHash })
+    return identity
+  }
+}
+
+/** Since etcd 3.6.13, the `authorization` header may have the prefix `Bearer`. */
+function tokenOf(call: Call): string | undefined {
+  return call.metadata('token') ?? call.metadata('authorization')?.replace(/^bearer /i, '')
+}
+
+function after<Answer>(
+  found: unknown,
+  execute: () => Answer | Promise<Answer>,
+): Answer | Promise<Answer> {
+  return found instanceof Promise ? found.then(execute) : execute()
+}

@@ -1,0 +1,190 @@
+/**
+ * JSON web tokens (RFC 7519): signed tokens with the user, the token expiry and the auth revision at
+ * which they were issued. Every member accepts them, also after a restart. As in etcd, a change to
+ * users or roles makes them too old for reads and writes.
+ */
+import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
+import type { Identity, KvStateMachine } from '@coracle/kv-state-machine'
+import * as errors from '../../protocol/errors.ts'
+import type { AuthEnvironment } from '../options/environment.ts'
+import type { Tokens } from './tokens.ts'
+
+/** The signing methods with the kind of key (and curve) that each requires. */
+const KEYS = {
+  RS256: 'rsa',
+  RS384: 'rsa',
+  RS512: 'rsa',
+  PS256: 'rsa',
+  PS384: 'rsa',
+  PS512: 'rsa',
+  ES256: 'ec prime256v1',
+  ES384: 'ec secp384r1',
+  ES512: 'ec secp521r1',
+  HS256: 'secret',
+  HS384: 'secret',
+  HS512: 'secret',
+  EdDSA: 'ed25519',
+} as const
+
+export type JwtMethod = keyof typeof KEYS
+
+/** All signing methods, in the order of the standard. */
+export const JWT_METHODS: readonly JwtMethod[] = Object.keys(KEYS) as JwtMethod[]
+
+export interface JwtOptions {
+  readonly method: JwtMethod
+  /** PEM. Default: the public key of `privateKey`. Not for the HS methods. */
+  readonly publicKey?: Uint8Array
+  /** PEM, or the secret of the HS methods. Without it, tokens are verified but not issued. */
+  readonly privateKey?: Uint8Array
+  /** Token lifetime in milliseconds, rounded to seconds. Default 5 minutes. */
+  readonly ttlMs?: number
+}
+
+interface Keys {
+  readonly signing: KeyObject | null
+  readonly verifying: KeyObject
+}
+
+interface Claims {
+  readonly identity: Identity
+  /** In seconds since 1970. */
+  readonly notBefore: number
+  /** In seconds since 1970. */
+  readonly expiresAt: number
+}
+
+/** Verifying a signature costs as much as a put, so the claims of up to this many tokens are cached. */
+const MAX_CACHED_TOKENS = 10_000
+
+export interface JwtTokensOptions {
+  readonly jwt: JwtOptions
+  readonly stateMachine: KvStateMachine
+  readonly environment: AuthEnvironment
+}
+
+/**
+ * Throws what a server would about these keys, before one is started.
+ *
+ * @internal
+ */
+export function checkJwtKeys(options: JwtOptions): void {
+  keysOf(options)
+}
+
+/** Throws a TypeError for keys that cannot be read or are not of the method's kind. */
+export function jwtTokens(options: JwtTokensOptions): Tokens {
+  const { ttlMs = 300_000 } = options.jwt
+  if (!Number.isSafeInteger(ttlMs) || ttlMs < 1_000)
+    throw new RangeError(`ttlMs must be a whole number of at least 1000, not ${ttlMs}`)
+  return new JwtTokens(options, keysOf(options.jwt), Math.round(ttlMs / 1_000))
+}
+
+class JwtTokens implements Tokens {
+  readonly #options: JwtTokensOptions
+  readonly #keys: Keys
+  readonly #ttlSeconds: number
+  readonly #verified = new Map<string, Claims>()
+
+  constructor(options: JwtTokensOptions, keys: Keys, ttlSeconds: number) {
+    this.#options = options
+    this.#keys = keys
+    this.#ttlSeconds = ttlSeconds
+  }
+
+  identify(token: string): Identity | null | Promise<Identity | null> {
+    const known = this.#verified.get(token)
+    return known === undefined ? this.#verify(token) : this.#ifValid(known)
+  }
+
+  async issue(user: string, revision: number): Promise<string | null> {
+    const { jwt, stateMachine } = this.#options
+    if (this.#keys.signing === null) throw errors.verifyOnly
+    if (stateMachine.auth.revision !== revision) return null
+    const { SignJWT } = await import('jose')
+    return new SignJWT({ username: user, revision })
+      .setProtectedHeader({ alg: jwt.method, typ: 'JWT' })
+      .setExpirationTime(Math.floor(this.#now) + this.#ttlSeconds)
+      .sign(this.#keys.signing)
+  }
+
+  [Symbol.dispose](): void {
+    this.#verified.clear()
+  }
+
+  get #now(): number {
+    return this.#options.environment.timeOfDay() / 1_000
+  }
+
+  #ifValid({ identity, notBefore, expiresAt }: Claims): Identity | null {
+    const now = this.#now
+    return notBefore <= now && now < expiresAt ? identity : null
+  }
+
+  async #verify(token: string): Promise<Identity | null> {
+    const claims = await this.#claimsOf(token)
+    if (claims === null) return null
+    const oldest = this.#verified.keys().next()
+    if (this.#verified.size >= MAX_CACHED_TOKENS && !oldest.done)
+      this.#verified.delete(oldest.value)
+    this.#verified.set(token, claims)
+    return this.#ifValid(claims)
+  }
+
+  async #claimsOf(token: string): Promise<Claims | null> {
+    try {
+      const algorithms = [this.#options.jwt.method]
+      const { compactVerify } = await import('jose')
+      const { payload } = await compactVerify(token, this.#keys.verifying, { algorithms })
+      return claimsIn(JSON.parse(new TextDecoder().decode(payload)))
+    } catch {
+      return null
+    }
+  }
+}
+
+/** The claims that etcd signs, and the optional ones of other issuers (RFC 7519, section 4.1). */
+function claimsIn(payload: unknown): Claims | null {
+  if (typeof payload !== 'object' || payload === null) return null
+  const { username, revision, nbf = 0, exp = Infinity } = payload as Record<string, unknown>
+  if (typeof username !== 'string' || typeof nbf !== 'number' || typeof exp !== 'number')
+    return null
+  if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 0) return null
+  return { identity: { user: username, revision }, notBefore: nbf, expiresAt: exp }
+}
+
+function keysOf({ method, publicKey, privateKey }: JwtOptions): Keys {
+  const kind = KEYS[method]
+  if (kind === undefined) throw new TypeError(`unknown signing method ${method}`)
+  if (kind === 'secret') {
+    if (privateKey === undefined || privateKey.length === 0)
+      throw new TypeError(`${method} needs a secret as its private key`)
+    const secret = createSecretKey(privateKey)
+    return { signing: secret, verifying: secret }
+  }
+  const signing = privateKey === undefined ? null : readKey('private', privateKey, createPrivateKey)
+  const pem = publicKey ?? privateKey
+  if (pem === undefined) throw new TypeError(`${method} needs a key`)
+  const verifying = readKey(publicKey === undefined ? 'private' : 'public', pem, createPublicKey)
+  for (const key of [signing, verifying])
+    if (key !== null && kindOf(key) !== kind)
+      throw new TypeError(`${method} needs a key of type ${kind}, not ${kindOf(key)}`)
+  return { signing, verifying }
+}
+
+function readKey(
+  name: string,
+  pem: Uint8Array,
+  create: (key: { readonly key: Buffer; readonly format: 'pem' }) => KeyObject,
+): KeyObject {
+  try {
+    return create({ key: Buffer.from(pem), format: 'pem' })
+  } catch (cause) {
+    throw new TypeError(`the ${name} key cannot be read`, { cause })
+  }
+}
+
+function kindOf(key: KeyObject): string {
+  const curve = key.asymmetricKeyDetails?.namedCurve
+  return `${key.asymmetricKeyType}${curve === undefined ? '' : ` ${curve}`}`
+}

@@ -1,0 +1,223 @@
+/**
+ * The permission that each method requires once authentication is enabled. A method without a rule
+ * cannot be served.
+ */
+import { intervalOf } from '@coracle/etcd-client'
+import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
+import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'
+import type { EtcdLimits } from '../options/settings.ts'
+import {
+  deleteRangeRequest,
+  isReadOnly,
+  putRequest,
+  txnRequest,
+} from '../../protocol/kv-requests.ts'
+
+/** What a check may read besides the request. */
+interface CheckContext {
+  readonly limits: EtcdLimits
+  readonly stateMachine: KvStateMachine
+}
+
+/** The error code of a request that is not permitted, or null. Throws an EtcdError for an invalid request. */
+export type Check = (access: Access, request: never, context: CheckContext) => AuthErrorCode | null
+
+/** When and how a method's permission is checked. */
+export type Rule =
+  /** No authentication required. */
+  | { readonly when: 'never' }
+  /**
+   * The command is replicated with the caller's identity and checked when it is applied. A caller without
+   * an identity is checked before, so that its request reaches neither the log nor the quota.
+   */
+  | { readonly when: 'applied'; readonly check: Check }
+  /** The method calls other methods on behalf of the same call, and each of those is authorized. */
+  | { readonly when: 'delegated' }
+  /** Checked before the method runs. */
+  | { readonly when: 'before'; readonly check: Check }
+  /**
+   * Checked before the read. If users or roles changed while it ran, it is checked and run again, unless
+   * the request `writes`: then it was checked when it was applied, and must not be applied twice.
+   */
+  | {
+      readonly when: 'reading'
+      readonly check: Check
+      readonly writes?: (request: never, context: CheckContext) => boolean
+    }
+  /** Checked for each request of the stream. */
+  | { readonly when: 'each-message'; readonly check: Check }
+
+const unauthenticated: Rule = { when: 'never' }
+const delegated: Rule = { when: 'delegated' }
+const user = before((access) => access.user())
+const root = before((access) => access.root())
+const readRange: Rule = reading((access, { key, range_end }: wire.RangeRequest) =>
+  // An empty key is an invalid request, which the service rejects.
+  key.length === 0 ? null : access.read({ key, rangeEnd: range_end }),
+)
+const readPrefix: Rule = reading((access, { prefix }: wire.PrefixRequest) => {
+  const { key, range_end } = intervalOf({ prefix })
+  return access.read({ key, rangeEnd: range_end })
+})
+
+const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
+  'etcdserverpb.KV': {
+    Range: readRange,
+    RangeStream: readRange,
+    Put: applied(putRequest),
+    DeleteRange: applied(deleteRangeRequest),
+    Txn: { when: 'reading', check: readTxn, writes: txnWrites },
+    Compact: applied(),
+  },
+  'etcdserverpb.Watch': { Watch: eachMessage(watch) },
+  'etcdserverpb.Lease': {
+    LeaseGrant: applied(),
+    LeaseRevoke: applied(),
+    LeaseKeepAlive: eachMessage((access, { ID }: wire.LeaseKeepAliveRequest) =>
+      access.keysOfLease(toBigInt(ID), 'write'),
+    ),
+    LeaseTimeToLive: reading((access, { ID, keys }: wire.LeaseTimeToLiveRequest) =>
+      keys ? access.keysOfLease(toBigInt(ID), 'read') : access.user(),
+    ),
+    LeaseLeases: reading(allLeases),
+  },
+  'etcdserverpb.Cluster': {
+    MemberAdd: root,
+    MemberRemove: root,
+    MemberUpdate: root,
+    MemberList: user,
+    MemberPromote: root,
+  },
+  'etcdserverpb.Maintenance': {
+    Alarm: before((access, { action }: wire.AlarmRequest) =>
+      action === wire.AlarmRequest_AlarmAction.GET ? access.user() : access.root(),
+    ),
+    Status: user,
+    Defragment: root,
+    Hash: root,
+    HashKV: root,
+    Snapshot: root,
+    MoveLeader: root,
+    Downgrade: root,
+  },
+  'etcdserverpb.Auth': {
+    AuthEnable: root,
+    AuthDisable: root,
+    AuthStatus: unauthenticated,
+    Authenticate: unauthenticated,
+    UserAdd: root,
+    UserGet: reading((access, { name }: wire.AuthUserGetRequest) => access.seeUser(name)),
+    UserList: reading((access) => access.root()),
+    UserDelete: root,
+    UserChangePassword: root,
+    UserGrantRole: root,
+    UserRevokeRole: root,
+    RoleAdd: root,
+    RoleGet: reading((access, { role }: wire.AuthRoleGetRequest) => access.seeRole(role)),
+    RoleList: reading((access) => access.root()),
+    RoleDelete: root,
+    RoleGrantPermission: root,
+    RoleRevokePermission: root,
+  },
+  'coracle.Migration': {
+    Follow: root,
+    State: root,
+    Transition: root,
+    Replay: eachMessage((access) => access.root()),
+  },
+  'coracle.Inspection': {
+    Usage: readPrefix,
+    Deletions: readPrefix,
+    Versions: reading((access, { key }: wire.VersionsRequest) =>
+      access.read({ key, rangeEnd: new Uint8Array(0) }),
+    ),
+    Report: user,
+    // It names the keys and clients of all users.
+    Activity: root,
+    MoveLeader: root,
+  },
+  'v3lockpb.Lock': { Lock: delegated, Unlock: delegated },
+  'v3electionpb.Election': {
+    Campaign: delegated,
+    Proclaim: delegated,
+    Leader: delegated,
+    Observe: delegated,
+    Resign: delegated,
+  },
+  'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: eachMessage(() => null) },
+  'grpc.reflection.v1alpha.ServerReflection': { ServerReflectionInfo: eachMessage(() => null) },
+  'grpc.health.v1.Health': { Check: unauthenticated, Watch: unauthenticated },
+}
+
+/** Throws a TypeError if the method has no rule. */
+export function ruleOf({ service, method }: MethodSchema): Rule {
+  const rule = RULES[service]?.[method]
+  if (rule === undefined) throw new TypeError(`no permission rule for ${service}/${method}`)
+  return rule
+}
+
+/** A transaction that writes is checked when it is applied, and before only if it has no caller. */
+function readTxn(
+  access: Access,
+  request: wire.TxnRequest,
+  { limits }: CheckContext,
+): AuthErrorCode | null {
+  const asked = txnRequest(request, limits.maxTxnOps)
+  return isReadOnly(asked) || access.user() === 'USER_EMPTY' ? access.txn(asked) : null
+}
+
+function txnWrites(request: wire.TxnRequest, { limits }: CheckContext): boolean {
+  return !isReadOnly(txnRequest(request, limits.maxTxnOps))
+}
+
+/** The interval is passed on as the client sent it: `Access` interprets an end of one zero byte. */
+function watch(access: Access, { create_request }: wire.WatchRequest): AuthErrorCode | null {
+  if (!create_request) return null
+  const key = create_request.key.length === 0 ? ZERO : create_request.key
+  return access.read({ key, rangeEnd: create_request.range_end })
+}
+
+const ZERO = Uint8Array.of(0)
+
+/** As in etcd, listing leases requires read permission for every key attached to any lease. */
+function allLeases(
+  access: Access,
+  _request: object,
+  { stateMachine }: CheckContext,
+): AuthErrorCode | null {
+  const refusal = access.user()
+  if (refusal !== null || access.root() === null) return refusal
+  for (const { id } of stateMachine.leases()) {
+    const hidden = access.keysOfLease(id, 'read')
+    if (hidden !== null) return hidden
+  }
+  return null
+}
+
+type CheckOf<Request> = (
+  access: Access,
+  request: Request,
+  context: CheckContext,
+) => AuthErrorCode | null
+
+/** `validate` throws for an invalid request: etcd reports that first. */
+function applied(validate?: (request: never) => unknown): Rule {
+  const check: Check = (access, request) => {
+    validate?.(request)
+    return access.user()
+  }
+  return { when: 'applied', check }
+}
+
+function before<Request>(check: CheckOf<Request>): Rule {
+  return { when: 'before', check }
+}
+
+function reading<Request>(check: CheckOf<Request>): Rule {
+  return { when: 'reading', check }
+}
+
+function eachMessage<Request>(check: CheckOf<Request>): Rule {
+  return { when: 'each-message', check }
+}

@@ -1,0 +1,241 @@
+/**
+ * Opaque tokens (etcd's `simple` tokens), which every member maps to their users.
+ *
+ * A token is issued through the log, so that all members learn of it. It contains the index of its
+ * log entry, so that a member can tell whether it must know the token. Each use postpones the token's
+ * expiry. Members periodically replicate the uses that they saw, as digests stored with the users, so
+ * that a token stays valid on all members and after a restart. In etcd, a token expires on each
+ * member that has not seen it for a while or was restarted, which locks out programs that
+ * authenticate only once.
+ */
+import { createHash } from 'node:crypto'
+import {
+  type AuthObserver,
+  encodeCommand,
+  type Identity,
+  type KeptToken,
+  type KvResult,
+  type KvStateMachine,
+} from '@coracle/kv-state-machine'
+import type { Environment } from '@coracle/raft-core'
+import type { Call, Cancellable } from '../call/call.ts'
+import type { EtcdNode } from '../options/settings.ts'
+import { kvError } from '../../protocol/errors.ts'
+import type { AuthEnvironment } from '../options/environment.ts'
+import type { Tokens } from './tokens.ts'
+
+export interface SimpleTokensOptions {
+  readonly node: EtcdNode
+  readonly stateMachine: KvStateMachine
+  readonly environment: Environment
+  readonly authEnvironment: AuthEnvironment
+  /** Time from a token's last use to its expiry. */
+  readonly ttlMs: number
+  readonly propose: (command: Uint8Array, call: Cancellable) => Promise<KvResult>
+  readonly proposeOwn: (command: Uint8Array) => Promise<KvResult>
+  readonly readBarrier: (call: Cancellable) => Promise<unknown>
+}
+
+export function simpleTokens(options: SimpleTokensOptions): Tokens {
+  return new SimpleTokens(options)
+}
+
+interface LocalToken {
+  readonly user: string
+  readonly digest: string
+  readonly deadline: number
+}
+
+/**
+ * The fraction of a token's lifetime after which a use is replicated. Members agree on the token's
+ * expiry to within this fraction.
+ */
+const REPLICATION_FRACTION = 0.1
+/** For a single log entry. */
+const MAX_TOKENS_PER_ENTRY = 1_000
+
+const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
+const SECRET_LETTERS = 16
+const FORM = /^[a-zA-Z]{16}\.(\d{1,16})$/
+
+class SimpleTokens implements Tokens, AuthObserver {
+  readonly #options: SimpleTokensOptions
+  /**
+   * Ordered by last use, so that the tokens that expire first come first. Password checks limit their
+   * number: only so many fit into a token's lifetime.
+   */
+  readonly #localTokens = new Map<string, LocalToken>()
+  /**
+   * The last log index when this member started. Earlier entries are replayed and do not show whether
+   * a token has expired since.
+   */
+  readonly #startIndex: number
+  /** Whether this member has caught up with the leader once since it started. */
+  #hasCaughtUp = false
+  /** Calls during a replication share the next one. */
+  #replicating: Promise<void> = Promise.resolve()
+  #nextRound: Promise<void> | null = null
+  readonly #undo: readonly (() => void)[]
+
+  constructor(options: SimpleTokensOptions) {
+    const { node, stateMachine, environment, ttlMs } = options
+    this.#options = options
+    this.#startIndex = node.status().lastIndex
+    node.read().then(
+      () => this.#caughtUp(),
+      // The first call with an unknown token then waits for the read barrier.
+      () => {},
+    )
+    this.#undo = [
+      stateMachine.followAuth(this),
+      environment.every(Math.ceil(ttlMs * REPLICATION_FRACTION), () => {
+        this.#removeExpired()
+        // The next interval retries.
+        this.#replicateUses().catch(() => {})
+      }),
+    ]
+  }
+
+  identify(token: string, call: Call): Identity | null | Promise<Identity | null> {
+    const known = this.#find(token)
+    if (known !== null || (this.#hasCaughtUp && !this.#isNotYetApplied(token))) return known
+    const awaited = this.#findAfterBarrier(token, call)
+    // The caller may not await it.
+    awaited.catch(() => {})
+    return awaited
+  }
+
+  async issue(user: string, revision: number, call: Cancellable): Promise<string | null> {
+    const secret = lettersFrom((length) => this.#options.authEnvironment.randomBytes(length))
+    const request = { type: 'authenticate', user, revision, secret } as const
+    const result = await this.#options.propose(encodeCommand({ type: 'auth', request }), call)
+    if (result.type === 'auth') {
+      // If this fails, the token is valid, but not on members that restart.
+      await this.#replicateUses().catch(() => {})
+      return result.token
+    }
+    if (result.type !== 'failure') throw new TypeError(`unexpected result of auth: ${result.type}`)
+    if (result.code === 'AUTH_REVISION_OLD') return null
+    throw kvError(result.code)
+  }
+
+  authenticated(user: string, token: string, index: number): void {
+    if (index > this.#startIndex) this.#remember(token, { user, digest: digestOf(token) })
+  }
+
+  credentialsChanged(user: string): void {
+    for (const [token, found] of this.#localTokens)
+      if (found.user === user) this.#localTokens.delete(token)
+  }
+
+  reset(): void {
+    this.#localTokens.clear()
+  }
+
+  [Symbol.dispose](): void {
+    for (const undo of this.#undo) undo()
+  }
+
+  #find(token: string): Identity | null {
+    const found = this.#localToken(token) ?? this.#replicatedToken(token)
+    if (found === null) return null
+    this.#remember(token, found)
+    return { user: found.user, revision: this.#options.stateMachine.auth.revision }
+  }
+
+  #localToken(token: string): LocalToken | null {
+    const found = this.#localTokens.get(token)
+    return found === undefined || found.deadline <= this.#options.environment.now() ? null : found
+  }
+
+  #replicatedToken(token: string): KeptToken | null {
+    const { stateMachine, authEnvironment } = this.#options
+    const kept = stateMachine.auth.keptToken(digestOf(token))
+    return kept === null || kept.until <= authEnvironment.timeOfDay() ? null : kept
+  }
+
+  /** Starts the token's lifetime again. */
+  #remember(token: string, { user, digest }: Pick<LocalToken, 'user' | 'digest'>): void {
+    const deadline = this.#options.environment.now() + this.#options.ttlMs
+    this.#localTokens.delete(token)
+    this.#localTokens.set(token, { user, digest, deadline })
+  }
+
+  /** Replicates the uses on this member that the other members do not know of. */
+  #replicateUses(): Promise<void> {
+    this.#nextRound ??= this.#replicating
+      .catch(() => {})
+      .then(() => {
+        this.#nextRound = null
+        this.#replicating = this.#replicatePending()
+        return this.#replicating
+      })
+    return this.#nextRound
+  }
+
+  async #replicatePending(): Promise<void> {
+    const { stateMachine, proposeOwn, authEnvironment } = this.#options
+    for (let uses = this.#pendingUses(); uses.length > 0; uses = this.#pendingUses()) {
+      const request = {
+        type: 'keep-tokens',
+        revision: stateMachine.auth.revision,
+        now: authEnvironment.timeOfDay(),
+        tokens: uses.slice(0, MAX_TOKENS_PER_ENTRY),
+      } as const
+      const result = await proposeOwn(encodeCommand({ type: 'auth', request }))
+      // If users changed meanwhile, some tokens may have been revoked: the rest is collected anew.
+      if (result.type === 'failure' && result.code !== 'AUTH_REVISION_OLD') return
+    }
+  }
+
+  #pendingUses(): readonly KeptToken[] {
+    const { stateMachine, environment, authEnvironment, ttlMs } = this.#options
+    const ahead = authEnvironment.timeOfDay() - environment.now()
+    return [...this.#localTokens.values()]
+      .map(({ user, digest, deadline }) => ({ user, digest, until: Math.round(deadline + ahead) }))
+      .filter(({ digest, until }) => {
+        const known = stateMachine.auth.keptToken(digest)?.until ?? 0
+        return until - known > ttlMs * REPLICATION_FRACTION
+      })
+  }
+
+  /** Another member issued the token, and this member has not applied that log entry yet. */
+  #isNotYetApplied(token: string): boolean {
+    const index = Number(FORM.exec(token)?.[1] ?? 0)
+    return index > this.#options.node.status().appliedIndex
+  }
+
+  /** After the read barrier, this member has applied every token that a client can have received. */
+  async #findAfterBarrier(token: string, call: Call): Promise<Identity | null> {
+    await this.#options.readBarrier(call)
+    this.#caughtUp()
+    return this.#find(token)
+  }
+
+  #caughtUp(): void {
+    this.#hasCaughtUp = true
+  }
+
+  #removeExpired(): void {
+    const now = this.#options.environment.now()
+    for (const [token, { deadline }] of this.#localTokens) {
+      if (deadline > now) return
+      this.#localTokens.delete(token)
+    }
+  }
+}
+
+/** The digest does not reveal the token: there are too many possible tokens to try. */
+function digestOf(token: string): string {
+  return createHash('sha256').update(token).digest('base64url')
+}
+
+/** 91 bits. Rejection sampling: bytes that would favour some letters are skipped. */
+function lettersFrom(randomBytes: (length: number) => Uint8Array): string {
+  let letters = ''
+  while (letters.length < SECRET_LETTERS) {
+    for (const byte of randomBytes(SECRET_LETTERS))
+      if (byte < 4 * LETTERS.length) letters += LETTERS.charAt(byte % LETTERS.length)
+  }
+  return letters.slice(0, SECRET_LETTERS)
+}

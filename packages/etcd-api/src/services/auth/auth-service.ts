@@ -1,0 +1,226 @@
+/** etcdserverpb.Auth: authentication, users, roles and permissions. */
+import type { Init } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { type AuthRequest, encodeCommand, type Permission, ROOT } from '@coracle/kv-state-machine'
+import type { Call, Cancellable } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { type Method, unary, type UnaryHandler } from '../context/method.ts'
+import { outcome } from '../call/outcome.ts'
+import { bytes } from '../../protocol/kv-requests.ts'
+import * as errors from '../../protocol/errors.ts'
+import { permissionFrom, permissionTo } from '../../protocol/permission.ts'
+import { type Passwords, passwords } from './passwords.ts'
+
+/** The service and its password hashing thread. */
+export interface AuthService extends AsyncDisposable {
+  readonly methods: Record<string, Method>
+}
+
+/** At about ten passwordHashes per second, clients further back in the queue have timed out. */
+const MAX_QUEUED_PASSWORDS = 1_000
+
+export function authService(context: ServiceContext): AuthService {
+  const passwordHashes = passwords({
+    cost: context.options.auth.bcryptCost,
+    maxQueued: MAX_QUEUED_PASSWORDS,
+  })
+  return {
+    methods: {
+      ...toggles(context, passwordHashes),
+      ...users(context, passwordHashes),
+      ...roles(context),
+    },
+    [Symbol.asyncDispose]: () => passwordHashes[Symbol.asyncDispose](),
+  }
+}
+
+function toggles(context: ServiceContext, passwordHashes: Passwords): Record<string, Method> {
+  const { stateMachine } = context.options
+  return {
+    AuthEnable: unary(change(context, () => ({ type: 'enable' }))),
+    AuthDisable: unary(change(context, () => ({ type: 'disable' }))),
+    AuthStatus: unary(
+      read(context, (header): Init<wire.AuthStatusResponse> => {
+        const { enabled, revision } = stateMachine.auth
+        return { header, enabled, authRevision: revision }
+      }),
+    ),
+    // It waits for the initial sync with its own read barrier, so that `retryable` translates the errors.
+    Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
+      beforeInitialSync: true,
+    }),
+  }
+}
+
+function users(context: ServiceContext, passwordHashes: Passwords): Record<string, Method> {
+  const { stateMachine } = context.options
+  return {
+    UserAdd: unary(
+      change(context, async ({ name: user, password, options }: wire.AuthUserAddRequest, call) => {
+        if (user === '') throw errors.userEmpty
+        const noPassword = options?.no_password === true
+        const passwordHash = noPassword ? '' : await passwordHashes.hash(password, call)
+        return { type: 'user-add', user, passwordHash, noPassword }
+      }),
+    ),
+    UserGet: unary(
+      read(context, (header, { name }: wire.AuthUserGetRequest): Init<wire.AuthUserGetResponse> => {
+        const user = stateMachine.auth.user(name)
+        if (user === null) throw errors.kvError('USER_NOT_FOUND')
+        return { header, roles: user.roles }
+      }),
+    ),
+    UserList: unary(
+      read(context, (header): Init<wire.AuthUserListResponse> => ({
+        header,
+        users: stateMachine.auth.userNames(),
+      })),
+    ),
+    UserDelete: unary(
+      change(context, ({ name: user }: wire.AuthUserDeleteRequest) => ({
+        type: 'user-delete',
+        user,
+      })),
+    ),
+    UserChangePassword: unary(
+      change(
+        context,
+        async ({ name: user, password }: wire.AuthUserChangePasswordRequest, call) => ({
+          type: 'user-change-password',
+          user,
+          passwordHash: await passwordHashes.hash(password, call),
+        }),
+      ),
+    ),
+    UserGrantRole: unary(
+      change(context, ({ user, role }: wire.AuthUserGrantRoleRequest) => ({
+        type: 'user-grant-role',
+        user,
+        role,
+      })),
+    ),
+    UserRevokeRole: unary(
+      change(context, ({ name: user, role }: wire.AuthUserRevokeRoleRequest) => ({
+        type: 'user-revoke-role',
+        user,
+        role,
+      })),
+    ),
+  }
+}
+
+function roles(context: ServiceContext): Record<string, Method> {
+  const { stateMachine } = context.options
+  return {
+    RoleAdd: unary(
+      change(context, ({ name: role }: wire.AuthRoleAddRequest) => ({ type: 'role-add', role })),
+    ),
+    RoleGet: unary(
+      read(
+        context,
+        (header, { role: name }: wire.AuthRoleGetRequest): Init<wire.AuthRoleGetResponse> => {
+          const role = stateMachine.auth.role(name)
+          if (role === null) throw errors.kvError('ROLE_NOT_FOUND')
+          return { header, perm: name === ROOT ? [EVERYTHING] : role.permissions.map(permissionTo) }
+        },
+      ),
+    ),
+    RoleList: unary(
+      read(context, (header): Init<wire.AuthRoleListResponse> => ({
+        header,
+        roles: stateMachine.auth.roleNames(),
+      })),
+    ),
+    RoleDelete: unary(
+      change(context, ({ role }: wire.AuthRoleDeleteRequest) => ({ type: 'role-delete', role })),
+    ),
+    RoleGrantPermission: unary(
+      change(context, ({ name: role, perm }: wire.AuthRoleGrantPermissionRequest) => {
+        if (perm === null) throw errors.permissionNotGiven
+        return { type: 'role-grant-permission', role, permission: knownPermission(perm) }
+      }),
+    ),
+    RoleRevokePermission: unary(
+      change(context, ({ role, key, range_end }: wire.AuthRoleRevokePermissionRequest) => ({
+        type: 'role-revoke-permission',
+        role,
+        interval: { key: bytes(key), rangeEnd: bytes(range_end) },
+      })),
+    ),
+  }
+}
+
+/** A method that proposes a command and responds with a header only. */
+function change<Request>(
+  context: ServiceContext,
+  requestOf: (request: Request, call: Cancellable) => AuthRequest | Promise<AuthRequest>,
+) {
+  return async (request: Request, call: Cancellable): Promise<Init<wire.AuthEnableResponse>> => {
+    const command = encodeCommand({ type: 'auth', request: await requestOf(request, call) })
+    const { revision } = outcome(await context.propose(command, call), 'auth')
+    return { header: context.header(revision) }
+  }
+}
+
+/** Linearizable, as in etcd, which replicates these reads through the log. */
+function read<Request, Response>(
+  context: ServiceContext,
+  answer: (header: wire.ResponseHeader, request: Request) => Response,
+) {
+  return async (request: Request, call: Cancellable): Promise<Response> => {
+    await context.readBarrier(call)
+    return answer(context.header(context.options.stateMachine.revision), request)
+  }
+}
+
+/**
+ * etcd's Go client authenticates again when a watch is interrupted. If that fails with an error text
+ * that it knows, whatever the code, the client closes the watch permanently. Temporary errors
+ * therefore get a text of their own.
+ */
+function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
+  return async (request: Request, call: Call): Promise<Response> => {
+    try {
+      return await handle(request, call)
+    } catch (error) {
+      throw errors.isTemporary(errors.unexpected(error)) ? errors.authUnavailable : error
+    }
+  }
+}
+
+/**
+ * The password is compared on this member and never leaves it; the token is issued through the log.
+ * If users or roles changed in between, the password is checked again.
+ */
+function authenticate(context: ServiceContext, passwordHashes: Passwords) {
+  const { stateMachine } = context.options
+  return async (
+    { name, password }: wire.AuthenticateRequest,
+    call: Cancellable,
+  ): Promise<Init<wire.AuthenticateResponse>> => {
+    for (;;) {
+      await context.readBarrier(call)
+      const { enabled, revision } = stateMachine.auth
+      if (!enabled) throw errors.authNotEnabled
+      const user = stateMachine.auth.user(name)
+      if (user?.noPassword === true) throw errors.noPasswordUser
+      const isRight = await passwordHashes.matches(password, user?.passwordHash ?? null, call)
+      if (!isRight) throw errors.authFailed
+      const token = await context.tokens.issue(name, revision, call)
+      if (token !== null) return { header: context.header(stateMachine.revision), token }
+    }
+  }
+}
+
+/** The permissions of the root role, which need not be granted. */
+const EVERYTHING: wire.Permission = permissionTo({
+  type: 'readwrite',
+  key: new Uint8Array(0),
+  rangeEnd: Uint8Array.of(0),
+})
+
+function knownPermission(from: wire.Permission): Permission {
+  const permission = permissionFrom(from)
+  if (permission === null) throw errors.invalidAuthManagement
+  return permission
+}

@@ -1,0 +1,147 @@
+/**
+ * Hashes passwords with bcrypt in a worker thread: by design a hash takes as long as hundreds of
+ * puts, and it must not block the event loop.
+ */
+import { createRequire } from 'node:module'
+import { Worker } from 'node:worker_threads'
+import type { Cancellable } from '../call/call.ts'
+import * as errors from '../../protocol/errors.ts'
+
+export interface Passwords extends AsyncDisposable {
+  /** The hash to store. Rejects if the password exceeds bcrypt's limit. */
+  hash(password: string, call: Cancellable): Promise<string>
+  /** Whether the hash is of this password. A null hash never matches, but takes as long as any other. */
+  matches(password: string, hash: string | null, call: Cancellable): Promise<boolean>
+}
+
+export interface PasswordsOptions {
+  readonly cost: number
+  /** Maximum queue length; further requests are rejected. */
+  readonly maxQueued: number
+}
+
+export function passwords(options: PasswordsOptions): Passwords {
+  return new BcryptThread(options)
+}
+
+const require = createRequire(import.meta.url)
+
+/** bcrypt ignores all bytes after these. */
+const MAX_PASSWORD_BYTES = 72
+
+/** Inline, because a separate file would have different paths in the sources and in the build. */
+const THREAD = `
+  const { parentPort, workerData } = require('node:worker_threads')
+  const bcrypt = require(workerData)
+  const answer = ({ password, hash, cost }) => {
+    try {
+      return hash === null ? bcrypt.hashSync(password, cost) : bcrypt.compareSync(password, hash)
+    } catch {
+      return false
+    }
+  }
+  parentPort.on('message', (job) => parentPort.postMessage(answer(job)))
+`
+
+interface Job {
+  readonly password: string
+  /** Null to create a hash. */
+  readonly hash: string | null
+  readonly call: Cancellable
+  readonly resolve: (answer: string | boolean) => void
+  readonly reject: (reason: unknown) => void
+}
+
+class BcryptThread implements Passwords {
+  readonly #options: PasswordsOptions
+  readonly #queue: Job[] = []
+  #current: Job | null = null
+  #worker: Worker | null = null
+  /**
+   * Passwords of unknown users are compared with this hash, so that the response time does not reveal
+   * which users exist.
+   */
+  #dummyHash: Promise<string> | null = null
+  #isClosed = false
+
+  constructor(options: PasswordsOptions) {
+    this.#options = options
+  }
+
+  async hash(password: string, call: Cancellable): Promise<string> {
+    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throw errors.passwordTooLong
+    const hash = await this.#run(password, null, call)
+    if (typeof hash !== 'string') throw new TypeError('the password could not be hashed')
+    return hash
+  }
+
+  async matches(password: string, hash: string | null, call: Cancellable): Promise<boolean> {
+    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) return false
+    this.#dummyHash ??= hash === null ? this.#makeDummyHash() : null
+    const compared = hash ?? (await this.#dummyHash) ?? ''
+    return (await this.#run(password, compared, call)) === true && hash !== null
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true
+    this.#failAll(errors.stopped)
+    await this.#worker?.terminate()
+  }
+
+  #makeDummyHash(): Promise<string> {
+    const dummyHash = this.hash('', { cancelled: false })
+    dummyHash.catch(() => {
+      this.#dummyHash = null
+    })
+    return dummyHash
+  }
+
+  #run(password: string, hash: string | null, call: Cancellable): Promise<string | boolean> {
+    if (this.#isClosed) return Promise.reject(errors.stopped)
+    if (this.#queue.length >= this.#options.maxQueued) return Promise.reject(errors.tooManyRequests)
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ password, hash, call, resolve, reject })
+      this.#next()
+    })
+  }
+
+  #next(): void {
+    while (this.#current === null) {
+      const job = this.#queue.shift()
+      if (job === undefined) return this.#worker?.unref()
+      if (job.call.cancelled) job.reject(errors.canceled)
+      else this.#begin(job)
+    }
+  }
+
+  #begin(job: Job): void {
+    this.#current = job
+    const { password, hash } = job
+    const worker = (this.#worker ??= this.#start())
+    worker.ref()
+    worker.postMessage({ password, hash, cost: this.#options.cost })
+  }
+
+  #start(): Worker {
+    const workerData = require.resolve('bcryptjs')
+    const worker = new Worker(THREAD, { eval: true, workerData })
+    worker.on('message', (answer: string | boolean) => {
+      const job = this.#current
+      this.#current = null
+      job?.resolve(answer)
+      this.#next()
+    })
+    worker.on('error', (error) => {
+      this.#worker = null
+      this.#failAll(error)
+    })
+    return worker
+  }
+
+  #failAll(reason: unknown): void {
+    const failing = this.#current === null ? this.#queue : [this.#current, ...this.#queue]
+    this.#current = null
+    for (const { reject } of failing.splice(0)) reject(reason)
+    this.#queue.length = 0
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Streams that stay open until the client ends them, the server stops, or, if the client requires a
+ * leader, the leader is lost.
+ */
+import type { Environment } from '@coracle/raft-core'
+import * as errors from '../../protocol/errors.ts'
+import type { EtcdError } from '../../protocol/errors.ts'
+import type { Call } from './call.ts'
+import type { Leadership } from './leadership.ts'
+
+/** What is needed to end a stream. */
+export interface OpenStream extends Pick<Call, 'metadata' | 'onceOver'> {
+  end(error: EtcdError): void
+}
+
+export interface OpenStreams extends Disposable {
+  /** Registers a stream, to be ended when necessary. */
+  add(stream: OpenStream): void
+  /** Ends all streams, and each that is added later, with "etcdserver: server stopped". */
+  endAll(): void
+}
+
+/** As in etcd, a stream ends after this many consecutive checks without a leader. */
+const MAX_CHECKS_WITHOUT_LEADER = 3
+
+export function openStreams(
+  leadership: Leadership,
+  environment: Environment,
+  electionTimeoutMs: number,
+): OpenStreams {
+  const all = new Set<OpenStream>()
+  const requiringLeader = new Set<OpenStream>()
+  let isStopped = false
+  let checksWithoutLeader = 0
+  const stopChecking = environment.every(electionTimeoutMs, () => {
+    checksWithoutLeader = leadership.leader === null ? checksWithoutLeader + 1 : 0
+    if (checksWithoutLeader >= MAX_CHECKS_WITHOUT_LEADER) end(requiringLeader, errors.noLeader)
+  })
+  const streams: OpenStreams = {
+    add(stream) {
+      if (isStopped) {
+        stream.end(errors.stopped)
+        return
+      }
+      all.add(stream)
+      if (stream.metadata('hasleader') === 'true') requiringLeader.add(stream)
+      stream.onceOver(() => {
+        all.delete(stream)
+        requiringLeader.delete(stream)
+      })
+    },
+    endAll() {
+      isStopped = true
+      stopChecking()
+      requiringLeader.clear()
+      end(all, errors.stopped)
+    },
+    [Symbol.dispose]: () => streams.endAll(),
+  }
+  return streams
+}
+
+function end(streams: Set<OpenStream>, error: EtcdError): void {
+  const ending = [...streams]
+  streams.clear()
+  for (const stream of ending) stream.end(error)
+}

@@ -1,0 +1,65 @@
+/** Duplex streams with one response per request. */
+import { unexpected } from '../../protocol/errors.ts'
+import type { DuplexCall } from './call.ts'
+
+/** Maximum number of requests in progress on a stream; then reading from the client is paused. */
+const MAX_IN_PROGRESS = 1_024
+
+/**
+ * Handles the requests of a stream concurrently and sends the responses in request order, with
+ * backpressure. Ends the stream when the client has half-closed it and has all responses, or at the
+ * first request that fails.
+ */
+export function respondInOrder<Request, Response>(
+  call: DuplexCall<Request, Response>,
+  respond: (request: Request) => Promise<Response>,
+): void {
+  const responses: { readonly promise: Promise<Response> }[] = []
+  let isHalfClosed = false
+  let isOver = false
+  let hasRoom = true
+  /** The first response is being awaited. */
+  let isWaiting = false
+  call.onceOver(() => {
+    isOver = true
+  })
+  call.onRoom(() => {
+    hasRoom = true
+    sendNext()
+  })
+  call.receive({
+    message(request) {
+      const promise = respond(request)
+      // Errors are handled when this response is next; until then Node must not report an unhandled
+      // rejection.
+      promise.catch(() => {})
+      responses.push({ promise })
+      if (responses.length === MAX_IN_PROGRESS) call.pause()
+      sendNext()
+    },
+    end() {
+      isHalfClosed = true
+      sendNext()
+    },
+  })
+
+  function sendNext(): void {
+    if (isOver || isWaiting || !hasRoom) return
+    const first = responses[0]
+    if (first === undefined) {
+      if (isHalfClosed) call.end()
+      return
+    }
+    isWaiting = true
+    first.promise.then(send, (error: unknown) => call.end(unexpected(error)))
+  }
+
+  function send(response: Response): void {
+    isWaiting = false
+    responses.shift()
+    if (isOver) return
+    hasRoom = call.write(response)
+    if (responses.length === MAX_IN_PROGRESS / 2) call.resume()
+    sendNext()
+  }
+}

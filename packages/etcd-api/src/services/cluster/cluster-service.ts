@@ -1,0 +1,80 @@
+/** etcdserverpb.Cluster: the member list and membership changes. */
+import { type Int64, toUnsigned } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import type { Membership } from '@coracle/raft-core'
+import type { Cancellable } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import type { LeaderCalls } from '../context/leader-calls.ts'
+import { type Method, unary } from '../context/method.ts'
+import type { Promotions } from '../metrics/promotion-metrics.ts'
+import * as errors from '../../protocol/errors.ts'
+import { type EtcdId, nodeIdOf } from '../../protocol/ids.ts'
+import { memberChanges } from './member-changes.ts'
+import { describeMembers, wireMember } from './members.ts'
+
+export function clusterService(
+  context: ServiceContext,
+  calls: LeaderCalls,
+  promotions: Promotions,
+): Record<string, Method> {
+  const changesFor = memberChanges(context)
+  const members = (membership: Membership): wire.Member[] => membersOf(context, membership)
+  const promote = async (id: Int64, isWanted: () => boolean): Promise<Membership> =>
+    changesFor(isWanted).promote(nodeOf(toUnsigned(id)))
+  // As in etcd, headers of this service have no revision.
+  const header = (): wire.ResponseHeader => context.header(0)
+  return {
+    MemberList: unary(memberList(context)),
+    MemberAdd: calls.method(
+      'etcdserverpb.Cluster/MemberAdd',
+      async ({ peerURLs, isLearner }, isWanted) => {
+        const { id, membership } = await changesFor(isWanted).add(peerURLs, isLearner)
+        const all = describeMembers(
+          membership,
+          context.options.stateMachine.members(),
+          context.options.peerUrls,
+        )
+        const added = all.filter((member) => member.nodeId === id).map(wireMember)
+        return { header: header(), member: added[0] ?? null, members: all.map(wireMember) }
+      },
+    ),
+    MemberRemove: calls.method('etcdserverpb.Cluster/MemberRemove', async ({ ID }, isWanted) => {
+      const membership = await changesFor(isWanted).remove(nodeOf(toUnsigned(ID)))
+      return { header: header(), members: members(membership) }
+    }),
+    MemberUpdate: calls.method(
+      'etcdserverpb.Cluster/MemberUpdate',
+      async ({ ID, peerURLs }, isWanted) => {
+        const membership = await changesFor(isWanted).update(nodeOf(toUnsigned(ID)), peerURLs)
+        return { header: header(), members: members(membership) }
+      },
+    ),
+    MemberPromote: calls.method('etcdserverpb.Cluster/MemberPromote', async ({ ID }, isWanted) => {
+      const membership = await promotions.count(promote(ID, isWanted))
+      return { header: header(), members: members(membership) }
+    }),
+  }
+}
+
+/** No member has the id 0. */
+function nodeOf(id: EtcdId): string {
+  if (id === 0n) throw errors.memberNotFound
+  return nodeIdOf(id)
+}
+
+function memberList(context: ServiceContext) {
+  const respond = (): wire.MemberListResponse => ({
+    header: context.header(0),
+    members: membersOf(context, context.options.node.status().membership),
+  })
+  return (
+    request: wire.MemberListRequest,
+    call: Cancellable,
+  ): wire.MemberListResponse | Promise<wire.MemberListResponse> =>
+    request.linearizable ? context.readBarrier(call).then(respond) : respond()
+}
+
+export function membersOf(context: ServiceContext, membership: Membership): wire.Member[] {
+  const { stateMachine, peerUrls } = context.options
+  return describeMembers(membership, stateMachine.members(), peerUrls).map(wireMember)
+}

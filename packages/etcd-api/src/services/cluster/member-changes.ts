@@ -1,0 +1,270 @@
+/**
+ * The checks that etcd makes before a membership change. They run on the leader, because only it
+ * knows which members are active and how far each has replicated. raft-core executes the change and
+ * checks its own invariants.
+ */
+import {
+  type Membership,
+  type MembershipChange,
+  type NodeId,
+  type NodeStatus,
+  RaftError,
+} from '@coracle/raft-core'
+import type { ServiceContext } from '../context/context.ts'
+import { sleep } from '../call/sleep.ts'
+import * as errors from '../../protocol/errors.ts'
+import { memberId, nodeIdOf } from '../../protocol/ids.ts'
+import { type QuorumCheck, quorumCheck, NEW_MEMBER } from './quorum-check.ts'
+
+/** Each method resolves with the committed membership and rejects with an EtcdError or RaftError. */
+export interface MemberChanges {
+  add(
+    peerUrls: readonly string[],
+    isLearner: boolean,
+  ): Promise<{ readonly id: NodeId; readonly membership: Membership }>
+  remove(id: NodeId): Promise<Membership>
+  update(id: NodeId, peerUrls: readonly string[]): Promise<Membership>
+  promote(id: NodeId): Promise<Membership>
+}
+
+/** Changes for one client: the checks take time, and nothing is proposed after the client has gone. */
+export type MemberChangesFor = (isWanted: () => boolean) => MemberChanges
+
+export function memberChanges(context: ServiceContext): MemberChangesFor {
+  const shared = quorumCheck(context)
+  return (isWanted) => new Changes(context, shared, isWanted)
+}
+
+/**
+ * Checks the current status and returns the change to propose. Throws etcd's error if the change is
+ * not allowed.
+ */
+type Decide = (status: NodeStatus) => Promise<MembershipChange>
+
+const RETRY_MS = 20
+/** As in etcd, a learner must have replicated this fraction of the leader's log before its promotion. */
+const READY_FRACTION = 0.9
+
+class Changes implements MemberChanges {
+  readonly #context: ServiceContext
+  readonly #quorum: QuorumCheck
+  readonly #isWanted: () => boolean
+
+  constructor(context: ServiceContext, shared: QuorumCheck, isWanted: () => boolean) {
+    this.#context = context
+    this.#quorum = shared
+    this.#isWanted = isWanted
+  }
+
+  async add(
+    peerUrls: readonly string[],
+    isLearner: boolean,
+  ): Promise<{ readonly id: NodeId; readonly membership: Membership }> {
+    const urls = checkUrls(peerUrls)
+    let id = ''
+    const membership = await this.#change(async (status) => {
+      await this.#checkAdd(status, isLearner)
+      this.#checkUnused(urls, status.membership, null)
+      const { learners } = status.membership
+      if (isLearner && learners.length >= this.#context.options.maxLearners)
+        throw errors.tooManyLearners
+      id = this.#newId(urls, status.membership)
+      const peer = { id, address: urls.join(',') }
+      return { type: isLearner ? 'add-learner' : 'add-voter', peer }
+    })
+    return { id, membership }
+  }
+
+  remove(id: NodeId): Promise<Membership> {
+    return this.#change(async (status) => {
+      await this.#checkRemove(status, id)
+      return { type: 'remove', id }
+    })
+  }
+
+  update(id: NodeId, peerUrls: readonly string[]): Promise<Membership> {
+    return this.#change(async ({ membership, id: leader }) => {
+      checkMember(membership, id)
+      const urls = checkUrls(peerUrls)
+      this.#checkUnused(urls, membership, id)
+      if (id === leader && membership.voters.length > 1) await this.#transferLeadership()
+      return { type: 'move', peer: { id, address: urls.join(',') } }
+    })
+  }
+
+  promote(id: NodeId): Promise<Membership> {
+    return this.#change(async (status) => {
+      await this.#checkPromote(status, id)
+      return { type: 'promote-learner', id }
+    })
+  }
+
+  /**
+   * The checks are valid for the current membership only: if another change came first, they are
+   * repeated.
+   */
+  async #change(decide: Decide): Promise<Membership> {
+    const { node, environment, limits } = this.#context.options
+    const deadline = environment.now() + limits.requestTimeoutMs
+    for (;;) {
+      const status = node.status()
+      const { role, membershipIndex: expectedIndex } = status
+      if (role !== 'leader')
+        throw new RaftError('NOT_LEADER', 'only the leader can change the membership')
+      const change = await decide(status)
+      if (!this.#isWanted()) throw errors.timeout
+      try {
+        const changed = node.changeMembership([change], { expectedIndex })
+        return await (change.type === 'add-voter'
+          ? this.#persistedByOldQuorum(status, changed)
+          : changed)
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error
+        const isUnknown = error.code === 'OUTCOME_UNKNOWN' || error.code === 'STOPPED'
+        if (isUnknown) return await this.#awaitOutcome(change, error)
+        const wasFirst = node.status().membershipIndex === expectedIndex
+        if (error.code === 'MEMBERSHIP_CHANGE_REFUSED' && wasFirst) throw refusalOf(change, error)
+        const isTemporary =
+          error.code === 'MEMBERSHIP_CHANGE_PENDING' || error.code === 'MEMBERSHIP_CHANGE_REFUSED'
+        if (!isTemporary || environment.now() >= deadline) throw error
+      }
+      await sleep(environment, RETRY_MS)
+    }
+  }
+
+  /**
+   * A leader that removes itself or is deposed learns the outcome as every other member does: from
+   * its log, soon after the change was committed.
+   */
+  async #awaitOutcome(change: MembershipChange, error: RaftError): Promise<Membership> {
+    const { node, environment, electionTimeoutMs } = this.#context.options
+    const deadline = environment.now() + 2 * electionTimeoutMs
+    for (;;) {
+      const { membership, membershipIndex, commitIndex } = node.status()
+      if (membershipIndex <= commitIndex && isDone(change, membership)) return membership
+      if (environment.now() >= deadline) throw error
+      await sleep(environment, RETRY_MS)
+    }
+  }
+
+  /**
+   * A membership change takes effect as soon as it is in the log (§6), so the quorum that commits it
+   * may need the new voter, which is usually started only after this response. As in etcd, the
+   * response is therefore sent when a majority of the previous voters has persisted the change: every
+   * later leader then has it, too.
+   */
+  #persistedByOldQuorum(before: NodeStatus, changed: Promise<Membership>): Promise<Membership> {
+    const { node, environment } = this.#context.options
+    const { voters } = before.membership
+    return new Promise((resolve, reject) => {
+      const stop = environment.every(RETRY_MS, () => {
+        const { id, term, membership, membershipIndex, durableIndex, peers } = node.status()
+        if (term !== before.term || membershipIndex <= before.membershipIndex) return
+        const matches = [{ id, matchIndex: durableIndex }, ...peers]
+        const persisted = matches.filter(
+          (each) => voters.includes(each.id) && each.matchIndex >= membershipIndex,
+        )
+        if (persisted.length > voters.length / 2) resolve(membership)
+      })
+      changed.then(resolve, reject).finally(stop)
+    })
+  }
+
+  /** A leader cannot change its own address: it transfers leadership, and its successor makes the change. */
+  async #transferLeadership(): Promise<never> {
+    const { node } = this.#context.options
+    await node.transferLeadership().catch(() => {})
+    throw new RaftError('NOT_LEADER', 'transferred leadership before changing its own address')
+  }
+
+  /**
+   * Checks that the cluster keeps a quorum with one more voter that has not started. A learner does
+   * not change the quorum.
+   */
+  async #checkAdd({ membership: { voters } }: NodeStatus, isLearner: boolean): Promise<void> {
+    if (!this.#context.options.strictReconfigCheck) return
+    // A single member may always add a second one: there is no other way to grow.
+    const next = isLearner || voters.length === 1 ? voters : [...voters, NEW_MEMBER]
+    if (!isLearner) this.#quorum.checkStarted(next)
+    await this.#quorum.checkActive(next)
+  }
+
+  async #checkRemove({ membership }: NodeStatus, id: NodeId): Promise<void> {
+    const { strictReconfigCheck } = this.#context.options
+    const isStrict = strictReconfigCheck && !membership.learners.includes(id)
+    const next = membership.voters.filter((each) => each !== id)
+    if (isStrict) this.#quorum.checkStarted(next)
+    checkMember(membership, id)
+    if (isStrict) await this.#quorum.checkActive(next)
+  }
+
+  async #checkPromote({ membership, peers, lastIndex }: NodeStatus, id: NodeId): Promise<void> {
+    const { strictReconfigCheck } = this.#context.options
+    checkMember(membership, id)
+    const match = peers.find((peer) => peer.id === id)?.matchIndex ?? lastIndex
+    if (match < READY_FRACTION * lastIndex) throw errors.learnerNotReady
+    const next = [...membership.voters.filter((each) => each !== id), id]
+    if (strictReconfigCheck) this.#quorum.checkStarted(next, id)
+    if (!membership.learners.includes(id)) throw errors.notLearner
+    if (strictReconfigCheck) await this.#quorum.checkActive(next)
+  }
+
+  #checkUnused(urls: readonly string[], membership: Membership, except: NodeId | null): void {
+    const { peerUrls } = this.#context.options
+    const others = membership.peers.filter(({ id }) => id !== except)
+    if (others.some((peer) => peerUrls(peer).some((url) => urls.includes(url))))
+      throw errors.peerUrlExists
+  }
+
+  /** As in etcd, but with a random salt instead of the time. A member id is never used again. */
+  #newId(urls: readonly string[], { peers, removed }: Membership): NodeId {
+    const { environment } = this.#context.options
+    const taken = new Set([...peers, ...removed].map(({ id }) => id))
+    for (;;) {
+      const salt = Math.floor(environment.random() * Number.MAX_SAFE_INTEGER)
+      const id = memberId(urls, String(salt))
+      if (id !== 0n && !taken.has(nodeIdOf(id))) return nodeIdOf(id)
+    }
+  }
+}
+
+/** A learner's progress is the only condition checked here that raft-core can still reject. */
+function refusalOf(change: MembershipChange, error: RaftError): Error {
+  return change.type === 'promote-learner' ? errors.learnerNotReady : error
+}
+
+function isDone(change: MembershipChange, { voters, learners, peers }: Membership): boolean {
+  switch (change.type) {
+    case 'add-voter':
+    case 'add-learner':
+    case 'move':
+      return peers.some(
+        ({ id, address }) => id === change.peer.id && address === change.peer.address,
+      )
+    case 'promote-learner':
+      return voters.includes(change.id)
+    case 'demote-voter':
+      return learners.includes(change.id)
+    case 'remove':
+      return !voters.includes(change.id) && !learners.includes(change.id)
+  }
+}
+
+function checkMember({ voters, learners }: Membership, id: NodeId): void {
+  if (!voters.includes(id) && !learners.includes(id)) throw errors.memberNotFound
+}
+
+const URL_FORM = /^https?:\/\/(?:\[[^\]]+\]|[^\s:/?#[\]@,]+):(\d{1,5})$/
+/** The path of a Unix socket may contain anything but the separator of URLs. */
+const SOCKET_FORM = /^unixs?:\/\/[^\s,]+$/
+
+/** Sorted, as in etcd. */
+function checkUrls(given: readonly string[]): readonly string[] {
+  const urls = given.map((url) => url.trim()).sort()
+  const isValid = (url: string): boolean => {
+    const port = URL_FORM.exec(url)?.[1]
+    return SOCKET_FORM.test(url) || (port !== undefined && Number(port) <= 65_535)
+  }
+  if (urls.length === 0 || !urls.every(isValid)) throw errors.badMemberUrls
+  return urls
+}

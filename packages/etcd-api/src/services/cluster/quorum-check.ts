@@ -1,0 +1,61 @@
+/**
+ * etcd's `--strict-reconfig-check`: a membership change must not cause quorum loss. The quorum is
+ * that of the voters after the change.
+ */
+import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
+import { type NodeId, RaftError } from '@coracle/raft-core'
+import type { ServiceContext } from '../context/context.ts'
+import { sleep } from '../call/sleep.ts'
+import * as errors from '../../protocol/errors.ts'
+
+export interface QuorumCheck {
+  /**
+   * Throws unless a quorum of these voters has started, that is, has published its attributes.
+   * `running` counts as started in any case.
+   */
+  checkStarted(voters: readonly NodeId[], running?: NodeId): void
+  /** Rejects unless a quorum of these voters is active now and keeps up with the log. */
+  checkActive(voters: readonly NodeId[]): Promise<void>
+}
+
+/** A placeholder for the voter to be added, which has not started and is not active. */
+export const NEW_MEMBER: NodeId = ''
+
+const POLL_MS = 20
+
+/** Works on the leader only. */
+export function quorumCheck({ options }: ServiceContext): QuorumCheck {
+  const { node, stateMachine, environment, electionTimeoutMs } = options
+  return {
+    checkStarted(voters, running) {
+      const named = new Set(stateMachine.members().flatMap(({ id, name }) => (name ? [id] : [])))
+      const started = voters.filter((id) => id === running || named.has(id))
+      if (started.length < majorityOf(voters)) throw errors.notEnoughStarted
+    },
+
+    async checkActive(voters) {
+      // An earlier response does not prove that a member is still active. An active member replicates a
+      // new entry now, so this proposes one without any effect.
+      const noop = encodeCommand({ type: 'forget-members', request: { ids: [] } })
+      const { index } = await node.propose(ownCommand(noop))
+      const deadline = environment.now() + 2 * electionTimeoutMs
+      for (;;) {
+        const { id: leader, role, peers } = node.status()
+        if (role !== 'leader')
+          throw new RaftError('NOT_LEADER', 'lost leadership during the quorum check')
+        const active = [leader, ...peers.filter((peer) => peer.matchIndex >= index).map(byId)]
+        if (voters.filter((id) => active.includes(id)).length >= majorityOf(voters)) return
+        if (environment.now() >= deadline) throw errors.unhealthy
+        await sleep(environment, POLL_MS)
+      }
+    },
+  }
+}
+
+function byId({ id }: { readonly id: NodeId }): NodeId {
+  return id
+}
+
+function majorityOf(voters: readonly NodeId[]): number {
+  return Math.floor(voters.length / 2) + 1
+}

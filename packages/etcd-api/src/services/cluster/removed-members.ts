@@ -1,0 +1,50 @@
+/**
+ * Removes the published attributes and the alarms of removed members: the members themselves can no
+ * longer do it. The leader retries until it succeeds, whichever leader removed the member.
+ */
+import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
+import type { NodeId } from '@coracle/raft-core'
+import type { ServiceContext } from '../context/context.ts'
+
+const NOT_MEMBERS: ReadonlySet<string> = new Set([
+  ...Object.values(MIGRATION_RECORDS),
+  FROM_ETCD.id,
+])
+
+/** Checks once per election timeout for data of former members. */
+export function removeMemberData(context: ServiceContext): Disposable {
+  const { environment, electionTimeoutMs } = context.options
+  let isRunning = false
+  const check = async (): Promise<void> => {
+    const ids = formerMembers(context)
+    if (isRunning || ids.length === 0) return
+    isRunning = true
+    const command = encodeCommand({ type: 'forget-members', request: { ids } })
+    await context.proposeOwn(command).finally(() => {
+      isRunning = false
+    })
+  }
+  const stop = environment.every(electionTimeoutMs, () => {
+    // The next check retries.
+    check().catch(() => {})
+  })
+  return { [Symbol.dispose]: stop }
+}
+
+/**
+ * The former members with data. Empty if this member does not lead, or if the latest membership is
+ * not committed.
+ */
+function formerMembers({ options: { node, stateMachine } }: ServiceContext): readonly NodeId[] {
+  const { role, membership, membershipIndex, commitIndex } = node.status()
+  if (role !== 'leader' || membershipIndex > commitIndex) return []
+  const present = new Set([...membership.voters, ...membership.outgoing, ...membership.learners])
+  const published = stateMachine.members().map(({ id }) => id)
+  const alarmed = stateMachine.alarms().map(({ memberId }) => memberId)
+  const gone = new Set(membership.removed.map(({ id }) => id))
+  // An alarm about an id that was never a member must be cleared manually.
+  return [
+    ...published.filter((id) => !present.has(id) && !NOT_MEMBERS.has(id)),
+    ...alarmed.filter((id) => gone.has(id) && !published.includes(id)),
+  ]
+}

@@ -1,0 +1,181 @@
+/**
+ * The queue of owners behind locks and elections: the keys under a name, ordered by create revision,
+ * as in etcd's clients. The oldest key belongs to the owner. The queue is shared with clients that
+ * create these keys themselves.
+ */
+import { type Init, type Int64, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import * as errors from '../../protocol/errors.ts'
+import { watchKeys } from './watch-keys.ts'
+import type { KvCalls } from './kv-calls.ts'
+
+/** An entry of the queue: a key that is attached to a lease. */
+export interface QueueEntry {
+  readonly prefix: Uint8Array
+  readonly key: Uint8Array
+  /** The create revision of the key, which determines the order. */
+  readonly revision: number
+  readonly lease: Int64
+  /** False if the key existed already. */
+  readonly isNew: boolean
+  /** The key's value. */
+  readonly value: Uint8Array
+  readonly header: wire.ResponseHeader | null
+}
+
+export interface OwnerQueue {
+  /** The given lease, or a new one of 60 s if it is 0. */
+  leaseOrDefault(lease: Int64, call: Call): Promise<Int64>
+  /**
+   * Joins the queue, or finds the existing entry of this lease. Without a lease, a new one of 60 s is
+   * granted.
+   */
+  join(name: Uint8Array, lease: Int64, value: Uint8Array, call: Call): Promise<QueueEntry>
+  /**
+   * Resolves with the current header when the entry is at the head of the queue; with null if it was
+   * lost meanwhile, because its lease expired or its key was deleted. If the wait fails otherwise,
+   * the key is deleted: an entry whose client does not know of it would block the queue.
+   */
+  untilOwner(entry: QueueEntry, call: Call): Promise<Init<wire.ResponseHeader> | null>
+  /** The entry at the head of the queue, if there is one. */
+  head(name: Uint8Array, call: Call): Promise<QueueHead>
+}
+
+export interface QueueHead {
+  readonly header: wire.ResponseHeader | null
+  readonly kv: wire.KeyValue | null
+}
+
+const { ASCEND, DESCEND } = wire.RangeRequest_SortOrder
+const { CREATE: BY_CREATION } = wire.RangeRequest_SortTarget
+const { CREATE } = wire.Compare_CompareTarget
+/** In seconds, for clients without a lease, as in etcd. Nothing renews this lease. */
+const DEFAULT_TTL_SECONDS = 60
+
+export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
+  /** The entry directly before this one. */
+  const predecessorOf = async (
+    { prefix, revision }: QueueEntry,
+    call: Call,
+  ): Promise<QueueHead> => {
+    const { header, kvs } = await kv.range(
+      {
+        ...prefixRange(prefix),
+        limit: 1,
+        sort_order: DESCEND,
+        sort_target: BY_CREATION,
+        max_create_revision: revision - 1,
+      },
+      call,
+    )
+    return { header, kv: kvs[0] ?? null }
+  }
+  const leave = async ({ key, revision }: QueueEntry, call: Call): Promise<void> => {
+    const isUnchanged = { target: CREATE, key, create_revision: revision }
+    const success = [{ request_delete_range: { key } }]
+    await kv.txn({ compare: [isUnchanged], success }, ignoringCancellation(call)).catch(() => {})
+  }
+  const leaseOrDefault: OwnerQueue['leaseOrDefault'] = async (lease, call) =>
+    toBigInt(lease) === 0n ? (await kv.leaseGrant({ TTL: DEFAULT_TTL_SECONDS }, call)).ID : lease
+  return {
+    leaseOrDefault,
+    async join(name, lease, value, call) {
+      const owned = await leaseOrDefault(lease, call)
+      const prefix = concat(name, ascii('/'))
+      const key = concat(prefix, ascii(toBigInt(owned).toString(16)))
+      const answer = await kv.txn(
+        {
+          compare: [{ target: CREATE, key, create_revision: 0 }],
+          success: [{ request_put: { key, value, lease: owned } }],
+          failure: [{ request_range: { key } }],
+        },
+        // If the client cancels now, the entry may exist: its key must be known, so that it can be
+        // deleted.
+        ignoringCancellation(call),
+      )
+      const { header, succeeded, responses } = answer
+      const found = responses[0]?.response_range?.kvs[0]
+      const revision = toSafeInteger(succeeded ? header?.revision : found?.create_revision)
+      const stored = succeeded ? value : (found?.value ?? value)
+      return { prefix, key, revision, lease: owned, isNew: succeeded, value: stored, header }
+    },
+    async untilOwner(entry, call) {
+      // Another call with the same lease may already have returned as the owner. A canceled call must not
+      // delete that owner's key.
+      let mayDelete = entry.isNew
+      try {
+        for (;;) {
+          const { header, kv: predecessor } = await predecessorOf(entry, call)
+          if (predecessor === null) break
+          mayDelete = true
+          await untilDeleted(context, call, predecessor.key, toSafeInteger(header?.revision))
+          mayDelete = entry.isNew
+        }
+        const { header, kvs } = await kv.range({ key: entry.key }, call)
+        if (call.cancelled) throw errors.canceled
+        const exists = toSafeInteger(kvs[0]?.create_revision) === entry.revision
+        return exists ? (header ?? {}) : null
+      } catch (error) {
+        if (mayDelete) await leave(entry, call)
+        throw error
+      }
+    },
+    async head(name, call) {
+      const { header, kvs } = await kv.range(
+        {
+          ...prefixRange(concat(name, ascii('/'))),
+          limit: 1,
+          sort_order: ASCEND,
+          sort_target: BY_CREATION,
+        },
+        call,
+      )
+      return { header, kv: kvs[0] ?? null }
+    },
+  }
+}
+
+/** Also returns if the events were compacted; the caller then reads the queue again. */
+async function untilDeleted(
+  context: ServiceContext,
+  call: Call,
+  key: Uint8Array,
+  revision: number,
+): Promise<void> {
+  const single = { key, rangeEnd: new Uint8Array(0), startRevision: revision + 1 }
+  try {
+    for await (const event of watchKeys(context, call, single)) if (event.type === 'delete') return
+  } catch (error) {
+    if (error !== errors.compacted) throw error
+  }
+}
+
+/** The same client's credentials, for cleanup that must run although the call was canceled. */
+export function ignoringCancellation(call: Call): Call {
+  return {
+    cancelled: false,
+    commonName: call.commonName,
+    metadata: (name) => call.metadata(name),
+    onceOver: () => {},
+  }
+}
+
+/** All keys with this prefix, which ends in a slash. */
+export function prefixRange(prefix: Uint8Array): { key: Uint8Array; range_end: Uint8Array } {
+  const end = prefix.slice()
+  end[end.length - 1] = (end[end.length - 1] ?? 0) + 1
+  return { key: prefix, range_end: end }
+}
+
+export function ascii(text: string): Uint8Array {
+  return new TextEncoder().encode(text)
+}
+
+export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
+  const both = new Uint8Array(a.length + b.length)
+  both.set(a)
+  both.set(b, a.length)
+  return both
+}

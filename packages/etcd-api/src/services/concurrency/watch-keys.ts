@@ -1,0 +1,59 @@
+/** Watches keys for calls that wait for a change. */
+import type { WatchEvent, WatchRequest } from '@coracle/kv-state-machine'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import * as errors from '../../protocol/errors.ts'
+import type { EtcdError } from '../../protocol/errors.ts'
+
+/**
+ * Yields the events from `startRevision` on, with backpressure. Throws an EtcdError when the call
+ * ends, when the member stops, when a client that requires a leader loses it, or when the events were
+ * compacted.
+ */
+export async function* watchKeys(
+  context: ServiceContext,
+  call: Call,
+  request: Pick<WatchRequest, 'key' | 'rangeEnd' | 'startRevision'>,
+): AsyncGenerator<WatchEvent, never, undefined> {
+  const { stateMachine, environment } = context.options
+  const received: WatchEvent[] = []
+  const endListeners: (() => void)[] = []
+  const failures: EtcdError[] = []
+  let wake = (): void => {}
+  const fail = (error: EtcdError): void => {
+    failures.push(error)
+    wake()
+  }
+  using stream = stateMachine.watchStream({ schedule: (turn) => environment.schedule(turn) })
+  stream.watch(
+    { ...request, prevKv: false, noPut: false, noDelete: false },
+    {
+      events(batch) {
+        received.push(...batch.events)
+        stream.pause()
+        wake()
+      },
+      compacted: () => fail(errors.compacted),
+      failed: (error) => fail(errors.retryable(error)),
+    },
+  )
+  call.onceOver(() => fail(errors.canceled))
+  context.streams.add({
+    metadata: (name) => call.metadata(name),
+    end: fail,
+    onceOver: (listener) => endListeners.push(listener),
+  })
+  try {
+    for (;;) {
+      for (const event of received.splice(0)) yield event
+      if (failures[0] !== undefined) throw failures[0]
+      const woken = new Promise<void>((resolve) => {
+        wake = resolve
+      })
+      stream.resume()
+      await woken
+    }
+  } finally {
+    for (const listener of endListeners) listener()
+  }
+}

@@ -1,0 +1,164 @@
+/** What all services share. */
+import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
+import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
+import { attributeCommand, type KvResult, ownCommand } from '@coracle/kv-state-machine'
+import { type Authorizer, authorizer } from '../access/authorization.ts'
+import { jwtTokens } from '../access/jwt-tokens.ts'
+import { simpleTokens } from '../access/simple-tokens.ts'
+import { type StreamPermissions, streamPermissions } from '../access/stream-permissions.ts'
+import type { Tokens } from '../access/tokens.ts'
+import * as errors from '../../protocol/errors.ts'
+import { type InitialSync, initialSyncOf } from '../call/initial-sync.ts'
+import type { Cancellable } from '../call/call.ts'
+import { followLeadership, type Leadership } from '../call/leadership.ts'
+import { type OpenStreams, openStreams } from '../call/open-streams.ts'
+import {
+  type ClusterRequest,
+  zeroCounts,
+  type PendingRequests,
+  pendingRequests,
+  type RequestCounts,
+} from '../call/pending-requests.ts'
+import type { EtcdNode, ResolvedOptions } from '../options/settings.ts'
+
+export interface ServiceContext extends AsyncDisposable {
+  readonly options: ResolvedOptions
+  readonly leadership: Leadership
+  /** Whether this member has caught up for the first time. */
+  readonly initialSync: InitialSync
+  /** Streams that stay open until one side ends them. */
+  readonly streams: OpenStreams
+  /** Authentication tokens. */
+  readonly tokens: Tokens
+  /** Authentication and authorization of calls. */
+  readonly authorizer: Authorizer
+  /** Permissions of long-running streams. */
+  readonly streamPermissions: StreamPermissions
+  /** Alarms that were proposed and are not committed yet. */
+  readonly pendingAlarms: Set<string>
+  /** Counts of proposals and of linearizable reads. */
+  readonly proposals: Readonly<RequestCounts>
+  readonly reads: Readonly<RequestCounts>
+  /** A header as of `revision`. */
+  header(revision: number): ResponseHeader
+  /**
+   * Replicates a command with the caller's identity and resolves when it is applied here. Rejects
+   * with an EtcdError.
+   */
+  propose(command: Uint8Array, call: Cancellable): Promise<KvResult>
+  /** The same for a command of this member itself, which needs no permission. */
+  proposeOwn(command: Uint8Array): Promise<KvResult>
+  /** The read barrier: resolves when the store may be read linearizably. Rejects with an EtcdError. */
+  readBarrier(call: Cancellable): Promise<unknown>
+  /**
+   * Runs an operation of the cluster with the request timeout. Rejects with an EtcdError. `send` gets
+   * a function that tells whether the client still waits, to be checked before each step.
+   */
+  wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer>
+}
+
+export function serviceContext(options: ResolvedOptions): ServiceContext {
+  return new Context(options)
+}
+
+/** For requests of this member itself, which no client can cancel. */
+const NO_CLIENT: Cancellable = { cancelled: false }
+
+class Context implements ServiceContext {
+  readonly options: ResolvedOptions
+  readonly leadership: Leadership
+  readonly initialSync: InitialSync
+  readonly streams: OpenStreams
+  readonly tokens: Tokens
+  readonly authorizer: Authorizer
+  readonly streamPermissions: StreamPermissions
+  readonly pendingAlarms = new Set<string>()
+  readonly proposals: RequestCounts = zeroCounts()
+  readonly reads: RequestCounts = zeroCounts()
+  readonly #node: EtcdNode
+  readonly #pending: PendingRequests
+  readonly #clusterId: Int64
+  readonly #memberId: Int64
+
+  constructor(options: ResolvedOptions) {
+    this.options = options
+    this.#node = options.node
+    this.leadership = followLeadership(options.node, options.environment)
+    this.initialSync = initialSyncOf(options.node, (call) => this.readBarrier(call))
+    this.#pending = pendingRequests(this.leadership, options.limits, options.environment)
+    const { environment, electionTimeoutMs } = options
+    this.streams = openStreams(this.leadership, environment, electionTimeoutMs)
+    this.#clusterId = fromBigInt(options.clusterId)
+    this.#memberId = fromBigInt(options.memberId)
+    this.tokens = this.#createTokens()
+    this.authorizer = authorizer(this)
+    this.streamPermissions = streamPermissions(this)
+  }
+
+  header(revision: number): ResponseHeader {
+    return {
+      cluster_id: this.#clusterId,
+      member_id: this.#memberId,
+      revision,
+      raft_term: this.leadership.term,
+    }
+  }
+
+  propose(command: Uint8Array, call: Cancellable): Promise<KvResult> {
+    const identity = this.authorizer.identityOf(call)
+    if (identity === null) return this.#propose(command, call)
+    return this.#propose(attributeCommand(command, identity), call).then((result) => {
+      const isOld = result.type === 'failure' && result.code === 'AUTH_REVISION_OLD'
+      return isOld && this.authorizer.reauthenticate(call) ? this.propose(command, call) : result
+    })
+  }
+
+  proposeOwn(command: Uint8Array): Promise<KvResult> {
+    return this.#propose(this.authorizer.isDisabled ? command : ownCommand(command), NO_CLIENT)
+  }
+
+  #propose(command: Uint8Array, call: Cancellable): Promise<KvResult> {
+    if (command.length > this.options.limits.maxRequestBytes) throw errors.requestTooLarge
+    return this.#pending.run({
+      call,
+      bytes: command.length,
+      send: (isWanted) => this.#node.propose(command, { isWanted }).then(({ result }) => result),
+      toError: errors.proposalError,
+      counts: this.proposals,
+    })
+  }
+
+  readBarrier(call: Cancellable): Promise<unknown> {
+    const send = (): Promise<number> => this.#node.read()
+    const toError = errors.readError
+    return this.#pending.run({ call, bytes: 0, send, toError, counts: this.reads })
+  }
+
+  #createTokens(): Tokens {
+    const { auth, stateMachine, environment, node } = this.options
+    if (auth.tokens !== 'simple')
+      return jwtTokens({ jwt: auth.tokens, stateMachine, environment: auth.environment })
+    return simpleTokens({
+      node,
+      stateMachine,
+      environment,
+      authEnvironment: auth.environment,
+      ttlMs: auth.tokenTtlMs,
+      propose: (command, call) => this.propose(command, call),
+      proposeOwn: (command) => this.proposeOwn(command),
+      readBarrier: (call) => this.readBarrier(call),
+    })
+  }
+
+  wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer> {
+    return this.#pending.run({ call, bytes: 0, send, toError: errors.proposalError })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.streamPermissions[Symbol.dispose]()
+    this.tokens[Symbol.dispose]()
+    this.#pending[Symbol.dispose]()
+    this.streams[Symbol.dispose]()
+    await this.leadership[Symbol.asyncDispose]()
+  }
+}

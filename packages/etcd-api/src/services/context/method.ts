@@ -1,0 +1,243 @@
+/**
+ * Defines the methods of a service, and the interceptors of every call: initial sync, learner, leader
+ * and authorization checks. A service is a plain object of handlers, which take a decoded request and
+ * return a response or a promise of one. Any transport can call the resulting {@link Rpc}.
+ */
+import type { MethodSchema } from '@coracle/etcd-protocol'
+import { type Rule, ruleOf } from '../access/method-permissions.ts'
+import type { Authorizer, Permit } from '../access/authorization.ts'
+import * as errors from '../../protocol/errors.ts'
+import type { EtcdError } from '../../protocol/errors.ts'
+import type { InitialSync } from '../call/initial-sync.ts'
+import type { Call, DuplexCall } from '../call/call.ts'
+import type { Leadership } from '../call/leadership.ts'
+import type { OpenStreams } from '../call/open-streams.ts'
+
+export type UnaryHandler<Request, Response> = (
+  request: Request,
+  call: Call,
+) => Response | Promise<Response>
+
+/** Yields the responses. The next one is requested when the client has room for it. */
+export type StreamHandler<Request, Response> = (
+  request: Request,
+  call: Call,
+) => AsyncIterable<Response>
+
+/**
+ * Receives requests and sends responses independently, until the call ends. `permit` authorizes a
+ * request.
+ */
+export type DuplexHandler<Request, Response> = (
+  call: DuplexCall<Request, Response>,
+  permit: Permit<Request>,
+) => void
+
+/** The implementation of a method. Methods without one return UNIMPLEMENTED. */
+export type Method =
+  | {
+      readonly kind: 'unary'
+      readonly handle: UnaryHandler<never, object>
+      readonly onLearner: LearnerRule
+      readonly beforeInitialSync: boolean
+    }
+  | {
+      readonly kind: 'server-stream'
+      readonly handle: StreamHandler<never, object>
+      readonly onLearner: LearnerRule
+      readonly beforeInitialSync: boolean
+    }
+  | { readonly kind: 'duplex'; readonly handle: DuplexHandler<never, never> }
+
+/** Whether a learner serves this request; as in etcd, learners serve very few. */
+type LearnerRule = (request: never) => boolean
+
+interface MethodOptions<Request> {
+  /** Default: never. */
+  readonly onLearner?: (request: Request) => boolean
+  /** Whether the method is served before the initial sync. Default: false. */
+  readonly beforeInitialSync?: boolean
+}
+
+export function unary<Request, Response extends object>(
+  handle: UnaryHandler<Request, Response>,
+  { onLearner = () => false, beforeInitialSync = false }: MethodOptions<Request> = {},
+): Method {
+  return { kind: 'unary', handle, onLearner, beforeInitialSync }
+}
+
+export function serverStream<Request, Response extends object>(
+  handle: StreamHandler<Request, Response>,
+  { onLearner = () => false, beforeInitialSync = false }: MethodOptions<Request> = {},
+): Method {
+  const untyped = handle as StreamHandler<never, object>
+  return { kind: 'server-stream', handle: untyped, onLearner, beforeInitialSync }
+}
+
+/** Learners never serve duplex methods. The handler may write encoded messages. */
+export function duplex<Request, Response extends object>(
+  handle: DuplexHandler<Request, Response>,
+): Method {
+  return { kind: 'duplex', handle: handle as unknown as DuplexHandler<never, never> }
+}
+
+/**
+ * A method that a transport can call. A request is a decoded message, or the EtcdError that describes
+ * why decoding failed. Every failure is an {@link EtcdError}, thrown synchronously or asynchronously:
+ * synchronous results avoid the cost of a promise.
+ */
+export type Rpc =
+  | {
+      readonly kind: 'unary'
+      readonly schema: MethodSchema
+      call(request: object, call: Call): object | Promise<object>
+    }
+  | {
+      readonly kind: 'server-stream'
+      readonly schema: MethodSchema
+      call(request: object, call: Call): AsyncIterable<object>
+    }
+  | {
+      readonly kind: 'duplex'
+      readonly schema: MethodSchema
+      call(call: DuplexCall<object, object>): void
+    }
+
+interface RpcContext {
+  readonly leadership: Leadership
+  readonly initialSync: InitialSync
+  readonly streams: OpenStreams
+  readonly authorizer: Authorizer
+}
+
+/** The callable method; without an implementation it returns UNIMPLEMENTED. */
+export function rpcOf(schema: MethodSchema, method: Method | undefined, context: RpcContext): Rpc {
+  const rule = ruleOf(schema)
+  switch (method?.kind) {
+    case undefined:
+      return unimplemented(schema)
+    case 'unary':
+      return { kind: 'unary', schema, call: unaryCall(method, rule, context) }
+    case 'server-stream':
+      return { kind: 'server-stream', schema, call: streamCall(method, rule, context) }
+    case 'duplex':
+      return { kind: 'duplex', schema, call: duplexCall(method, rule, context) }
+  }
+}
+
+function unaryCall(
+  { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'unary' }>,
+  rule: Rule,
+  { leadership, initialSync, authorizer }: RpcContext,
+): Extract<Rpc, { kind: 'unary' }>['call'] {
+  const execute = (request: object, call: Call): object | Promise<object> => {
+    const refused = refusalOf(request, call, onLearner, leadership)
+    if (refused !== null) throw refused
+    try {
+      const answer = authorizer.isDisabled
+        ? handle(request as never, call)
+        : authorizer.run(rule, request, call, () => handle(request as never, call))
+      return answer instanceof Promise ? answer.catch(rethrow) : answer
+    } catch (error) {
+      throw errors.unexpected(error)
+    }
+  }
+  return (request, call) =>
+    beforeInitialSync || initialSync.isDone
+      ? execute(request, call)
+      : initialSync.wait(call).then(() => execute(request, call))
+}
+
+function rethrow(error: unknown): never {
+  throw errors.unexpected(error)
+}
+
+function streamCall(
+  { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'server-stream' }>,
+  rule: Rule,
+  { leadership, initialSync, authorizer }: RpcContext,
+): Extract<Rpc, { kind: 'server-stream' }>['call'] {
+  return async function* messages(request, call) {
+    if (!beforeInitialSync && !initialSync.isDone) await initialSync.wait(call)
+    const refused = refusalOf(request, call, onLearner, leadership)
+    if (refused !== null) throw refused
+    try {
+      yield* authorizer.isDisabled
+        ? handle(request as never, call)
+        : await authorizer.run(rule, request, call, () =>
+            withFirstRead(handle(request as never, call)),
+          )
+    } catch (error) {
+      throw errors.unexpected(error)
+    }
+  }
+}
+
+/**
+ * The same messages after the first one was read, so that authorization covers the state that they
+ * are read from.
+ */
+async function withFirstRead(messages: AsyncIterable<object>): Promise<AsyncIterable<object>> {
+  const iterator = messages[Symbol.asyncIterator]()
+  const first = await iterator.next()
+  return (async function* rest() {
+    try {
+      for (let next = first; !next.done; next = await iterator.next()) yield next.value
+    } finally {
+      await iterator.return?.()
+    }
+  })()
+}
+
+function duplexCall(
+  { handle }: Extract<Method, { kind: 'duplex' }>,
+  rule: Rule,
+  { leadership, initialSync, streams, authorizer }: RpcContext,
+): Extract<Rpc, { kind: 'duplex' }>['call'] {
+  return (call) => {
+    const refused = refusalOf(null, call, () => false, leadership)
+    if (refused !== null) return call.end(refused)
+    const permit = authorizer.permitOf(rule, call)
+    handle(call, initialSync.isDone ? permit : afterInitialSync(initialSync, permit, call))
+    streams.add(call)
+  }
+}
+
+/** The stream is open already, so each of its requests waits for the initial sync. */
+function afterInitialSync(
+  initialSync: InitialSync,
+  permit: Permit<never>,
+  call: Call,
+): Permit<never> {
+  return (request) =>
+    initialSync.isDone
+      ? permit(request)
+      : initialSync.wait(call).then(
+          () => permit(request),
+          (error: unknown) => {
+            throw errors.retryable(error)
+          },
+        )
+}
+
+/** The checks of etcd's interceptors, which run before any service sees the request. */
+function refusalOf(
+  request: object | null,
+  call: Call,
+  onLearner: LearnerRule,
+  leadership: Leadership,
+): EtcdError | null {
+  if (request instanceof errors.EtcdError) return request
+  if (leadership.learner && !onLearner(request as never)) return errors.notSupportedForLearner
+  if (leadership.isLeaderless && call.metadata('hasleader') === 'true') return errors.noLeader
+  return null
+}
+
+function unimplemented(schema: MethodSchema): Rpc {
+  const error = errors.unimplemented(schema.service, schema.method)
+  const refuse = (): never => {
+    throw error
+  }
+  if (schema.requestStream) return { kind: 'duplex', schema, call: (call) => call.end(error) }
+  return { kind: schema.responseStream ? 'server-stream' : 'unary', schema, call: refuse }
+}

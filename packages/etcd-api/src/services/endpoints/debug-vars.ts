@@ -1,0 +1,34 @@
+/** /debug/vars, without the command line, which may hold passwords, and without Go's memory statistics. */
+import type { NodeId, RaftNode } from '@coracle/raft-core'
+import { limitOf } from '../metrics/process-metrics.ts'
+import { memberIdOf } from '../../protocol/ids.ts'
+import { type Endpoint, json } from '../../server/http/endpoints.ts'
+
+export function debugVarsEndpoint(node: Pick<RaftNode, 'status'>): Endpoint {
+  return () => {
+    const { id, term, role, leader, commitIndex, appliedIndex, peers } = node.status()
+    const progress = peers.map((peer) => [formatId(peer.id), { match: peer.matchIndex }])
+    return json(200, {
+      file_descriptor_limit: limitOf('open files') ?? 0,
+      'raft.status': {
+        id: formatId(id),
+        term,
+        commit: commitIndex,
+        lead: leader === null ? '0' : formatId(leader),
+        raftState: STATES.get(role) ?? 'StateFollower',
+        applied: appliedIndex,
+        progress: Object.fromEntries(progress),
+      },
+    })
+  }
+}
+
+const STATES: ReadonlyMap<string, string> = new Map([
+  ['leader', 'StateLeader'],
+  ['candidate', 'StateCandidate'],
+  ['pre-candidate', 'StatePreCandidate'],
+])
+
+function formatId(id: NodeId): string {
+  return memberIdOf(id).toString(16)
+}

@@ -1,0 +1,143 @@
+/** Health checks: etcd's /health for people and scripts, /livez and /readyz for kubelets. */
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import type { HealthCounts } from '../metrics/health-metrics.ts'
+import { unexpected } from '../../protocol/errors.ts'
+import { type EndpointResponse, type Endpoint, json, text } from '../../server/http/endpoints.ts'
+
+/** Resolves with the problem, or with null if the check succeeds. */
+type Check = (context: ServiceContext, call: Call) => Promise<string | null>
+
+/** The applied state can be read unless its disk fails, so no request is needed. */
+const serializableRead: Check = async ({ options: { stateMachine } }) => {
+  const fault = (await stateMachine.disk?.check()) ?? null
+  // These endpoints need no credentials, so the path of the file is only in the log.
+  return fault === null
+    ? null
+    : `${fault.kind} fault${fault.file === null ? '' : ` in ${fault.file}`}`
+}
+
+const linearizableRead: Check = async (context, call) => {
+  try {
+    await context.readBarrier(call)
+    return null
+  } catch (error) {
+    return unexpected(error).message
+  }
+}
+
+const dataCorruption: Check = async (context) =>
+  alarmsOf(context).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null
+
+const nonLearner: Check = async ({ leadership }) =>
+  leadership.learner ? 'this member is a learner' : null
+
+const LIVE: Readonly<Record<string, Check>> = { serializable_read: serializableRead }
+
+const READY: Readonly<Record<string, Check>> = {
+  data_corruption: dataCorruption,
+  serializable_read: serializableRead,
+  linearizable_read: linearizableRead,
+  non_learner: nonLearner,
+}
+
+/** The alarms of all members with etcd's names, and a full disk of this one. */
+function alarmsOf({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
+  const alarms = stateMachine
+    .alarms()
+    .map(({ type }) => (type === 'no-space' ? 'NOSPACE' : 'CORRUPT'))
+  return isDiskFull() ? [...alarms, 'NOSPACE'] : alarms
+}
+
+/** The endpoints by path, including those of single checks. */
+export function healthEndpoints(
+  context: ServiceContext,
+  counts: HealthCounts,
+): ReadonlyMap<string, Endpoint> {
+  const endpoints = new Map<string, Endpoint>([
+    ['/health', (request) => overall(context, counts, request)],
+  ])
+  for (const [type, checks] of Object.entries({ livez: LIVE, readyz: READY })) {
+    const counted = Object.fromEntries(
+      Object.entries(checks).map(([name, check]) => [
+        name,
+        countedCheck(check, (isHealthy) => counts.check(type, name, isHealthy)),
+      ]),
+    )
+    endpoints.set(`/${type}`, (request) =>
+      probe(context, selected(counted, request.query), request),
+    )
+    for (const [name, check] of Object.entries(counted))
+      endpoints.set(`/${type}/${name}`, (request) => probe(context, { [name]: check }, request))
+  }
+  return endpoints
+}
+
+function countedCheck(check: Check, count: (isHealthy: boolean) => void): Check {
+  return async (context, call) => {
+    const problem = await check(context, call)
+    count(problem === null)
+    return problem
+  }
+}
+
+type EndpointRequest = Parameters<Endpoint>[0]
+
+/** A line of JSON with the first problem as its reason. */
+async function overall(
+  context: ServiceContext,
+  counts: HealthCounts,
+  { query, call }: EndpointRequest,
+): Promise<EndpointResponse> {
+  const reason = await reasonOf(context, query, call)
+  const isHealthy = reason === ''
+  counts.overall(isHealthy)
+  return json(isHealthy ? 200 : 503, { health: String(isHealthy), reason })
+}
+
+async function reasonOf(
+  context: ServiceContext,
+  query: URLSearchParams,
+  call: Call,
+): Promise<string> {
+  const excluded = query.getAll('exclude')
+  const alarm = alarmsOf(context).find((each) => !excluded.includes(each))
+  if (alarm !== undefined) return `ALARM ${alarm}`
+  const fault = await serializableRead(context, call)
+  if (fault !== null) return `DISK ERROR:${fault}`
+  if (query.get('serializable') === 'true') return ''
+  if (context.leadership.leader === null) return 'RAFT NO LEADER'
+  const problem = await linearizableRead(context, call)
+  return problem === null ? '' : `RANGE ERROR:${problem}`
+}
+
+function selected(
+  checks: Readonly<Record<string, Check>>,
+  query: URLSearchParams,
+): Readonly<Record<string, Check>> {
+  const excluded = query.getAll('exclude')
+  const allowed = query.getAll('allowlist')
+  return Object.fromEntries(
+    Object.entries(checks).filter(
+      ([name]) => !excluded.includes(name) && (allowed.length === 0 || allowed.includes(name)),
+    ),
+  )
+}
+
+/** As in Kubernetes: `ok`, or a line per check if one failed or if `verbose` is set. */
+async function probe(
+  context: ServiceContext,
+  checks: Readonly<Record<string, Check>>,
+  { query, call }: EndpointRequest,
+): Promise<EndpointResponse> {
+  const lines: string[] = []
+  let isHealthy = true
+  for (const [name, check] of Object.entries(checks)) {
+    const problem = await check(context, call)
+    isHealthy &&= problem === null
+    lines.push(problem === null ? `[+]${name} ok\n` : `[-]${name} failed: ${problem}\n`)
+  }
+  const report = lines.join('')
+  if (!isHealthy) return text(503, report)
+  return text(200, query.has('verbose') ? `${report}ok\n` : 'ok\n')
+}

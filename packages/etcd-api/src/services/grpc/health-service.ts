@@ -1,0 +1,37 @@
+/** grpc.health.v1.Health: whether this member serves requests, for load balancers and kubelets. */
+import { METHODS } from '@coracle/etcd-protocol'
+import {
+  type HealthCheckRequest,
+  type HealthCheckResponse,
+  HealthCheckResponse_ServingStatus as Status,
+} from '@coracle/etcd-protocol/wire'
+import { Code } from '@coracle/grpc-server'
+import type { Call } from '../call/call.ts'
+import { type Method, serverStream, unary } from '../context/method.ts'
+import { EtcdError } from '../../protocol/errors.ts'
+
+export function healthService(): Record<string, Method> {
+  const onLearner = (): boolean => true
+  const always = { onLearner, beforeInitialSync: true }
+  return {
+    Check: unary(check, always),
+    Watch: serverStream(watch, always),
+  }
+}
+
+/** The empty name stands for the whole server. All services have the same status. */
+const NAMES: ReadonlySet<string> = new Set(['', ...METHODS.map(({ service }) => service)])
+
+function check(request: HealthCheckRequest): HealthCheckResponse {
+  if (!NAMES.has(request.service)) throw new EtcdError(Code.NOT_FOUND, 'unknown service')
+  return { status: Status.SERVING }
+}
+
+/** Sends the status once: it does not change until the connection closes. */
+async function* watch(
+  request: HealthCheckRequest,
+  call: Call,
+): AsyncGenerator<HealthCheckResponse> {
+  yield { status: NAMES.has(request.service) ? Status.SERVING : Status.SERVICE_UNKNOWN }
+  await new Promise<void>((resolve) => call.onceOver(resolve))
+}

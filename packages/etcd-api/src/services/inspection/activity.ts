@@ -1,0 +1,191 @@
+/** Statistics of the requests to the KV service: rates and latencies, who touches what, and the slowest. */
+import type * as wire from '@coracle/etcd-protocol/wire'
+import type { Environment } from '@coracle/raft-core'
+import type { Call } from '../call/call.ts'
+import type { Rpc } from '../context/method.ts'
+import { EtcdError } from '../../protocol/errors.ts'
+import { type Footprint, FOOTPRINTS } from './footprint.ts'
+import { Latencies } from './latencies.ts'
+import { LoadTable, prefixOf } from './load-table.ts'
+
+const INTERVAL_MS = 5_000
+const INTERVALS_PER_MINUTE = 60_000 / INTERVAL_MS
+const MAX_INTERVALS = 60 * INTERVALS_PER_MINUTE
+const MAX_MINUTES = 5
+const MAX_SLOW_REQUESTS = 10
+const MAX_KEY_BYTES = 200
+
+/** Of each interval, this many requests are all attributed, of the next as many one in two, and so on. */
+const SAMPLE_STEP = 100
+/** Larger writes are always attributed: one of them can outweigh a thousand others. */
+const ALWAYS_SAMPLED_BYTES = 16_384
+
+type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
+
+interface Observed {
+  readonly method: string
+  readonly footprint: Footprint
+  readonly call: Call
+  /** How many requests it stands for by client and prefix, and in latencies and failures. */
+  readonly loadWeight: number
+  readonly timeWeight: number
+}
+
+interface Slow {
+  readonly client: string
+  readonly method: string
+  readonly key: string
+  readonly ms: number
+  readonly endedAt: number
+}
+
+interface Minute {
+  readonly startedAt: number
+  readonly loads: LoadTable
+  /** The slowest first. */
+  slow: readonly Slow[]
+}
+
+export class Activity implements Disposable {
+  readonly #environment: Environment
+  readonly #clientOf: (call: Call) => string
+  readonly #stop: () => void
+  readonly #reads = new Latencies()
+  readonly #writes = new Latencies()
+  /** The newest first, like the minutes. */
+  readonly #intervals: wire.ActivityInterval[] = []
+  readonly #minutes: [Minute, ...Minute[]]
+  #failures = 0
+  #ticks = 0
+
+  constructor(environment: Environment, clientOf: (call: Call) => string) {
+    this.#environment = environment
+    this.#clientOf = clientOf
+    this.#minutes = [this.#newMinute()]
+    this.#stop = environment.every(INTERVAL_MS, () => this.#endInterval())
+  }
+
+  /** Wraps a method to record its calls. Those from this process, such as the console's, are left out. */
+  record(rpc: Rpc): Rpc {
+    const { method } = rpc.schema
+    const footprintOf = FOOTPRINTS[method]
+    if (rpc.kind !== 'unary' || footprintOf === undefined) return rpc
+    const recorded = (request: object, call: Call): object | Promise<object> => {
+      if (call.peer === undefined || request instanceof EtcdError) return rpc.call(request, call)
+      const footprint = footprintOf(request as never)
+      const loadWeight = this.#count(footprint)
+      // Small puts are slow or fail together, so a sample tells enough. Any other request can be slow alone.
+      const timeWeight = method === 'Put' ? loadWeight : 1
+      return timeWeight === 0
+        ? rpc.call(request, call)
+        : this.#timed(rpc, request, { method, footprint, call, loadWeight, timeWeight })
+    }
+    return { ...rpc, call: recorded }
+  }
+
+  report(): Omit<wire.ActivityResponse, 'lagging_watchers'> {
+    const now = this.#environment.now()
+    const loads = new LoadTable()
+    for (const minute of this.#minutes) for (const row of minute.loads.rows) loads.add(row)
+    return {
+      interval_ms: INTERVAL_MS,
+      intervals: [...this.#intervals],
+      window_ms: Math.ceil(now - Math.min(...this.#minutes.map(({ startedAt }) => startedAt))),
+      loads: loads.rows.map(({ prefix, writtenBytes, ...row }) => ({
+        ...row,
+        prefix: Buffer.from(prefix, 'latin1'),
+        written_bytes: writtenBytes,
+      })),
+      slow_requests: slowest(this.#minutes.flatMap(({ slow }) => slow)).map(
+        ({ key, ms, endedAt, ...request }) => ({
+          ...request,
+          key: Buffer.from(key, 'latin1'),
+          micros: Math.round(1_000 * ms),
+          age_ms: Math.round(now - endedAt),
+        }),
+      ),
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#stop()
+  }
+
+  /** Returns the number of requests that this one stands for in the sample: 0 if it is not part of it. */
+  #count({ isWrite, writtenBytes }: Footprint): number {
+    this.#latenciesOf(isWrite).count += 1
+    const requests = this.#reads.count + this.#writes.count
+    const weight = writtenBytes > ALWAYS_SAMPLED_BYTES ? 1 : Math.ceil(requests / SAMPLE_STEP)
+    return this.#environment.random() * weight < 1 ? weight : 0
+  }
+
+  #timed(rpc: UnaryRpc, request: object, observed: Observed): object | Promise<object> {
+    const startedAt = this.#environment.now()
+    const end = (): void => this.#add(observed, startedAt)
+    const fail = (): void => {
+      this.#failures += observed.timeWeight
+      end()
+    }
+    try {
+      const answer = rpc.call(request, observed.call)
+      if (answer instanceof Promise) answer.then(end, fail)
+      else end()
+      return answer
+    } catch (error) {
+      fail()
+      throw error
+    }
+  }
+
+  /** After the call, when its user is known. */
+  #add({ method, footprint, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
+    const { key, isWrite, writtenBytes } = footprint
+    const endedAt = this.#environment.now()
+    const ms = endedAt - startedAt
+    const minute = this.#minutes[0]
+    this.#latenciesOf(isWrite).add(ms, timeWeight)
+    if (ms > (minute.slow[MAX_SLOW_REQUESTS - 1]?.ms ?? -1))
+      minute.slow = slowest([
+        ...minute.slow,
+        { client: this.#clientOf(call), method, key: startOf(key), ms, endedAt },
+      ])
+    if (loadWeight === 0) return
+    minute.loads.add({
+      client: this.#clientOf(call),
+      prefix: prefixOf(startOf(key)),
+      reads: isWrite ? 0 : loadWeight,
+      writes: isWrite ? loadWeight : 0,
+      writtenBytes: loadWeight * writtenBytes,
+    })
+  }
+
+  #latenciesOf(isWrite: boolean): Latencies {
+    return isWrite ? this.#writes : this.#reads
+  }
+
+  #endInterval(): void {
+    this.#intervals.unshift({
+      reads: this.#reads.take(),
+      writes: this.#writes.take(),
+      failures: this.#failures,
+    })
+    this.#intervals.splice(MAX_INTERVALS)
+    this.#failures = 0
+    this.#ticks += 1
+    if (this.#ticks % INTERVALS_PER_MINUTE === 0) this.#minutes.unshift(this.#newMinute())
+    this.#minutes.splice(MAX_MINUTES)
+  }
+
+  #newMinute(): Minute {
+    return { startedAt: this.#environment.now(), loads: new LoadTable(), slow: [] }
+  }
+}
+
+function slowest(requests: Slow[]): readonly Slow[] {
+  return requests.sort((a, b) => b.ms - a.ms).slice(0, MAX_SLOW_REQUESTS)
+}
+
+/** A copy: a key is a view that would keep its whole request alive. */
+function startOf(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1', 0, MAX_KEY_BYTES)
+}

@@ -1,0 +1,60 @@
+/** What a request of the KV service touches, and who sent it. */
+import type * as wire from '@coracle/etcd-protocol/wire'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+
+export interface Footprint {
+  readonly key: Uint8Array
+  readonly isWrite: boolean
+  readonly writtenBytes: number
+}
+
+const NOTHING: Footprint = { key: new Uint8Array(0), isWrite: false, writtenBytes: 0 }
+
+/** By the name of the method. */
+export const FOOTPRINTS: Readonly<Record<string, (request: never) => Footprint>> = {
+  Range: ofRange,
+  Put: ofPut,
+  DeleteRange: ofDelete,
+  Txn: ofTxn,
+}
+
+/** `user@host`, or the host alone. The port is left out, because it changes with each connection. */
+export function clientOf({ authorizer }: Pick<ServiceContext, 'authorizer'>, call: Call): string {
+  const host = call.peer?.replace(/:\d+$/, '') ?? 'in process'
+  const user = authorizer.identityOf(call)?.user ?? call.commonName
+  return user === undefined ? host : `${user}@${host}`
+}
+
+function ofRange({ key }: wire.RangeRequest): Footprint {
+  return { key, isWrite: false, writtenBytes: 0 }
+}
+
+function ofPut({ key, value }: wire.PutRequest): Footprint {
+  return { key, isWrite: true, writtenBytes: key.length + value.length }
+}
+
+function ofDelete({ key }: wire.DeleteRangeRequest): Footprint {
+  return { key, isWrite: true, writtenBytes: 0 }
+}
+
+/** A transaction counts once, under the key of its first write. */
+function ofTxn({ success, failure }: wire.TxnRequest): Footprint {
+  const ofSuccess = ofBranch(success)
+  if (ofSuccess.isWrite) return ofSuccess
+  const ofFailure = ofBranch(failure)
+  return ofFailure.isWrite || success.length === 0 ? ofFailure : ofSuccess
+}
+
+function ofBranch(operations: readonly wire.RequestOp[]): Footprint {
+  const all = operations.map(ofOperation)
+  const { key, isWrite } = all.find((each) => each.isWrite) ?? all[0] ?? NOTHING
+  return { key, isWrite, writtenBytes: all.reduce((sum, each) => sum + each.writtenBytes, 0) }
+}
+
+function ofOperation(operation: wire.RequestOp): Footprint {
+  if (operation.request_put) return ofPut(operation.request_put)
+  if (operation.request_range) return ofRange(operation.request_range)
+  if (operation.request_delete_range) return ofDelete(operation.request_delete_range)
+  return operation.request_txn ? ofTxn(operation.request_txn) : NOTHING
+}

@@ -1,0 +1,123 @@
+/** coracle.Inspection: what the console shows and etcd does not tell. */
+import { Code, codecsOf, fromBigInt, type ResponseOf, toUnsigned } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import type { Registry } from 'prom-client'
+import type { ServiceContext } from '../context/context.ts'
+import type { LeaderCalls } from '../context/leader-calls.ts'
+import { type Method, type Rpc, unary } from '../context/method.ts'
+import { membersOf } from '../cluster/cluster-service.ts'
+import { moveLeader, statusOf } from '../maintenance/maintenance-service.ts'
+import type { EtcdServicesOptions } from '../options/options.ts'
+import * as errors from '../../protocol/errors.ts'
+import { memberIdOf } from '../../protocol/ids.ts'
+import type { WatchSession } from '../watch/watch-session.ts'
+import { Activity } from './activity.ts'
+import { clientOf } from './footprint.ts'
+import { keyMethods } from './key-methods.ts'
+import { recentFsyncs } from './recent-fsyncs.ts'
+
+export interface InspectionService extends Disposable {
+  readonly methods: Record<string, Method>
+  /** Wraps a method for the statistics, if they are kept. */
+  record(rpc: Rpc): Rpc
+}
+
+interface InspectionParts extends Pick<
+  EtcdServicesOptions,
+  'serverVersion' | 'statistics' | 'tickMs'
+> {
+  readonly calls: LeaderCalls
+  readonly registry: Registry
+  readonly watchSessions: ReadonlySet<WatchSession>
+}
+
+/** Not UNAVAILABLE, which clients would blame on the member that they called. */
+const UNREACHABLE = errors.refusal(Code.FAILED_PRECONDITION, 'coracle: the member does not answer')
+const MAX_LAGGING_WATCHERS = 10
+
+export function inspectionService(
+  context: ServiceContext,
+  parts: InspectionParts,
+): InspectionService {
+  const { node, environment } = context.options
+  const { calls, registry, watchSessions, serverVersion, statistics, tickMs } = parts
+  const activity = statistics ? new Activity(environment, (call) => clientOf(context, call)) : null
+  const fsyncs = statistics ? recentFsyncs(registry, environment) : null
+  const methods = {
+    ...keyMethods(context),
+    MoveLeader: calls.method('coracle.Inspection/MoveLeader', (request) =>
+      moveLeader(context, request),
+    ),
+    Report: memberMethod(context, calls, 'coracle.Inspection/Report', async () => ({
+      status: statusOf(context),
+      members: membersOf(context, node.status().membership),
+      version: serverVersion,
+      fsync_micros: await fsyncs?.p99Micros(),
+      leader_changes: context.leadership.recentChanges.map(({ leader, term, at }) => ({
+        leader: fromBigInt(memberIdOf(leader)),
+        term,
+        age_ms: Math.round(environment.now() - at),
+      })),
+      silences: tickMs === undefined ? [] : silences(context, tickMs),
+    })),
+    Activity: memberMethod(context, calls, 'coracle.Inspection/Activity', async () => {
+      if (activity === null) throw errors.unimplemented('coracle.Inspection', 'Activity')
+      return { ...activity.report(), lagging_watchers: laggingWatchers(context, watchSessions) }
+    }),
+  }
+  return {
+    methods,
+    record: (rpc) => activity?.record(rpc) ?? rpc,
+    [Symbol.dispose]() {
+      activity?.[Symbol.dispose]()
+      fsyncs?.[Symbol.dispose]()
+    },
+  }
+}
+
+/** A method that any member answers for any other, since a browser may reach only one of them. */
+function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`>(
+  context: ServiceContext,
+  calls: LeaderCalls,
+  path: Path,
+  execute: () => Promise<ResponseOf<Path>>,
+): Method {
+  const { node, memberId, forward } = context.options
+  calls.accept(path, execute)
+  const handle = async ({ member_id }: wire.InspectMemberRequest): Promise<object> => {
+    const id = toUnsigned(member_id)
+    if (id === 0n || id === memberId) return execute()
+    const peer = node.status().membership.peers.find((each) => memberIdOf(each.id) === id)
+    if (peer === undefined) throw errors.memberNotFound
+    const answer = await forward?.({
+      leader: peer,
+      path: `/${path}`,
+      request: new Uint8Array(0),
+    }).catch(() => null)
+    if (!answer) throw UNREACHABLE
+    if ('response' in answer) return codecsOf(path).responses.decode(answer.response)
+    // That is how earlier releases refuse a method that they do not know.
+    if (answer.message === errors.notLeader.message)
+      throw errors.unimplemented('coracle.Inspection', path)
+    throw new errors.EtcdError(answer.code, answer.message)
+  }
+  return unary(handle, { onLearner: () => true, beforeInitialSync: true })
+}
+
+function silences({ options: { node } }: ServiceContext, tickMs: number): wire.Silence[] {
+  return node.status().peers.map(({ id, silentTicks }) => ({
+    member_id: fromBigInt(memberIdOf(id)),
+    ms: Math.round(silentTicks * tickMs),
+  }))
+}
+
+function laggingWatchers(
+  context: ServiceContext,
+  sessions: ReadonlySet<WatchSession>,
+): wire.LaggingWatcher[] {
+  return [...sessions]
+    .flatMap((session) => session.lagging())
+    .sort((a, b) => b.revisions - a.revisions)
+    .slice(0, MAX_LAGGING_WATCHERS)
+    .map(({ call, key, revisions }) => ({ client: clientOf(context, call), key, revisions }))
+}

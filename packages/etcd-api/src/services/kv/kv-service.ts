@@ -1,0 +1,165 @@
+/** etcdserverpb.KV: range, put, delete, transactions and compaction. */
+import { type Init, type RequestOf, type ResponseOf, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { encodeCommand, type CooperativeKvStateMachine } from '@coracle/kv-state-machine'
+import type { Call, Cancellable } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { checkWritable } from '../context/following.ts'
+import { type Method, serverStream, unary } from '../context/method.ts'
+import { outcome, succeeded } from '../call/outcome.ts'
+import { yieldToEventLoop } from '../call/sleep.ts'
+import { putCost, type Quota, quota, txnCost } from '../context/quota.ts'
+import { withPairs } from './deferred-pairs.ts'
+import {
+  deleteRangeRequest,
+  isReadOnly,
+  isSerializable,
+  putRequest,
+  rangeRequest,
+  txnRequest,
+} from '../../protocol/kv-requests.ts'
+import { deleteRangeResponse, putResponse, rangeResponse, txnResponse } from './kv-responses.ts'
+import { rangeChunks, checkStreamable } from './range-stream.ts'
+
+export function kvService(context: ServiceContext): Record<string, Method> {
+  const backendQuota = quota(context)
+  const { stateMachine, environment } = context.options
+  const store = stateMachine.cooperative(environment)
+  const onLearner = (request: wire.RangeRequest): boolean => request.serializable
+  return {
+    Range: unary(range(context, store), { onLearner }),
+    RangeStream: serverStream(rangeStream(context, store)),
+    Put: unary(put(context, backendQuota)),
+    DeleteRange: unary(deleteRange(context)),
+    Txn: unary(txn(context, store, backendQuota)),
+    Compact: unary(compact(context, store)),
+  }
+}
+
+type Handler<Path extends keyof wire.Methods> = (
+  request: RequestOf<Path>,
+  call: Call,
+) => ResponseOf<Path> | Promise<ResponseOf<Path>>
+
+/**
+ * A serializable range reads the state that this member has applied; any other waits for the read
+ * barrier.
+ */
+function range(
+  context: ServiceContext,
+  store: CooperativeKvStateMachine,
+): Handler<'etcdserverpb.KV/Range'> {
+  return (request, call) => {
+    const converted = rangeRequest(request)
+    const respond = (): Init<wire.RangeResponse> | Promise<Init<wire.RangeResponse>> =>
+      whenRead(store.range(converted, call), (read) => {
+        const result = succeeded(read)
+        return rangeResponse(context.header(result.revision), result)
+      })
+    return request.serializable ? respond() : context.readBarrier(call).then(respond)
+  }
+}
+
+/** Small results are synchronous, which avoids the cost of a promise. */
+function whenRead<Result, Answer>(
+  result: Result | Promise<Result>,
+  respond: (result: Result) => Answer,
+): Answer | Promise<Answer> {
+  return result instanceof Promise ? result.then(respond) : respond(result)
+}
+
+function rangeStream(context: ServiceContext, store: CooperativeKvStateMachine) {
+  const { limits, environment } = context.options
+  return async function* respond(
+    request: wire.RangeRequest,
+    call: Cancellable,
+  ): AsyncGenerator<Init<wire.RangeStreamResponse>> {
+    const converted = rangeRequest(request)
+    checkStreamable(converted)
+    if (!request.serializable) await context.readBarrier(call)
+    const result = succeeded(await store.range(converted, call))
+    const chunks = rangeChunks(context.header(result.revision), result, limits.maxRequestBytes)
+    for await (const chunk of chunks) {
+      yield chunk
+      await yieldToEventLoop(environment)
+    }
+  }
+}
+
+function put(context: ServiceContext, backendQuota: Quota): Handler<'etcdserverpb.KV/Put'> {
+  return (request, call) => {
+    checkWritable(context, call)
+    backendQuota.check(putCost(request))
+    const command = encodeCommand({ type: 'put', request: putRequest(request) })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'put'), call), (result) =>
+          putResponse(context.header(result.revision), result),
+        ),
+      )
+  }
+}
+
+/** Deletions are allowed when the quota is exceeded, since they free space. */
+function deleteRange(context: ServiceContext): Handler<'etcdserverpb.KV/DeleteRange'> {
+  return (request, call) => {
+    checkWritable(context, call)
+    const converted = deleteRangeRequest(request)
+    const command = encodeCommand({ type: 'delete-range', request: converted })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'delete-range'), call), (result) =>
+          deleteRangeResponse(context.header(result.revision), result),
+        ),
+      )
+  }
+}
+
+/** A transaction with only ranges is a read; every other one is replicated through the log. */
+function txn(
+  context: ServiceContext,
+  store: CooperativeKvStateMachine,
+  backendQuota: Quota,
+): Handler<'etcdserverpb.KV/Txn'> {
+  const { limits } = context.options
+  return (request, call) => {
+    backendQuota.check(txnCost(request))
+    const converted = txnRequest(request, limits.maxTxnOps)
+    if (isReadOnly(converted)) {
+      const respond = (): Init<wire.TxnResponse> | Promise<Init<wire.TxnResponse>> =>
+        whenRead(store.readTxn(converted, call), (read) => {
+          const result = succeeded(read)
+          return txnResponse(context.header(result.revision), result)
+        })
+      return isSerializable(request) ? respond() : context.readBarrier(call).then(respond)
+    }
+    checkWritable(context, call)
+    const command = encodeCommand({ type: 'txn', request: converted })
+    return context
+      .propose(command, call)
+      .then((applied) =>
+        whenRead(withPairs(outcome(applied, 'txn'), call), (result) =>
+          txnResponse(context.header(result.revision), result),
+        ),
+      )
+  }
+}
+
+/** With `physical`, the response waits until this member has swept the compacted data. */
+function compact(
+  context: ServiceContext,
+  store: CooperativeKvStateMachine,
+): Handler<'etcdserverpb.KV/Compact'> {
+  return (request, call) => {
+    checkWritable(context, call)
+    const revision = toSafeInteger(request.revision)
+    const command = encodeCommand({ type: 'compact', request: { revision } })
+    return context.propose(command, call).then(async (applied) => {
+      const result = outcome(applied, 'compact')
+      if (request.physical) await store.finishCompaction?.()
+      return { header: context.header(result.revision) }
+    })
+  }
+}

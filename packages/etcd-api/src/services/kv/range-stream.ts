@@ -1,0 +1,57 @@
+/** Splits the response of RangeStream into messages, which merge into the response of Range. */
+import type { Init } from '@coracle/etcd-protocol'
+import type { KeyValue, RangeStreamResponse, ResponseHeader } from '@coracle/etcd-protocol/wire'
+import type { RangeReading, RangeRequest } from '@coracle/kv-state-machine'
+import * as errors from '../../protocol/errors.ts'
+import { keyValue } from '../../protocol/key-value.ts'
+import { fetchedPairs } from '../../protocol/long-response.ts'
+
+/**
+ * As in etcd, a stream supports ascending order by key only; without a sort order, the sort target is
+ * ignored.
+ */
+export function checkStreamable(request: RangeRequest): void {
+  const { sortOrder, sortTarget } = request
+  const isOrderOfKeys = sortTarget === 'key' && sortOrder === 'ascend'
+  if (sortOrder !== 'none' && !isOrderOfKeys) throw errors.streamWithSort
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
+  if (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)
+    throw errors.streamWithFilters
+}
+
+const FIRST_CHUNK_KEYS = 10
+/** Encoding more at once would block the event loop. */
+const MAX_CHUNK_KEYS = 1_000
+
+/**
+ * The first chunk is small, for a short time to the first response. The number of keys doubles while
+ * chunks stay within `chunkBytes`, and halves after one that did not. At twice that size a chunk ends
+ * early, since large values may follow small ones. The last chunk has the header, the count and
+ * `more`. Pairs are read when their chunk is requested.
+ */
+export async function* rangeChunks(
+  header: ResponseHeader,
+  { kvs, more, count }: RangeReading,
+  chunkBytes: number,
+): AsyncGenerator<Init<RangeStreamResponse>> {
+  let left = kvs.length
+  let keys = FIRST_CHUNK_KEYS
+  let bytes = 0
+  let chunk: KeyValue[] = []
+  for (const some of fetchedPairs(kvs))
+    if (some instanceof Promise) await some
+    else
+      for (const pair of some) {
+        chunk.push(keyValue(pair))
+        bytes += pair.key.length + pair.value.length
+        left -= 1
+        const isFull = chunk.length === keys || bytes >= 2 * chunkBytes
+        if (!isFull || left === 0) continue
+        yield { range_response: { kvs: chunk } }
+        if (2 * bytes <= chunkBytes) keys = Math.min(2 * keys, MAX_CHUNK_KEYS)
+        else if (bytes > chunkBytes) keys = Math.max(1, keys >> 1)
+        chunk = []
+        bytes = 0
+      }
+  yield { range_response: { header, kvs: chunk, more, count } }
+}

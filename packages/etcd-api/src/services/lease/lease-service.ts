@@ -1,0 +1,160 @@
+/** etcdserverpb.Lease: grant, revocation, keep-alive and remaining time of leases. */
+import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine'
+import type { Permit } from '../access/authorization.ts'
+import { respondInOrder } from '../call/respond-in-order.ts'
+import type { Call, Cancellable, DuplexCall } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { checkRenewable, checkWritable } from '../context/following.ts'
+import { duplex, type Method, unary } from '../context/method.ts'
+import { outcome } from '../call/outcome.ts'
+import { quota } from '../context/quota.ts'
+import * as errors from '../../protocol/errors.ts'
+import { leaseDeadlines, type LeaseDeadlines, type TimedLease } from './lease-deadlines.ts'
+import { leaseExpiry } from './lease-expiry.ts'
+import { keepAliveBatches, type KeepAliveBatches } from './keep-alive-batches.ts'
+import { leaseIds, type LeaseIds } from './lease-ids.ts'
+
+/** The service, with lease expiry as long as it is not disposed. */
+export interface LeaseService extends Disposable {
+  readonly methods: Record<string, Method>
+  /** The number of leases that this member has revoked as the leader because they expired. */
+  readonly expired: number
+}
+
+export function leaseService(context: ServiceContext): LeaseService {
+  const { stateMachine, environment, memberId } = context.options
+  const deadlines = leaseDeadlines(stateMachine, environment)
+  const expiry = leaseExpiry(context.options, deadlines)
+  const batches = keepAliveBatches(context)
+  const ids = leaseIds(memberId, () => environment.random())
+  return {
+    methods: {
+      LeaseGrant: unary(grant(context, ids)),
+      LeaseRevoke: unary(revoke(context)),
+      LeaseKeepAlive: duplex(keepAlive(context, batches)),
+      LeaseTimeToLive: unary(timeToLive(context, deadlines)),
+      LeaseLeases: unary(() => leases(context, deadlines)),
+    },
+    get expired() {
+      return expiry.expired
+    },
+    [Symbol.dispose]() {
+      batches[Symbol.dispose]()
+      expiry[Symbol.dispose]()
+      deadlines[Symbol.dispose]()
+    },
+  }
+}
+
+/** In seconds. etcd's limit, with which the nanoseconds of a lease fit into 63 bits. */
+const MAX_TTL = 9_000_000_000
+/** The size of a lease in etcd's quota calculation. */
+const LEASE_COST_BYTES = 64
+
+/**
+ * As in etcd, short TTLs are raised to a minimum: a lease must outlive a leader election, or its
+ * client could not renew it.
+ */
+function grant(context: ServiceContext, ids: LeaseIds) {
+  const { electionTimeoutMs } = context.options
+  const backendQuota = quota(context)
+  const minTtl = Math.ceil((1.5 * electionTimeoutMs) / 1_000)
+  return async (
+    request: wire.LeaseGrantRequest,
+    call: Call,
+  ): Promise<Init<wire.LeaseGrantResponse>> => {
+    checkWritable(context, call)
+    backendQuota.check(LEASE_COST_BYTES)
+    const requestedTtl = toSafeInteger(request.TTL)
+    if (requestedTtl > MAX_TTL) throw errors.leaseTtlTooLarge
+    const ttl = Math.max(requestedTtl, minTtl)
+    const requestedId = toBigInt(request.ID)
+    for (;;) {
+      const id = requestedId === 0n ? ids.next() : requestedId
+      const command = encodeCommand({ type: 'lease-grant', request: { id, ttl } })
+      const result = await context.propose(command, call)
+      // The id was generated, so another one can be tried.
+      const isTaken = result.type === 'failure' && result.code === 'LEASE_EXISTS'
+      if (isTaken && requestedId === 0n) continue
+      const { revision } = outcome(result, 'lease-grant')
+      return { header: context.header(revision), ID: fromBigInt(id), TTL: ttl }
+    }
+  }
+}
+
+function revoke(context: ServiceContext) {
+  return async (
+    request: wire.LeaseRevokeRequest,
+    call: Call,
+  ): Promise<Init<wire.LeaseRevokeResponse>> => {
+    checkWritable(context, call)
+    const requestedTtl = { id: toBigInt(request.ID), renewal: 0 }
+    const command = encodeCommand({ type: 'lease-revoke', request: requestedTtl })
+    const { revision } = outcome(await context.propose(command, call), 'lease-revoke')
+    return { header: context.header(revision) }
+  }
+}
+
+type KeepAliveCall = DuplexCall<wire.LeaseKeepAliveRequest, Init<wire.LeaseKeepAliveResponse>>
+
+/**
+ * As in etcd, the header has the revision before the renewal, and a TTL of 0 means that there is no
+ * such lease.
+ */
+function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
+  const renew = async ({
+    ID,
+  }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
+    const header = context.header(context.options.stateMachine.revision)
+    const TTL = await batches.renew(toBigInt(ID))
+    // Only now has this member applied every alarm that precedes the renewal.
+    checkRenewable(context.options.stateMachine)
+    return { header, ID, TTL }
+  }
+  return (call: KeepAliveCall, permit: Permit<wire.LeaseKeepAliveRequest>): void => {
+    respondInOrder(call, (request) => {
+      const refusal = permit(request)
+      if (refusal === null) return renew(request)
+      return refusal.then((error) => {
+        if (error !== null) throw error
+        return renew(request)
+      })
+    })
+  }
+}
+
+function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
+  const { stateMachine } = context.options
+  return async (
+    request: wire.LeaseTimeToLiveRequest,
+    call: Cancellable,
+  ): Promise<Init<wire.LeaseTimeToLiveResponse>> => {
+    await context.readBarrier(call)
+    const id = toBigInt(request.ID)
+    const header = context.header(stateMachine.revision)
+    const timed = deadlines.get(id)
+    if (timed === null) return { header, ID: request.ID, TTL: -1, grantedTTL: 0, keys: [] }
+    const keys = request.keys ? stateMachine.keysOfLease(id) : []
+    const TTL = remainingSeconds(context, timed)
+    return { header, ID: request.ID, TTL, grantedTTL: timed.lease.ttl, keys }
+  }
+}
+
+/** In whole seconds, without the grace period after a leader change, which clients must not rely on. */
+function remainingSeconds(context: ServiceContext, { lease, deadline }: TimedLease): number {
+  if (isLeaseHeld(migrationOf(context.options.stateMachine), lease)) return lease.ttl
+  const remaining = Math.trunc((deadline - context.options.environment.now()) / 1_000)
+  return Math.min(Math.max(remaining, 0), lease.ttl)
+}
+
+/** The leases that this member has applied, without a read barrier, ordered by deadline. */
+function leases(
+  context: ServiceContext,
+  deadlines: LeaseDeadlines,
+): Init<wire.LeaseLeasesResponse> {
+  const header = context.header(context.options.stateMachine.revision)
+  const timed = [...deadlines.all()].sort((a, b) => a.deadline - b.deadline)
+  return { header, leases: timed.map(({ lease }) => ({ ID: fromBigInt(lease.id) })) }
+}

@@ -1,0 +1,50 @@
+/** etcdserverpb.Maintenance/Downgrade: downgrade by one minor version, as far as clients see it. */
+import {
+  type DowngradeRequest,
+  DowngradeRequest_DowngradeAction as Action,
+  type DowngradeResponse,
+} from '@coracle/etcd-protocol/wire'
+import { encodeCommand } from '@coracle/kv-state-machine'
+import type { Cancellable } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { outcome } from '../call/outcome.ts'
+import * as errors from '../../protocol/errors.ts'
+import { ETCD_STORAGE_VERSION } from '../../protocol/version.ts'
+
+/** The cluster version: major and minor. */
+const CLUSTER_VERSION = ETCD_STORAGE_VERSION
+
+/**
+ * As in etcd, except that `enable` is rejected: after it succeeds, an operator would start the
+ * earlier version on data that it cannot read. A downgrade that an earlier release of this server
+ * accepted can still be canceled.
+ */
+export async function downgrade(
+  context: ServiceContext,
+  request: DowngradeRequest,
+  call: Cancellable,
+): Promise<DowngradeResponse> {
+  const { stateMachine } = context.options
+  await context.readBarrier(call)
+  const isCancel = request.action !== Action.VALIDATE && request.action !== Action.ENABLE
+  if (!isCancel) checkTarget(request.version)
+  const isUnderWay = stateMachine.downgradeTarget !== ''
+  if (isCancel && !isUnderWay) throw errors.noDowngrade
+  if (!isCancel && isUnderWay) throw errors.downgradeInProgress
+  if (request.action === Action.ENABLE) throw errors.downgradeUnsupported
+  if (isCancel) {
+    const command = encodeCommand({ type: 'downgrade', request: { target: '' } })
+    outcome(await context.propose(command, call), 'downgrade')
+  }
+  return { header: context.header(stateMachine.revision), version: CLUSTER_VERSION }
+}
+
+/** The target must be exactly one minor version lower; the patch is ignored. */
+function checkTarget(version: string): void {
+  const [, major, minor] =
+    /^(\d{1,9})\.(\d{1,9})(?:\.\d+(?:[-+][0-9A-Za-z.+-]*)?)?$/.exec(version) ?? []
+  if (major === undefined || minor === undefined) throw errors.wrongDowngradeFormat
+  const [ownMajor, ownMinor] = CLUSTER_VERSION.split('.').map(Number)
+  const isOneBack = Number(major) === ownMajor && Number(minor) + 1 === ownMinor
+  if (!isOneBack) throw errors.invalidDowngradeTarget
+}

@@ -1,0 +1,62 @@
+/** Metrics of the key-value store, with etcd's names. */
+import type { KvStateMachine } from '@coracle/kv-state-machine'
+import type { Registry } from 'prom-client'
+import { reportedSize } from '../context/quota.ts'
+import { counter, counters, gauge } from './collect.ts'
+import type { EventCounts } from './watch-metrics.ts'
+
+type Numbers = readonly (readonly [name: string, help: string, read: () => number])[]
+
+export function mvccMetrics(registry: Registry, store: KvStateMachine, events: EventCounts): void {
+  contents(registry, store)
+  const { counts } = store
+  // As in etcd, each lookup of a previous value for a watcher counts as a range.
+  const ranges = (): number => counts.ranges + events.previous
+  const operations: Numbers = [
+    ['put', 'Puts, including those in transactions.', () => counts.puts],
+    ['delete', 'Deletes, including those in transactions.', () => counts.deletes],
+    ['range', 'Ranges and other reads of the store.', ranges],
+    ['txn', 'Transactions with more than one operation.', () => counts.txns],
+  ]
+  for (const prefix of ['etcd_mvcc', 'etcd_debugging_mvcc'])
+    for (const [name, help, read] of operations)
+      counter(registry, { name: `${prefix}_${name}_total`, help }, read)
+  const compacted = {
+    name: 'etcd_debugging_mvcc_db_compaction_keys_total',
+    help: 'Key revisions that compactions removed.',
+  }
+  counter(registry, compacted, () => counts.compactedChanges)
+  const faults = {
+    name: 'coracle_disk_faults_total',
+    help: 'Failed reads, writes and removals, corrupted data, and defects of background work.',
+    labels: ['kind'],
+  }
+  counters(registry, faults, () =>
+    Object.entries(store.disk?.faults ?? {}).map(([kind, count]) => [count, kind] as const),
+  )
+}
+
+function contents(registry: Registry, store: KvStateMachine): void {
+  const { counts } = store
+  const size = (): number => reportedSize(store.size)
+  const sizeInUse = (): number => reportedSize(store.sizeInUse)
+  const numbers: Numbers = [
+    ['mvcc_db_total_size_in_bytes', 'Size of the store.', size],
+    ['debugging_mvcc_db_total_size_in_bytes', 'Size of the store.', size],
+    ['mvcc_db_total_size_in_use_in_bytes', 'Size of the live data.', sizeInUse],
+    ['mvcc_db_open_read_transactions', 'Open snapshots.', () => counts.openSnapshots],
+    [
+      'debugging_mvcc_total_put_size_in_bytes',
+      'Bytes of keys and values that were put.',
+      () => counts.putBytes,
+    ],
+    ['debugging_mvcc_keys_total', 'Number of keys.', () => store.keyCount],
+    ['debugging_mvcc_current_revision', 'The current revision.', () => store.revision],
+    [
+      'debugging_mvcc_compact_revision',
+      'The last compacted revision.',
+      () => store.compactRevision,
+    ],
+  ]
+  for (const [name, help, read] of numbers) gauge(registry, { name: `etcd_${name}`, help }, read)
+}

@@ -1,0 +1,149 @@
+/** Metrics of the Raft node, with names of this project. */
+import type { MessageType, RaftEvent, Trace } from '@coracle/raft-core'
+import type { Registry } from 'prom-client'
+import type { EtcdNode } from '../options/settings.ts'
+import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
+
+/** Counts of trace events. Most events occur with every message, so handling one only increments a number. */
+export interface RaftCounts {
+  readonly trace: Trace
+  readonly sent: Map<MessageType, number>
+  readonly received: Map<MessageType, number>
+  readonly ignored: Map<MessageType, number>
+  elections: number
+  truncations: number
+  stalls: number
+  snapshotsTaken: number
+  snapshotsInstalled: number
+}
+
+/** `onApplied` receives the time from commit to apply, in seconds. */
+export function raftCounts(now: () => number, onApplied: (seconds: number) => void): RaftCounts {
+  /** The first commit that is not applied yet, with its time. */
+  let committed: { readonly index: number; readonly at: number } | null = null
+  const trace = (event: RaftEvent): void => {
+    switch (event.type) {
+      case 'message-sent':
+        return add(counts.sent, event.message)
+      case 'message-received':
+        return add(counts.received, event.message)
+      case 'message-ignored':
+        return add(counts.ignored, event.message)
+      case 'entries-committed':
+        committed ??= { index: event.index, at: now() }
+        return
+      case 'entries-applied':
+        if (committed === null || event.index < committed.index) return
+        onApplied((now() - committed.at) / 1_000)
+        committed = null
+        return
+      case 'election-started':
+        counts.elections += 1
+        return
+      case 'entries-truncated':
+        counts.truncations += 1
+        return
+      case 'snapshot-taken':
+        counts.snapshotsTaken += 1
+        return
+      case 'snapshot-installed':
+        counts.snapshotsInstalled += 1
+        return
+      case 'leader-stalled':
+        counts.stalls += 1
+        return
+      case 'entries-appended':
+      case 'membership-changed':
+      case 'node-failed':
+      case 'node-removed':
+      case 'peer-is-foreign':
+      case 'role-changed':
+      case 'vote-granted':
+      case 'vote-refused':
+    }
+  }
+  const counts: RaftCounts = {
+    trace,
+    sent: new Map(),
+    received: new Map(),
+    ignored: new Map(),
+    elections: 0,
+    truncations: 0,
+    stalls: 0,
+    snapshotsTaken: 0,
+    snapshotsInstalled: 0,
+  }
+  return counts
+}
+
+function add<Key>(counts: Map<Key, number>, key: Key): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1)
+}
+
+export function raftEventMetrics(registry: Registry, counts: RaftCounts): void {
+  const messages = (name: string, help: string, by: ReadonlyMap<MessageType, number>): void =>
+    counters(
+      registry,
+      { name: `coracle_raft_messages_${name}_total`, help, labels: ['type'] },
+      () => [...by].map(([type, count]): Sample => [count, type]),
+    )
+  messages('sent', 'Messages sent to other members.', counts.sent)
+  messages('received', 'Messages from other members.', counts.received)
+  messages('ignored', 'Messages that were outdated or for another member.', counts.ignored)
+  const events: readonly [name: string, help: string, read: () => number][] = [
+    ['elections', 'Elections that this member started.', () => counts.elections],
+    ['truncations', 'Truncations of conflicting log entries.', () => counts.truncations],
+    ['leader_stalls', 'Times that this member stalled as the leader.', () => counts.stalls],
+    ['snapshots_taken', 'Snapshots taken.', () => counts.snapshotsTaken],
+    [
+      'snapshots_installed',
+      'Snapshots installed from the leader.',
+      () => counts.snapshotsInstalled,
+    ],
+  ]
+  for (const [name, help, read] of events)
+    counter(registry, { name: `coracle_raft_${name}_total`, help }, read)
+  // A stalled event loop delays heartbeats here, as a slow disk or CPU does in etcd.
+  const late = {
+    name: 'etcd_server_heartbeat_send_failures_total',
+    help: 'Stalls of this member as the leader.',
+  }
+  counter(registry, late, () => counts.stalls)
+}
+
+const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const
+
+export function raftStatusMetrics(registry: Registry, node: Pick<EtcdNode, 'status'>): void {
+  type Status = ReturnType<typeof node.status>
+  const numbers: readonly [name: string, help: string, read: (status: Status) => number][] = [
+    ['term', 'The current term.', ({ term }) => term],
+    ['commit_index', 'The commit index.', ({ commitIndex }) => commitIndex],
+    ['applied_index', 'The applied index.', ({ appliedIndex }) => appliedIndex],
+    ['first_index', 'The index of the first log entry.', ({ firstIndex }) => firstIndex],
+    ['last_index', 'The index of the last log entry.', ({ lastIndex }) => lastIndex],
+    [
+      'snapshot_index',
+      'The last index in the latest snapshot.',
+      ({ snapshotIndex }) => snapshotIndex,
+    ],
+    ['voters', 'Number of voters.', ({ membership }) => membership.voters.length],
+    ['learners', 'Number of learners.', ({ membership }) => membership.learners.length],
+  ]
+  for (const [name, help, read] of numbers)
+    gauge(registry, { name: `coracle_raft_${name}`, help }, () => read(node.status()))
+  const role = { name: 'coracle_raft_role', help: '1 for the current role.', labels: ['role'] }
+  gauges(registry, role, () => {
+    const status = node.status()
+    return ROLES.map((each): Sample => [Number(each === status.role), each])
+  })
+  const peer = (
+    name: string,
+    help: string,
+    read: (peer: Status['peers'][number]) => number,
+  ): void =>
+    gauges(registry, { name: `coracle_raft_peer_${name}`, help, labels: ['peer'] }, () =>
+      node.status().peers.map((each): Sample => [read(each), each.id]),
+    )
+  peer('match_index', 'The match index of a peer, on the leader.', (each) => each.matchIndex)
+  peer('active', '1 if the peer is active, on the leader.', (each) => Number(each.active))
+}

@@ -1,0 +1,42 @@
+/** The counts of a method's calls. */
+import type { Rpc } from '../context/method.ts'
+import { labelsOf, RPC_LABELS } from './rpc-labels.ts'
+
+/** Go's names of the gRPC status codes, in the order of the codes. */
+export const CODES: readonly string[] = [
+  'OK',
+  'Canceled',
+  'Unknown',
+  'InvalidArgument',
+  'DeadlineExceeded',
+  'NotFound',
+  'AlreadyExists',
+  'PermissionDenied',
+  'ResourceExhausted',
+  'FailedPrecondition',
+  'Aborted',
+  'OutOfRange',
+  'Unimplemented',
+  'Internal',
+  'Unavailable',
+  'DataLoss',
+  'Unauthenticated',
+]
+
+/** Plain numbers, because every call updates several of them. */
+export class Counts {
+  started: number = 0
+  received: number = 0
+  sent: number = 0
+  readonly handled: number[] = CODES.map(() => 0)
+  readonly labels: readonly string[]
+
+  constructor({ schema }: Pick<Rpc, 'schema'>) {
+    const labels = labelsOf(schema)
+    this.labels = RPC_LABELS.map((name) => labels[name])
+  }
+
+  end(code: number): void {
+    this.handled[code] = (this.handled[code] ?? 0) + 1
+  }
+}

@@ -1,0 +1,90 @@
+/** coracle.Migration: the phases of a migration into this cluster, and the changes of its source. */
+import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
+import type * as wire from '@coracle/etcd-protocol/wire'
+import {
+  encodeCommand,
+  isLeaseHeld,
+  MIGRATION_RECORDS,
+  migrationOf,
+} from '@coracle/kv-state-machine'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { duplex, type Method, unary } from '../context/method.ts'
+import { succeeded } from '../call/outcome.ts'
+import * as errors from '../../protocol/errors.ts'
+import { proposeMigration } from './propose.ts'
+import { replayStream } from './replay-stream.ts'
+
+export function migrationService(context: ServiceContext): Record<string, Method> {
+  return {
+    Follow: unary((request: wire.FollowRequest) => follow(context, request)),
+    State: unary((_request, call) => state(context, call)),
+    Transition: unary((request: wire.TransitionRequest, call) =>
+      transition(context, request, call),
+    ),
+    Replay: duplex(replayStream(context)),
+  }
+}
+
+async function state(context: ServiceContext, call: Call): Promise<Init<wire.MigrationState>> {
+  const { stateMachine } = context.options
+  await context.readBarrier(call)
+  const { phase, epoch, revision, source, sourceUrls } = migrationOf(stateMachine)
+  const header = context.header(stateMachine.revision)
+  return { header, phase, epoch, revision, source, source_urls: sourceUrls }
+}
+
+async function transition(
+  context: ServiceContext,
+  request: wire.TransitionRequest,
+  call: Call,
+): Promise<Init<wire.MigrationState>> {
+  const { phase, source, source_urls: sourceUrls } = request
+  const expected = {
+    epoch: toSafeInteger(request.epoch),
+    revision: toSafeInteger(request.revision),
+  }
+  const isPhase = phase === 'following' || phase === 'switched' || phase === 'finished'
+  if (!isPhase || expected.epoch < 0 || expected.revision < 0) throw errors.invalidMigration
+  if (phase === 'finished') await renewCopies(context, expected.epoch, call)
+  const command = { type: 'transition', phase, source, sourceUrls, ...expected } as const
+  const revision = await proposeMigration(context, command)
+  const header = context.header(revision)
+  return { header, phase, epoch: expected.epoch + 1, revision, source, source_urls: sourceUrls }
+}
+
+const RENEWALS_PER_ENTRY = 1_000
+/** More than a renewal takes in an entry. */
+const RENEWAL_BYTES = 16
+
+/**
+ * The transition to `finished` renews the leases that are still held, and the writes of clients would wait for all
+ * of them. So they are renewed before it, a few in each entry.
+ */
+async function renewCopies(context: ServiceContext, epoch: number, call: Call): Promise<void> {
+  const { stateMachine, limits } = context.options
+  await context.readBarrier(call)
+  const migration = migrationOf(stateMachine)
+  if (migration.phase !== 'switched') return
+  const held = stateMachine.leases().filter((lease) => isLeaseHeld(migration, lease))
+  const count = Math.min(RENEWALS_PER_ENTRY, Math.ceil(limits.maxRequestBytes / RENEWAL_BYTES))
+  for (let at = 0; at < held.length && migrationOf(stateMachine).epoch === epoch; at += count) {
+    const ids = held.slice(at, at + count).map(({ id }) => id)
+    succeeded(await context.proposeOwn(encodeCommand({ type: 'lease-renew', request: { ids } })))
+  }
+}
+
+/** Uses only commands that members of earlier releases know. */
+async function follow(
+  context: ServiceContext,
+  { following }: wire.FollowRequest,
+): Promise<wire.FollowResponse> {
+  const record = { id: MIGRATION_RECORDS.following, name: '', clientUrls: [] }
+  const command = encodeCommand(
+    following
+      ? { type: 'publish-member', request: record }
+      : { type: 'forget-members', request: { ids: Object.values(MIGRATION_RECORDS) } },
+  )
+  const { revision } = succeeded(await context.proposeOwn(command))
+  return { header: context.header(revision) }
+}

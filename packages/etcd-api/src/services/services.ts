@@ -1,0 +1,157 @@
+/** All methods of the etcd v3 API, for any transport. */
+import { METHODS } from '@coracle/etcd-protocol'
+import type { AlarmType } from '@coracle/kv-state-machine'
+import type { Closable, NodeId } from '@coracle/raft-core'
+import type { Authorizer } from './access/authorization.ts'
+import { authService } from './auth/auth-service.ts'
+import { serviceContext } from './context/context.ts'
+import type { ForwardedAnswer } from './options/forwarding.ts'
+import { leaderCalls } from './context/leader-calls.ts'
+import { type Method, type Rpc, rpcOf } from './context/method.ts'
+import { clusterService } from './cluster/cluster-service.ts'
+import { removeMemberData } from './cluster/removed-members.ts'
+import { electionService } from './concurrency/election-service.ts'
+import { kvCalls } from './concurrency/kv-calls.ts'
+import { lockService } from './concurrency/lock-service.ts'
+import { ownerQueue } from './concurrency/owner-queue.ts'
+import { healthService } from './grpc/health-service.ts'
+import { reflectionService } from './grpc/reflection-service.ts'
+import { debugVarsEndpoint } from './endpoints/debug-vars.ts'
+import type { Endpoint } from '../server/http/endpoints.ts'
+import { healthEndpoints } from './endpoints/health.ts'
+import { metricsEndpoint } from './endpoints/metrics.ts'
+import { versionEndpoint } from './endpoints/version.ts'
+import { inspectionService } from './inspection/inspection-service.ts'
+import { kvService } from './kv/kv-service.ts'
+import { leaseService } from './lease/lease-service.ts'
+import { raiseAlarm } from './context/alarms.ts'
+import { autoCompactor } from './maintenance/auto-compaction.ts'
+import { maintenanceService } from './maintenance/maintenance-service.ts'
+import { monitorQuota } from './context/quota.ts'
+import { etcdMetrics } from './metrics/etcd-metrics.ts'
+import { handlingTimes } from './metrics/handling-times.ts'
+import { healthMetrics } from './metrics/health-metrics.ts'
+import { leaseMetrics } from './lease/lease-metrics.ts'
+import { raftStatusMetrics } from './metrics/raft-metrics.ts'
+import { requestTimes } from './metrics/request-times.ts'
+import { rpcMetrics, type Traffic } from './metrics/rpc-metrics.ts'
+import { serverMetrics } from './metrics/server-metrics.ts'
+import { workMetrics } from './metrics/work-metrics.ts'
+import { migrationService } from './migration/migration-service.ts'
+import { type EtcdServicesOptions, resolveOptions } from './options/options.ts'
+import { watchService } from './watch/watch-service.ts'
+import type { WatchSession } from './watch/watch-session.ts'
+
+/**
+ * The services of a node. Disposal fails pending requests with "etcdserver: server stopped". The node
+ * and the state machine keep running.
+ */
+export interface EtcdServices extends AsyncDisposable {
+  /**
+   * All methods of the schema by path (`/etcdserverpb.KV/Range`), in the order of the schema. Methods
+   * without an implementation return UNIMPLEMENTED.
+   */
+  readonly rpcs: ReadonlyMap<string, Rpc>
+  /** The HTTP endpoints besides the gateway, by path. */
+  readonly endpoints: ReadonlyMap<string, Endpoint>
+  /** Message bytes, to be updated by the transports. */
+  readonly traffic: Traffic
+  /** Executes a call that a follower forwarded to this member as the leader. Never rejects. */
+  answerForwarded(path: string, request: Uint8Array): Promise<ForwardedAnswer>
+  /** Raises an alarm about a member, without waiting for the result. */
+  raiseAlarm(type: AlarmType, about: NodeId): void
+  /** Ends all streams that would otherwise stay open, so that a graceful shutdown can complete. */
+  endStreams(): void
+}
+
+/** Throws a TypeError or RangeError for an invalid option. */
+export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
+  return memberServices(options)
+}
+
+/** What only a server of this package needs of the services. */
+export interface MemberServices extends EtcdServices, Closable {
+  readonly checkCaller: Authorizer['checkCaller']
+  endInitialSync(): void
+}
+
+export function memberServices(options: EtcdServicesOptions): MemberServices {
+  const resolved = resolveOptions(options)
+  const { registry } = options.metrics ?? etcdMetrics(options)
+  const counted = rpcMetrics(registry)
+  const context = serviceContext(resolved)
+  const { environment } = context.options
+  const timed =
+    options.metricsDetail === 'extensive'
+      ? handlingTimes(registry, () => environment.now())
+      : (rpc: Rpc) => rpc
+  const measured = requestTimes(registry, () => environment.now())
+  raftStatusMetrics(registry, options.node)
+  const counts = serverMetrics(registry, context)
+  const leases = leaseService(context)
+  const stopCounting = leaseMetrics(registry, options.stateMachine, leases)
+  const stopMeasuring = workMetrics(registry, context.options)
+  const auth = authService(context)
+  const { autoCompaction } = options
+  const compactor = autoCompaction === undefined ? null : autoCompactor(context, autoCompaction)
+  const rpcs = new Map<string, Rpc>()
+  /** Methods for internal calls, which are not counted in the metrics, as in etcd. */
+  const internal = new Map<string, Rpc>()
+  const kv = kvCalls(internal)
+  const queue = ownerQueue(context, kv)
+  const calls = leaderCalls(context)
+  const memberData = removeMemberData(context)
+  const quotaMonitor = monitorQuota(context)
+  const watchSessions = new Set<WatchSession>()
+  const inspection = inspectionService(context, { ...options, calls, registry, watchSessions })
+  const methods: Record<string, Record<string, Method>> = {
+    'etcdserverpb.KV': kvService(context),
+    'etcdserverpb.Lease': leases.methods,
+    'etcdserverpb.Watch': watchService(context, counts.events, watchSessions),
+    'etcdserverpb.Cluster': clusterService(context, calls, counts.promotions),
+    'etcdserverpb.Maintenance': maintenanceService(context, counts.maintenance),
+    'etcdserverpb.Auth': auth.methods,
+    'coracle.Migration': migrationService(context),
+    'coracle.Inspection': inspection.methods,
+    'v3lockpb.Lock': lockService(queue, kv),
+    'v3electionpb.Election': electionService(context, queue, kv),
+    'grpc.reflection.v1.ServerReflection': reflectionService(),
+    'grpc.reflection.v1alpha.ServerReflection': reflectionService(),
+    'grpc.health.v1.Health': healthService(),
+  }
+  for (const schema of METHODS) {
+    const method = methods[schema.service]?.[schema.method]
+    const path = `/${schema.service}/${schema.method}`
+    const rpc = measured(rpcOf(schema, method, context))
+    internal.set(path, rpc)
+    rpcs.set(path, timed(counted.count(inspection.record(rpc))))
+  }
+  const endpoints = new Map<string, Endpoint>([
+    ...healthEndpoints(context, healthMetrics(registry)),
+    ['/version', versionEndpoint()],
+    ['/debug/vars', debugVarsEndpoint(options.node)],
+    ['/metrics', metricsEndpoint(registry)],
+  ])
+  const close = async (): Promise<void> => {
+    memberData[Symbol.dispose]()
+    quotaMonitor[Symbol.dispose]()
+    inspection[Symbol.dispose]()
+    stopCounting()
+    stopMeasuring()
+    compactor?.[Symbol.dispose]()
+    leases[Symbol.dispose]()
+    await Promise.all([auth[Symbol.asyncDispose](), context[Symbol.asyncDispose]()])
+  }
+  return {
+    rpcs,
+    endpoints,
+    traffic: counted.traffic,
+    answerForwarded: (path, request) => calls.answer(path, request),
+    raiseAlarm: (type, about) => raiseAlarm(context, type, about),
+    endStreams: () => context.streams.endAll(),
+    checkCaller: (call) => context.authorizer.checkCaller(call),
+    endInitialSync: () => context.initialSync.end(),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}

@@ -1,0 +1,133 @@
+/** Encodes watch responses. */
+import { codecOf, fromBigInt, type Init } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
+import type { Task, WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
+import type { ServiceContext } from '../context/context.ts'
+import { type Encoded, lengthOf } from '../../protocol/encoded.ts'
+import { keyValue } from '../../protocol/key-value.ts'
+import { encodeEvents } from '../../protocol/key-value-encoding.ts'
+import { partsOf } from './long-batch.ts'
+import { fragments } from './watch-fragments.ts'
+
+const responses = codecOf('etcdserverpb.WatchResponse')
+
+/**
+ * Fan-out: the events of a batch are encoded once and shared by all watchers that receive them.
+ * Concatenated protobuf messages merge into one, so only the watch id is encoded for each watcher.
+ */
+export class WatchMessages {
+  readonly #context: ServiceContext
+  /** The batch encoded last. Watchers of the same keys receive it one right after the other. */
+  #batch: WatchBatch | null = null
+  #header: Uint8Array = new Uint8Array(0)
+  #events: readonly Uint8Array[] = []
+  /**
+   * Events of that batch's revision: batches of other watchers may contain some of them. Weak, because
+   * each watcher that starts at this revision reads its own, for as long as nothing is written.
+   */
+  #encoded = new WeakMap<WatchEvent, Uint8Array>()
+  /** Encoded parts of large batches, by their first event, until that event is garbage-collected. */
+  readonly #parts = new WeakMap<WatchEvent, EncodedPart>()
+
+  constructor(context: ServiceContext) {
+    this.#context = context
+  }
+
+  /** The encoded id of a watcher, for {@link events}. */
+  id(id: bigint): Uint8Array {
+    return responses.encode({ watch_id: fromBigInt(id) })
+  }
+
+  /** A response without events, with the revision in its header. */
+  response(revision: number, response: Omit<Init<wire.WatchResponse>, 'header'>): Uint8Array {
+    return responses.encode({ header: this.#context.header(revision), ...response })
+  }
+
+  /** All the events of a batch, for the watcher with this {@link id}. */
+  events(id: Uint8Array, batch: WatchBatch): Encoded {
+    if (batch !== this.#batch) this.#encode(batch)
+    return [this.#header, id, ...this.#events]
+  }
+
+  /** The same, fragmented to stay below the request size limit. */
+  *pieces(id: bigint, batch: WatchBatch): Generator<Uint8Array> {
+    const whole: Init<wire.WatchResponse> = {
+      header: this.#context.header(batch.revision),
+      watch_id: fromBigInt(id),
+      events: batch.events.map(eventOf),
+    }
+    const { maxRequestBytes } = this.#context.options.limits
+    for (const piece of fragments(whole, maxRequestBytes)) yield responses.encode(piece)
+  }
+
+  /**
+   * Encodes a large batch in steps, as one message or, with `fragment`, as the messages that
+   * {@link pieces} would make. Watchers of the same keys share the parts.
+   */
+  *long(id: Uint8Array, batch: WatchBatch, fragment: boolean): Task<readonly Encoded[]> {
+    const { maxRequestBytes } = this.#context.options.limits
+    const start = [responses.encode({ header: this.#context.header(batch.revision) }), id]
+    const maxBytes = fragment ? maxRequestBytes - lengthOf(start) - MORE.length : Infinity
+    const messages: Uint8Array[][] = []
+    let message = [...start]
+    let bytes = 0
+    for (const events of partsOf(batch, maxBytes)) {
+      const part = this.#encodedPart(events)
+      if (bytes > 0 && bytes + part.length >= maxBytes) {
+        messages.push([...message, MORE])
+        message = [...start]
+        bytes = 0
+      }
+      message.push(part)
+      bytes += part.length
+      yield
+    }
+    return [...messages, message]
+  }
+
+  #encodedPart(events: readonly WatchEvent[]): Uint8Array {
+    const first = events[0] as WatchEvent
+    const known = this.#parts.get(first)
+    const isSame = known?.events.length === events.length
+    if (isSame && known.events.every((event, at) => event === events[at])) return known.bytes
+    const bytes = encodeEvents(events)
+    this.#parts.set(first, { events, bytes })
+    return bytes
+  }
+
+  #encode(batch: WatchBatch): void {
+    if (batch.revision !== this.#batch?.revision) this.#encoded = new WeakMap()
+    this.#batch = batch
+    this.#header = responses.encode({ header: this.#context.header(batch.revision) })
+    const { events, revision } = batch
+    // Other watchers rarely get the same part of the history.
+    const isHistory = events[0]?.kv.modRevision !== revision
+    this.#events = isHistory
+      ? [encodeEvents(events)]
+      : events.map((event) => this.#encodedEvent(event))
+  }
+
+  /** The event as a response of its own, ready to be concatenated. */
+  #encodedEvent(event: WatchEvent): Uint8Array {
+    const known = this.#encoded.get(event)
+    if (known !== undefined) return known
+    const encoded = encodeEvents([event])
+    this.#encoded.set(event, encoded)
+    return encoded
+  }
+}
+
+interface EncodedPart {
+  readonly events: readonly WatchEvent[]
+  readonly bytes: Uint8Array
+}
+
+/** Says that more fragments follow. */
+const MORE = responses.encode({ fragment: true })
+
+const { PUT, DELETE } = wire.Event_EventType
+
+function eventOf({ type, kv, prevKv }: WatchEvent): Init<wire.Event> {
+  const event: Init<wire.Event> = { type: type === 'put' ? PUT : DELETE, kv: keyValue(kv) }
+  return prevKv === null ? event : { ...event, prev_kv: keyValue(prevKv) }
+}

@@ -1,0 +1,136 @@
+/** etcdserverpb.Watch, with backpressure and bounded memory for slow clients. */
+import type * as wire from '@coracle/etcd-protocol/wire'
+import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
+import type { Permit } from '../access/authorization.ts'
+import type { DuplexCall } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { type Method, duplex } from '../context/method.ts'
+import type { EventCounts } from '../metrics/watch-metrics.ts'
+import { type EtcdError, unexpected } from '../../protocol/errors.ts'
+import { WatchMessages } from './watch-messages.ts'
+import { WatchQueue } from './watch-queue.ts'
+import { type WatchSession, watchSession } from './watch-session.ts'
+
+type Call = DuplexCall<wire.WatchRequest, wire.WatchResponse>
+
+/** Adds the events sent to `counts`, and keeps the open streams in `sessions`. */
+export function watchService(
+  context: ServiceContext,
+  counts: EventCounts,
+  sessions: Set<WatchSession>,
+): Record<string, Method> {
+  const scheduler = taskScheduler(context.options.environment)
+  const shared: Shared = { messages: new WatchMessages(context), counts, sessions, scheduler }
+  return {
+    Watch: duplex((call: Call, permit: Permit<wire.WatchRequest>) =>
+      serve(context, shared, call, permit),
+    ),
+  }
+}
+
+/** Shared by all watch streams. */
+interface Shared {
+  readonly messages: WatchMessages
+  readonly counts: EventCounts
+  readonly sessions: Set<WatchSession>
+  /** Encodes large messages in steps, between which other work runs. */
+  readonly scheduler: TaskScheduler
+}
+
+/**
+ * When the send queue is full, the session stops reading events from the store, which keeps them
+ * anyway, and requests from the client, since each needs a response. Both resume when half of the queue
+ * has been sent. A half-closed stream stays open.
+ */
+function serve(
+  context: ServiceContext,
+  { messages, counts, sessions, scheduler }: Shared,
+  call: Call,
+  permit: Permit<wire.WatchRequest>,
+): void {
+  let isOver = false
+  const reading = pausable(call)
+  const queue = new WatchQueue(call, {
+    maxBytes: context.options.limits.maxWatchQueueBytes,
+    counts,
+    scheduler,
+    pause() {
+      session.pause()
+      reading.pause()
+    },
+    resume() {
+      session.resume()
+      reading.resume()
+    },
+  })
+  const session = watchSession(context, call, {
+    messages,
+    counts,
+    queue,
+    end: (error) => call.end(error),
+  })
+  const requests = inOrder(call, reading, permit, (request, refusal) => {
+    if (!isOver) session.handle(request, refusal)
+  })
+  call.receive({ message: requests, end() {} })
+  sessions.add(session)
+  call.onceOver(() => {
+    sessions.delete(session)
+    isOver = true
+    queue.close()
+    session[Symbol.dispose]()
+  })
+}
+
+/** Reading from the client is paused until every `pause` is matched by a `resume`. */
+interface Pausable {
+  pause(): void
+  resume(): void
+}
+
+function pausable(call: Pick<Call, 'pause' | 'resume'>): Pausable {
+  let count = 0
+  return {
+    pause() {
+      count += 1
+      if (count === 1) call.pause()
+    },
+    resume() {
+      count -= 1
+      if (count === 0) call.resume()
+    },
+  }
+}
+
+/**
+ * Passes on the requests of a stream in order, each with the result of its authorization. While an
+ * authorization is pending, reading from the client is paused.
+ */
+function inOrder(
+  call: Call,
+  reading: Pausable,
+  permit: Permit<wire.WatchRequest>,
+  next: (request: wire.WatchRequest, refusal: EtcdError | null) => void,
+): (request: wire.WatchRequest) => void {
+  let pending = 0
+  let last: Promise<void> = Promise.resolve()
+  const passOn = async (
+    request: wire.WatchRequest,
+    refusal: ReturnType<typeof permit>,
+    before: Promise<void>,
+  ): Promise<void> => {
+    await before
+    next(request, await refusal)
+    pending -= 1
+    reading.resume()
+  }
+  return (request) => {
+    // Canceling a watch and asking for progress need no permission.
+    const refusal = request.create_request ? permit(request) : null
+    if (pending === 0 && refusal === null) return next(request, null)
+    pending += 1
+    reading.pause()
+    last = passOn(request, refusal, last)
+    last.catch((error: unknown) => call.end(unexpected(error)))
+  }
+}
