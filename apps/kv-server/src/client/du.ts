@@ -1,7 +1,7 @@
 /** `coracle du`. */
 import type { Size, Usage } from '@coracle/console/api'
 import { UsageError } from '../base/arguments/usage.ts'
-import { nullIfUnsupported } from '../console/failure.ts'
+import { nullIfUnsupported } from '../console/operations/failure.ts'
 import { usage } from '../console/operations/usage.ts'
 import { formatBytes, formatCount } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'

@@ -8,7 +8,7 @@ import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
 import { verifySnapshot } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
-import { ConsoleError } from './failure.ts'
+import { ConsoleError } from './operations/failure.ts'
 import { refuse, type Response } from './http.ts'
 import type { Caller } from './operations/operation.ts'
 

@@ -3,10 +3,10 @@ import type { Change, ChangeBatch, Key, RequestOf } from '@coracle/console/api'
 import { ClientError, Code, intervalOf } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import { ConsoleError } from './failure.ts'
+import { ConsoleError } from './operations/failure.ts'
 import type { Response } from './http.ts'
-import { intersect } from './key-range.ts'
-import { keyOfText, textOfKey } from './key-text.ts'
+import { intersect } from './operations/key-range.ts'
+import { keyOfText, textOfKey } from './operations/key-text.ts'
 import type { Caller } from './operations/operation.ts'
 
 const BATCH_MS = 300

@@ -8,7 +8,7 @@ import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { keyOfText, textOfKey } from '../../src/console/key-text.ts'
+import { keyOfText, textOfKey } from '../../src/console/operations/key-text.ts'
 import { Authority } from '../authority.ts'
 import {
   builtProgram,

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { startServer } from '@coracle/etcd-api'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { runMigrateCommand } from '../../src/tools/migrate/command.ts'
-import { say } from '../../src/tools/migrate/say.ts'
+import { say } from '../../src/tools/migrate/operator/say.ts'
 
-vi.mock('../../src/tools/migrate/say.ts')
+vi.mock('../../src/tools/migrate/operator/say.ts')
 
 test('a copy reserves its directory, so that its failure removes no result of another', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'coracle-test-'))

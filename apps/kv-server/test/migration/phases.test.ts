@@ -3,8 +3,8 @@ import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import type { RangeResponse } from '@coracle/etcd-protocol/wire'
 import { until } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { say } from '../../src/tools/migrate/say.ts'
-import type { Access } from '../../src/tools/migrate/access.ts'
+import { say } from '../../src/tools/migrate/operator/say.ts'
+import type { Access } from '../../src/tools/migrate/operator/access.ts'
 import { type Cluster, connect } from '../../src/tools/migrate/live/cluster.ts'
 import { compareKeys } from '../../src/tools/migrate/live/compare.ts'
 import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
@@ -14,7 +14,7 @@ import { follow, standingOf } from '../../src/tools/migrate/live/standing.ts'
 import type { Clusters, Target } from '../../src/tools/migrate/live/target.ts'
 import { contentOf, putMany } from './data.ts'
 
-vi.mock('../../src/tools/migrate/say.ts')
+vi.mock('../../src/tools/migrate/operator/say.ts')
 
 const { signal } = new AbortController()
 let old: EmbeddedServer

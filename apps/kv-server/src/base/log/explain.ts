@@ -5,7 +5,7 @@ import type { Place } from '@coracle/raft-core/transport'
 import { DirectoryError } from '../../member/data-dir/identity.ts'
 import { DiscoveryError } from '../../member/discovery/srv.ts'
 import { SocketError } from '../../member/listen/unix-sockets.ts'
-import { MigrationError } from '../../tools/migrate/error.ts'
+import { MigrationError } from '../../tools/migrate/operator/error.ts'
 import { SnapshotError } from '../../tools/snapshot/error.ts'
 import { CertificateError } from '../certificates/files.ts'
 

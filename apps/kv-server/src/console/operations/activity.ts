@@ -3,7 +3,7 @@ import type { Activity, Load, RequestOf } from '@coracle/console/api'
 import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
 import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
-import { childOf, keyOfText, textOfKey } from '../key-text.ts'
+import { childOf, keyOfText, textOfKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 import { MEMBER_TIMEOUT_MS } from './reports.ts'
 

@@ -4,8 +4,8 @@
  */
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
-import { intersect } from '../key-range.ts'
-import { childOf, keyOfText, textOfKey } from '../key-text.ts'
+import { intersect } from './key-range.ts'
+import { childOf, keyOfText, textOfKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 
 const PAGE_CHILDREN = 100

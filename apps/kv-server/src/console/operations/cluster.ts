@@ -1,7 +1,7 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { diagnose, isFreeze, leaderOf, type MemberFacts } from '../health/diagnosis.ts'
 import { type ClusterClients, survey } from '../health/survey.ts'
-import { ConsoleError, nullIfUnsupported } from '../failure.ts'
+import { ConsoleError, nullIfUnsupported } from './failure.ts'
 import type { Caller, Handlers } from './operation.ts'
 import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
 

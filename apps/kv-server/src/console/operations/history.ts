@@ -4,8 +4,8 @@ import type { Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
 import { formatCount } from '../../base/text/units.ts'
-import { ConsoleError, failureOf, nullIfUnsupported } from '../failure.ts'
-import { keyOfText, textOfKey } from '../key-text.ts'
+import { ConsoleError, failureOf, nullIfUnsupported } from './failure.ts'
+import { keyOfText, textOfKey } from './key-text.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS, SCAN_TIMEOUT_MS } from './operation.ts'
 
 const PAGE = 30

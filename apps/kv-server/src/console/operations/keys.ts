@@ -1,7 +1,7 @@
 /** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
 import type { Condition, Operation } from '@coracle/etcd-client'
-import { ConsoleError } from '../failure.ts'
-import { keyOfText, textOfKey } from '../key-text.ts'
+import { ConsoleError } from './failure.ts'
+import { keyOfText, textOfKey } from './key-text.ts'
 import { children } from './children.ts'
 import { textOfLease } from './leases.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS } from './operation.ts'

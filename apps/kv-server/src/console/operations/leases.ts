@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Id, Lease, Lock } from '@coracle/console/api'
 import type { LeaseInfo } from '@coracle/etcd-client'
-import { keyOfText, textOfKey } from '../key-text.ts'
+import { keyOfText, textOfKey } from './key-text.ts'
 import type { Caller, Handlers } from './operation.ts'
 
 const PAGE = 50

@@ -2,7 +2,7 @@
 import type { Member } from '@coracle/etcd-protocol/wire'
 import { type Report, reportOf, type Survey, surveyOf } from '../health/survey.ts'
 import { hexId } from '../../base/text/ids.ts'
-import { failureOf } from '../failure.ts'
+import { failureOf } from './failure.ts'
 import type { Caller } from './operation.ts'
 
 /** After this time, a member counts as not answering. */

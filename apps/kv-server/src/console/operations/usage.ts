@@ -3,8 +3,8 @@ import type { RequestOf, Size, Usage } from '@coracle/console/api'
 import { intervalOf, type Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { PrefixUsage } from '@coracle/etcd-protocol/wire'
-import { ConsoleError, nullIfUnsupported } from '../failure.ts'
-import { childOf, keyOfText, textOfKey } from '../key-text.ts'
+import { ConsoleError, nullIfUnsupported } from './failure.ts'
+import { childOf, keyOfText, textOfKey } from './key-text.ts'
 import { type Caller, SCAN_TIMEOUT_MS } from './operation.ts'
 
 type Child = Size & { readonly key: Uint8Array }

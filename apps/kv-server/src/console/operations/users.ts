@@ -1,6 +1,6 @@
 import type { Grant } from '@coracle/console/api'
 import type { Permission } from '@coracle/etcd-client'
-import { textOfKey } from '../key-text.ts'
+import { textOfKey } from './key-text.ts'
 import type { Handlers } from './operation.ts'
 
 /** `ownUser` is the one that the client connects as, if any. */

@@ -7,14 +7,14 @@ import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
 import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
-import { type Access, type AccessFlags, accessOf } from './access.ts'
+import { type Access, type AccessFlags, accessOf } from './operator/access.ts'
 import { copyCluster } from './directory/copy.ts'
 import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
-import { MigrationError } from './error.ts'
+import { MigrationError } from './operator/error.ts'
 import { connectTarget } from './live/connect-target.ts'
 import { finish, release } from './live/endings.ts'
 import { runStep, type Step } from './live/steps.ts'
-import { say } from './say.ts'
+import { say } from './operator/say.ts'
 
 const OK = 0
 const FAILED = 1

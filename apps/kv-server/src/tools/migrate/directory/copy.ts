@@ -5,8 +5,8 @@ import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import { progressBar } from '../../../base/terminal/status-line.ts'
-import type { Access } from '../access.ts'
-import { say } from '../say.ts'
+import type { Access } from '../operator/access.ts'
+import { say } from '../operator/say.ts'
 import { giveToOwnerOf } from './owner.ts'
 
 /** Takes a snapshot of a running cluster, and restores it. */

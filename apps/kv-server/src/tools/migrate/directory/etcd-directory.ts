@@ -7,7 +7,7 @@ import { type BoltBucket, type BoltEntry, openBolt } from '@coracle/bolt-file'
 import { appliedIndexOf, type EtcdDatabaseFile } from '@coracle/etcd-api'
 import { etcdDatabaseLocation } from '../../../member/data-dir/etcd-data.ts'
 import { ETCD_MEMBER } from '../../../member/data-dir/foreign-files.ts'
-import { MigrationError } from '../error.ts'
+import { MigrationError } from '../operator/error.ts'
 import { entriesAfter, type Entry, isLogClosed, lastSnapshot } from './etcd-log.ts'
 
 export interface EtcdDirectory {

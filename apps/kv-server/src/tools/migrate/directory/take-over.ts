@@ -16,8 +16,8 @@ import {
 import { readRestored } from '../../../member/data-dir/restored.ts'
 import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
-import { MigrationError } from '../error.ts'
-import { say } from '../say.ts'
+import { MigrationError } from '../operator/error.ts'
+import { say } from '../operator/say.ts'
 import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
 import { giveToOwnerOf } from './owner.ts'
 

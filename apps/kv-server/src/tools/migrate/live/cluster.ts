@@ -1,7 +1,7 @@
 /** One of the two clusters of a move. */
 import { ClientError, Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
-import type { Access } from '../access.ts'
+import type { Access } from '../operator/access.ts'
 
 export interface Cluster extends AsyncDisposable {
   readonly client: EtcdClient

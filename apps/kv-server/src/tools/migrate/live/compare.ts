@@ -4,7 +4,7 @@ import { ClientError } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
-import { MigrationError, START_AGAIN } from '../error.ts'
+import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { ANY_KEY, type Cluster, keyAfter, revisionOf } from './cluster.ts'
 import { usersOf } from './users.ts'
 

@@ -1,5 +1,5 @@
 import { ClientError, Code, etcdClient } from '@coracle/etcd-client'
-import type { Access } from '../access.ts'
+import type { Access } from '../operator/access.ts'
 import { connect, nullIf } from './cluster.ts'
 import { coracleTarget, migrationStateOf } from './coracle-target.ts'
 import { etcdTarget } from './etcd-target.ts'

@@ -1,8 +1,8 @@
 /** The ends of a move: at the new cluster, or back at the old one. */
 import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
-import type { Access } from '../access.ts'
-import { MigrationError } from '../error.ts'
-import { say } from '../say.ts'
+import type { Access } from '../operator/access.ts'
+import { MigrationError } from '../operator/error.ts'
+import { say } from '../operator/say.ts'
 import { revisionOf } from './cluster.ts'
 import { unfreeze } from './freeze.ts'
 import { follow, standingOf } from './standing.ts'

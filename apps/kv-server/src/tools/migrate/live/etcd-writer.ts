@@ -2,7 +2,7 @@
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, RequestOp, ResponseHeader, TxnRequest } from '@coracle/etcd-protocol/wire'
-import { MigrationError, START_AGAIN } from '../error.ts'
+import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { keyAfter } from './cluster.ts'
 import type { Revision } from './revisions.ts'
 import {

@@ -1,7 +1,7 @@
 /** Keeps the target equal to the source: its revisions, its leases and its compactions. */
 import { EventEmitter, once } from 'node:events'
 import { Code } from '@coracle/etcd-client'
-import { MigrationError, START_AGAIN } from '../error.ts'
+import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { hasCode, nullIf, oldestRevisionOf, revisionOf } from './cluster.ts'
 import { LeaseCopies } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'

@@ -1,8 +1,8 @@
 /** Takes a move from wherever it stands to the switch. */
 import { createInterface } from 'node:readline'
 import { explain } from '../../../base/log/explain.ts'
-import { MigrationError } from '../error.ts'
-import { say } from '../say.ts'
+import { MigrationError } from '../operator/error.ts'
+import { say } from '../operator/say.ts'
 import { revisionOf } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { HOW_TO_FINISH } from './endings.ts'

@@ -1,6 +1,6 @@
 /** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
 import { statusLine } from '../../../base/terminal/status-line.ts'
-import { say } from '../say.ts'
+import { say } from '../operator/say.ts'
 import { type Cluster, revisionOf } from './cluster.ts'
 import type { Follower } from './follower.ts'
 import { sleep } from './tasks.ts'

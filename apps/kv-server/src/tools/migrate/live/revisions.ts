@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import { MigrationError, START_AGAIN } from '../error.ts'
+import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { ANY_KEY, type Cluster } from './cluster.ts'
 
 /** All changes of one write, in their order. */

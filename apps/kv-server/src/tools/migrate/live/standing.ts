@@ -1,7 +1,7 @@
 /** Where a move stands. The command keeps no state: it reads both clusters before it changes either. */
 import { Code } from '@coracle/etcd-client'
 import type { Freeze } from '@coracle/etcd-protocol'
-import { MigrationError, START_AGAIN } from '../error.ts'
+import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { nullIf, revisionOf } from './cluster.ts'
 import { migrationStateOf } from './coracle-target.ts'
 import { freezeFor, freezesOf } from './freeze.ts'

@@ -1,8 +1,8 @@
 /** The steps of a live move that need both clusters. */
 import { explain } from '../../../base/log/explain.ts'
-import type { Access } from '../access.ts'
-import { MigrationError } from '../error.ts'
-import { say } from '../say.ts'
+import type { Access } from '../operator/access.ts'
+import { MigrationError } from '../operator/error.ts'
+import { say } from '../operator/say.ts'
 import { connect, revisionOf } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { abort, FINISHED, HOW_TO_FINISH } from './endings.ts'

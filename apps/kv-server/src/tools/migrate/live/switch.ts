@@ -1,6 +1,6 @@
 /** The pause of a move: from the last write at the source until the target accepts writes. */
 import { explain } from '../../../base/log/explain.ts'
-import { MigrationError } from '../error.ts'
+import { MigrationError } from '../operator/error.ts'
 import { revisionOf } from './cluster.ts'
 import type { Follower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'

@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
-import { MigrationError } from '../error.ts'
+import { MigrationError } from '../operator/error.ts'
 import { hasCode } from './cluster.ts'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>

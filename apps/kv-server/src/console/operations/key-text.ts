@@ -1,6 +1,6 @@
 /** Keys as the page shows them and takes them: text from which every byte can be told. */
 import type { Key } from '@coracle/console/api'
-import { escaped, hexEscaped } from '../base/text/escapes.ts'
+import { escaped, hexEscaped } from '../../base/text/escapes.ts'
 
 const SLASH = 0x2f
 
