@@ -1,10 +1,5 @@
 /** The commands. Each is loaded on demand, so that none slows the start of another. */
-
-/** Resolves with the exit code. `program` is the path of the main program, which starts a member. */
-export type Run = (
-  args: readonly string[],
-  context: { readonly program: string },
-) => Promise<number>
+import type { Run } from './base/arguments/command.ts'
 
 interface Entry {
   readonly load: () => Promise<Run>
@@ -29,6 +24,9 @@ export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
     snapshot: ofClient('snapshot'),
   }),
 )
+
+/** Every word that is accepted as the first argument. `help` and `version` stand for their flags. */
+export const COMMAND_WORDS: readonly string[] = [...COMMANDS.keys(), 'help', 'version']
 
 function ofClient(name: string): Entry {
   return {

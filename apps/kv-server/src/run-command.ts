@@ -1,5 +1,6 @@
 /** Finds the command of a command line, and runs it. */
-import { COMMANDS, type Run } from './commands.ts'
+import type { Run } from './base/arguments/command.ts'
+import { COMMAND_WORDS, COMMANDS } from './commands.ts'
 import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { splitCommand } from './base/arguments/split-command.ts'
 import { ConfigFileError, UsageError } from './base/arguments/usage.ts'
@@ -19,7 +20,7 @@ export async function runCommand(
   try {
     const [run, rest] = await load(args)
     onLoaded?.()
-    return await run(rest, { program })
+    return await run(rest, { program, commands: COMMAND_WORDS })
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     process.stderr.write(`coracle: ${error.message}\n`)

@@ -1,10 +1,11 @@
 /** Errors for mistyped command lines, and the help. */
 import { describe, expect, test } from 'vitest'
+import { COMMAND_WORDS } from '../src/commands.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 
 function refusalOf(...args: readonly string[]): string {
   try {
-    parseCommandLine(args, {})
+    parseCommandLine(args, {}, { commands: COMMAND_WORDS })
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }

@@ -1,9 +1,10 @@
 /** An error at the start names the flag that caused it. */
 import { afterAll, expect, test } from 'vitest'
+import { howToChangePort } from '../src/member/listen/port-advice.ts'
 import { loadAuthToken } from '../src/member/config/auth-token.ts'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
-import { explain, howToChangePort } from '../src/base/log/explain.ts'
+import { explain } from '../src/base/log/explain.ts'
 import { createLog } from '../src/base/log/log.ts'
 import { checkPublishable } from '../src/member/start/publish.ts'
 import { openSecurity } from '../src/member/tls/security.ts'

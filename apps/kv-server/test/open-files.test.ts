@@ -3,8 +3,9 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
+import { OperatorError } from '../src/base/operator-error.ts'
 import { memberClient } from '../src/deprecated.ts'
-import { OpenFilesError, connectionLimits } from '../src/member/listen/connection-limits.ts'
+import { connectionLimits } from '../src/member/listen/connection-limits.ts'
 import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]
@@ -14,7 +15,7 @@ test('client connections get the files that are not reserved', () => {
   expect(limitsOf(1_024)).toEqual({ clients: 656, peersPerAddress: 218 })
   expect(limitsOf(65_536)).toEqual({ clients: 64_874, peersPerAddress: 512 })
   expect(limitsOf(Infinity)).toEqual({ clients: Infinity, peersPerAddress: 512 })
-  expect(() => limitsOf(150)).toThrow(OpenFilesError)
+  expect(() => limitsOf(150)).toThrow(OperatorError)
 })
 
 test('a member continues to write while clients open more connections than the limit of open files', async () => {

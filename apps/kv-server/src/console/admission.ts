@@ -2,7 +2,7 @@
 import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api'
-import { readBody } from '../member/peers/protocol.ts'
+import { readBody } from '../base/read-body.ts'
 import { ConsoleError, failureOf } from './operations/failure.ts'
 import { JSON_TYPE, type Request } from './http.ts'
 import type { Caller } from './operations/operation.ts'

@@ -1,5 +1,6 @@
 /** `coracle [flags]`: runs a member, or prints the help or the version. */
 import { isatty } from 'node:tty'
+import type { CommandContext } from '../base/arguments/command.ts'
 import { dataDirOf, resolveConfig } from './config/config.ts'
 import { isInitialized } from './data-dir/identity.ts'
 import { parseCommandLine } from './flags/parse.ts'
@@ -9,8 +10,11 @@ import { runMember } from './start/run-member.ts'
 import { VERSION_TEXT } from './version.ts'
 
 /** Resolves with the exit code. */
-export async function runMemberCommand(args: readonly string[]): Promise<number> {
-  const asked = parseCommandLine(args, process.env, { isTerminal: isatty(1) })
+export async function runMemberCommand(
+  args: readonly string[],
+  { commands }: CommandContext,
+): Promise<number> {
+  const asked = parseCommandLine(args, process.env, { isTerminal: isatty(1), commands })
   if (asked.type !== 'run') {
     process.stdout.write(`${asked.type === 'help' ? asked.text : VERSION_TEXT}\n`)
     return 0

@@ -1,11 +1,12 @@
 /** Reads files with certificates, keys, CAs and revocation lists. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { OperatorError } from '../operator-error.ts'
 import { type Block, blocksIn } from './pem.ts'
 import { parseRevocationList, type RevocationList } from './revoked.ts'
 
 /** A file is missing, unreadable or invalid. The message names it. */
-export class CertificateError extends Error {
+export class CertificateError extends OperatorError {
   override readonly name = 'CertificateError'
 }
 

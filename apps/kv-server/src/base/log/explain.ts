@@ -1,57 +1,17 @@
 /** Summarizes an error and its causes in one line for the operator. */
 import { getSystemErrorMap } from 'node:util'
 import { StorageError } from '@coracle/raft-core'
-import type { Place } from '@coracle/raft-core/transport'
-import { DirectoryError } from '../../member/data-dir/identity.ts'
-import { DiscoveryError } from '../../member/discovery/srv.ts'
-import { SocketError } from '../../member/listen/unix-sockets.ts'
-import { MigrationError } from '../../tools/migrate/operator/error.ts'
-import { SnapshotError } from '../../tools/snapshot/error.ts'
-import { CertificateError } from '../certificates/files.ts'
+import { OperatorError } from '../operator-error.ts'
 
-/** Errors with messages for operators. */
-const SELF_EXPLANATORY = [
-  StorageError,
-  DirectoryError,
-  DiscoveryError,
-  MigrationError,
-  SnapshotError,
-  SocketError,
-  CertificateError,
-]
-
-/** The message of the first self-explanatory error, or else the messages of all causes. */
+/** The message of the outermost error that was written for an operator, or else the messages of all causes. */
 export function explain(error: unknown): string {
   const chain = causes(error)
-  const known = chain.find((each) => SELF_EXPLANATORY.some((Type) => each instanceof Type))
+  const known = chain.find((each) => each instanceof OperatorError || each instanceof StorageError)
   if (known !== undefined) return known.message
-  const taken = chain.filter((each) => isOfListening(each)).find(isTaken)
+  const taken = chain.filter((each) => isListenError(each)).find(isPortTaken)
   if (taken !== undefined)
     return `port ${taken.port} on ${taken.address} is already in use by another process`
   return chain.map(({ message }) => message.split('\n')[0]).join(': ')
-}
-
-type Listening = Readonly<Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Place[]>>
-
-/** A suffix for errors about an address to listen on: the flags that change it. Empty for other errors. */
-export function howToChangePort(error: unknown, listening: Listening): string {
-  const failed = causes(error).find((each) => isOfListening(each))
-  if (failed === undefined) return ''
-  const isAmong = (places: readonly Place[]): boolean =>
-    places.some((place) =>
-      'port' in place ? place.port === failed.port : place.path === failed.address,
-    )
-  const [, flags = '--listen-client-urls'] =
-    (
-      [
-        [listening.listenPeers, '--listen-peer-urls and --initial-advertise-peer-urls'],
-        [listening.listenMetrics, '--listen-metrics-urls'],
-        [listening.listenHttp, '--listen-client-http-urls'],
-      ] as const
-    ).find(([places]) => isAmong(places)) ?? []
-  return isTaken(failed)
-    ? `; is this member running already? change the port with ${flags}`
-    : `; change the address with ${flags}`
 }
 
 /** The message of a system error, such as `permission denied`. */
@@ -66,11 +26,11 @@ interface ListenError extends Error {
   readonly port: number
 }
 
-function isOfListening(error: Error): error is ListenError {
+export function isListenError(error: Error): error is ListenError {
   return 'port' in error && 'address' in error && 'syscall' in error && error.syscall === 'listen'
 }
 
-function isTaken(error: ListenError): boolean {
+export function isPortTaken(error: ListenError): boolean {
   // A Unix socket has port -1; the message contains its path.
   return error.port > 0 && 'code' in error && error.code === 'EADDRINUSE'
 }

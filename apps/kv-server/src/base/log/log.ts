@@ -4,7 +4,7 @@ import { isatty } from 'node:tty'
 import pc from 'picocolors'
 import { type DestinationStream, type Logger, pino } from 'pino'
 import { UsageError } from '../arguments/usage.ts'
-import type { LogLevel } from '../../member/flags/logging.ts'
+import type { LogLevel } from './levels.ts'
 
 export type Log = Logger
 

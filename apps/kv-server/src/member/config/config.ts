@@ -2,7 +2,6 @@
 import type { AutoCompaction } from '@coracle/etcd-api'
 import type { Peer } from '@coracle/raft-core'
 import { UsageError } from '../../base/arguments/usage.ts'
-import type { SrvDomain } from '../discovery/srv.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
 import { type AuthToken, idleTokenOptions, parseAuthToken } from './auth-token.ts'
@@ -11,6 +10,7 @@ import {
   type DiscoveryService,
   discoveryServiceOf,
   idleDiscovery,
+  type SrvDomain,
   srvDomainOf,
 } from './discovery.ts'
 import { parseDuration } from '../../base/text/duration.ts'

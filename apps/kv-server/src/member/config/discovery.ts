@@ -1,7 +1,12 @@
 /** Configuration of DNS discovery and of the discovery service. */
 import { UsageError } from '../../base/arguments/usage.ts'
-import type { SrvDomain } from '../discovery/srv.ts'
 import type { Settings } from '../flags/parse.ts'
+
+export interface SrvDomain {
+  readonly domain: string
+  /** Distinguishes several clusters of a domain. Empty: no suffix. */
+  readonly serviceName: string
+}
 
 const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
 

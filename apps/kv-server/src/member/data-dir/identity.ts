@@ -4,6 +4,7 @@ import { chmod, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
+import { OperatorError } from '../../base/operator-error.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
@@ -15,7 +16,7 @@ import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
 /** This member cannot use the data directory. The message names it. */
-export class DirectoryError extends Error {
+export class DirectoryError extends OperatorError {
   override readonly name = 'DirectoryError'
 }
 

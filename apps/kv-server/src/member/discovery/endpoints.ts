@@ -8,15 +8,15 @@ import {
   etcdClient,
 } from '@coracle/etcd-client'
 import { authOldRevision } from '@coracle/etcd-protocol/errors'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts'
 import type { Log } from '../../base/log/log.ts'
 import { blameFlags, readAuthorities, readPair } from '../../base/certificates/files.ts'
-import { DiscoveryError } from './srv.ts'
 
 export interface Endpoints extends AsyncDisposable {
   /**
    * Resolves with the response of the first endpoint that answers. As in etcd, it retries without limit: the
-   * discovery service may be starting. Rejects with a {@link DiscoveryError} if the service rejects this
+   * discovery service may be starting. Rejects with an {@link OperatorError} if the service rejects this
    * member, and with the signal's reason.
    */
   ask<Answer>(request: Request<Answer>): Promise<Answer>
@@ -55,7 +55,7 @@ export async function openEndpoints(
           } catch (error) {
             if (!(error instanceof ClientError)) throw error
             if (isRefusal(error))
-              throw new DiscoveryError(`failed to join discovery cluster (${error.message})`, {
+              throw new OperatorError(`failed to join discovery cluster (${error.message})`, {
                 cause: error,
               })
             queue.push(...queue.splice(0, 1))

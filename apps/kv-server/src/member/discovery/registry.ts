@@ -1,9 +1,9 @@
 /** Finds the initial members by etcd's v3 discovery service: they register at another cluster. */
 import { posix } from 'node:path'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { type Endpoints, type EndpointsOptions, openEndpoints, pause } from './endpoints.ts'
-import { DiscoveryError } from './srv.ts'
 
 /** Same keys as etcd, so members of both can form a cluster. */
 const PREFIX = '/_etcd/registry'
@@ -13,7 +13,7 @@ const MAX_PAUSE_MS = 2_000
 
 /**
  * Registers this member and waits until the cluster is complete. Resolves with the values of the members in
- * order of registration, `name=url[,name=url]`. Rejects with a {@link DiscoveryError}, or with the signal's
+ * order of registration, `name=url[,name=url]`. Rejects with an {@link OperatorError}, or with the signal's
  * reason.
  */
 export async function foundersByRegistry(
@@ -59,7 +59,7 @@ class Registry {
     return `${this.#members}${nodeId}`
   }
 
-  /** Rejects with a {@link DiscoveryError} if the cluster is complete without `ownKey`. */
+  /** Rejects with an {@link OperatorError} if the cluster is complete without `ownKey`. */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()
     const { pairs } = await this.#endpoints.ask((client, options) =>
@@ -114,6 +114,6 @@ class Registry {
 }
 
 /** etcd's message, followed by a hint. */
-function refused(reason: string, hint: string): DiscoveryError {
-  return new DiscoveryError(`failed to join discovery cluster (discovery: ${reason}): ${hint}`)
+function refused(reason: string, hint: string): OperatorError {
+  return new OperatorError(`failed to join discovery cluster (discovery: ${reason}): ${hint}`)
 }

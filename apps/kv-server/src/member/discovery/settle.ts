@@ -1,11 +1,12 @@
 /** Determines the initial members at the first start, by DNS or the discovery service if configured. */
+import { OperatorError } from '../../base/operator-error.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
 import { type Beginning, beginningOf, type InitialMember } from '../config/initial-cluster.ts'
 import type { Log } from '../../base/log/log.ts'
 import { areSamePlace, type Dns } from './dns.ts'
-import { DiscoveryError, foundersBySrv } from './srv.ts'
+import { foundersBySrv } from './srv.ts'
 
 export interface SettleOptions {
   readonly dns: Dns
@@ -13,7 +14,7 @@ export interface SettleOptions {
   readonly signal: AbortSignal
 }
 
-/** Rejects with a {@link DiscoveryError}, or with the signal's reason while it waits for other members. */
+/** Rejects with an {@link OperatorError}, or with the signal's reason while it waits for other members. */
 export async function settleBeginning(
   config: ServerConfig,
   { dns, log, signal }: SettleOptions,
@@ -48,13 +49,10 @@ function beginningByRegistry(
   founders: readonly string[],
 ): Beginning {
   const text = founders.join(',')
-  const failed = (why: string, cause?: unknown): DiscoveryError =>
-    new DiscoveryError(
-      `failed to join discovery cluster (discovery: ${why}): members are ${text}`,
-      {
-        cause,
-      },
-    )
+  const failed = (why: string, cause?: unknown): OperatorError =>
+    new OperatorError(`failed to join discovery cluster (discovery: ${why}): members are ${text}`, {
+      cause,
+    })
   const names = new Set(founders.map((founder) => founder.slice(0, founder.indexOf('='))))
   // etcd merges members with the same name, which results in a cluster that is too small.
   if (names.size < founders.length) throw failed('duplicate member name')
@@ -85,7 +83,7 @@ async function checkAdvertised(
     ...advertisePeerUrls.map((each) => [each, member.peerUrls] as const),
   ])
     if (!(await isAmong(url, others)))
-      throw new DiscoveryError(
+      throw new OperatorError(
         `--initial-cluster has ${member.peerUrls.map((each) => `${member.name}=${each}`).join(',')}, and --initial-advertise-peer-urls=${advertisePeerUrls.join(',')}: ${url} does not resolve to an address of the other flag`,
       )
 }

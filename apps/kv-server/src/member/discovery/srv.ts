@@ -1,16 +1,7 @@
 /** Finds the initial members by the SRV records of a domain (`--discovery-srv`). */
+import type { SrvDomain } from '../config/discovery.ts'
+import { OperatorError } from '../../base/operator-error.ts'
 import { areSamePlace, type Dns, type Service } from './dns.ts'
-
-export interface SrvDomain {
-  readonly domain: string
-  /** Distinguishes several clusters of a domain. Empty: no suffix. */
-  readonly serviceName: string
-}
-
-/** Discovery of the initial members failed. */
-export class DiscoveryError extends Error {
-  override readonly name = 'DiscoveryError'
-}
 
 export interface Founder {
   readonly name: string
@@ -37,13 +28,13 @@ export async function foundersBySrv(
   )
   const names = `${serviceAt('etcd-server-ssl', asked)} or ${serviceAt('etcd-server', asked)}`
   if (urls.length === 0)
-    throw new DiscoveryError(
+    throw new OperatorError(
       `no DNS SRV records of ${names}: add them, or name the members with --initial-cluster`,
     )
   const isOwn = await Promise.all(urls.map((url) => isOneOf(url, itself.peerUrls, dns)))
   const own = urls.filter((_, at) => isOwn[at])
   if (own.length === 0)
-    throw new DiscoveryError(
+    throw new OperatorError(
       `cannot find local etcd member "${itself.name}" in SRV records: of ${urls.join(', ')}, none is at --initial-advertise-peer-urls=${itself.peerUrls.join(',')}`,
     )
   const others = urls.filter((url) => !own.includes(url))
@@ -65,7 +56,7 @@ async function urlsOf(scheme: string, name: string, dns: Dns): Promise<readonly 
     return services.filter(({ host }) => host !== '').map((service) => urlAt(scheme, service))
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new DiscoveryError(`error querying DNS SRV records for ${name}: ${why}`, { cause })
+    throw new OperatorError(`error querying DNS SRV records for ${name}: ${why}`, { cause })
   }
 }
 

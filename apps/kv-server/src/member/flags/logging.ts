@@ -1,4 +1,5 @@
 /** Flags of the log. */
+import { LOG_LEVELS, type LogLevel } from '../../base/log/levels.ts'
 import { type Flag, type FlagsFor, list, oneOf } from './kinds.ts'
 
 export interface LogSettings {
@@ -8,10 +9,6 @@ export interface LogSettings {
   /** `default` and `stderr`, `stdout`, or paths of files. */
   readonly 'log-outputs': readonly string[]
 }
-
-export type LogLevel = (typeof LOG_LEVELS)[number]
-
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'] as const
 
 export const LOG_FLAGS: FlagsFor<LogSettings> = {
   'log-level': ignoringCase(oneOf(LOG_LEVELS, 'info', 'lowest level that is logged', 'level')),

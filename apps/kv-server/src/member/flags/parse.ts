@@ -72,6 +72,12 @@ export type CommandLine =
   | { readonly type: 'run'; readonly settings: Settings; readonly warnings: readonly string[] }
   | { readonly type: 'version' }
 
+interface ParseOptions {
+  readonly isTerminal?: boolean
+  /** The program's other commands, which an error about a stray word suggests. */
+  readonly commands?: readonly string[]
+}
+
 type Variables = Readonly<Record<string, string | undefined>>
 
 /** The texts of the flags that are set, and their sources: a flag, a variable, or a line of the file. */
@@ -90,7 +96,7 @@ export function variableOf(flag: string): string {
 export function parseCommandLine(
   args: readonly string[],
   env: Variables,
-  { isTerminal = true }: { readonly isTerminal?: boolean } = {},
+  { isTerminal = true, commands = [] }: ParseOptions = {},
 ): CommandLine {
   const command = buildCommand()
   try {
@@ -98,7 +104,7 @@ export function parseCommandLine(
   } catch (error) {
     const intended = intendedCommand(args)
     if (intended === undefined) throw refusalOf(error, { flags: SUGGESTED })
-    throw new UsageError(aboutWord(intended, { args, flags: SUGGESTED }))
+    throw new UsageError(aboutWord(intended, args, { flags: SUGGESTED, commands }))
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
@@ -107,7 +113,8 @@ export function parseCommandLine(
   }
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
-  if (word !== undefined) throw new UsageError(aboutWord(word, { args, flags: SUGGESTED }))
+  if (word !== undefined)
+    throw new UsageError(aboutWord(word, args, { flags: SUGGESTED, commands }))
   const warnings: string[] = []
   const outside = givenOutside(options, env, warnings)
   const path = outside.get(CONFIG_FILE)?.text

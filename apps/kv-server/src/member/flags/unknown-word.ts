@@ -1,10 +1,6 @@
 /** Error messages for arguments that are neither commands, flags nor values. */
-import { COMMANDS } from '../../commands.ts'
 import { splitCommand } from '../../base/arguments/split-command.ts'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
-
-/** Accepted as the first argument. */
-const WORDS = [...COMMANDS.keys(), 'help', 'version']
 
 /** Commands that belong to `etcdctl`. */
 const OF_ETCDCTL = new Set(
@@ -19,10 +15,17 @@ export function intendedCommand(args: readonly string[]): string | undefined {
   return word === args[0] || OF_ETCDCTL.has(word) ? word : undefined
 }
 
+interface Vocabulary {
+  readonly flags: readonly string[]
+  /** The words that are accepted as the first argument. */
+  readonly commands: readonly string[]
+}
+
 /** The error for an unexpected argument, with what to type instead. */
 export function aboutWord(
   word: string,
-  { args, flags }: { readonly args: readonly string[]; readonly flags: readonly string[] },
+  args: readonly string[],
+  { flags, commands }: Vocabulary,
 ): string {
   if (word.trim() === '')
     return 'unexpected empty argument: the \\ that continues a command must end the line, without a space after it'
@@ -34,13 +37,13 @@ export function aboutWord(
     if (meant !== '') return `${word} is not a flag${meant}`
   }
   const isFirst = args[0] === word
-  if (!isFirst && WORDS.includes(word)) return `${word} must come first: coracle ${word} ...`
+  if (!isFirst && commands.includes(word)) return `${word} must come first: coracle ${word} ...`
   if (word === 'endpoint')
     return 'endpoint is a command of etcdctl: coracle status shows the health and status of all members'
   if (OF_ETCDCTL.has(word))
     return `${word} is a command of etcdctl: etcdctl --endpoints=localhost:2379 ${word} ...`
   if (!isFirst) return `unexpected argument ${word}: quote values with spaces`
-  const meant = didYouMean(word, WORDS, (command) => `coracle ${command}`)
+  const meant = didYouMean(word, commands, (command) => `coracle ${command}`)
   const hint = ': `coracle [flags]` starts a member, `coracle cluster` three; see coracle --help'
   return `unknown command ${word}${meant || hint}`
 }

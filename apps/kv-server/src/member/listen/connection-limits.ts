@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../../base/log/log.ts'
 
@@ -19,11 +20,6 @@ const RESERVED_FILES = 150
 /** The default limit of the transports. */
 const MAX_PEER_CONNECTIONS = 512
 
-/** The limit of open files is too low. */
-export class OpenFilesError extends Error {
-  override readonly name = 'OpenFilesError'
-}
-
 export function connectionLimits(
   { listenPeers }: Pick<ServerConfig, 'listenPeers'>,
   limit: number = openFilesLimit(),
@@ -34,7 +30,7 @@ export function connectionLimits(
     Math.floor(available / 4 / listenPeers.length),
   )
   if (peersPerAddress < 1)
-    throw new OpenFilesError(
+    throw new OperatorError(
       `the limit of open files is ${limit}, and a member needs more than ${RESERVED_FILES}: raise it with ulimit -n or LimitNOFILE`,
     )
   return { clients: available - peersPerAddress * listenPeers.length, peersPerAddress }

@@ -1,12 +1,8 @@
 /** Removes stale Unix sockets of a process that crashed, so that this member can listen on their paths. */
 import { lstat, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
-
-/** This member cannot listen on a path. The message names it. */
-export class SocketError extends Error {
-  override readonly name = 'SocketError'
-}
 
 type Listening = Pick<
   ServerConfig,
@@ -26,16 +22,16 @@ export async function clearSockets(config: Listening): Promise<void> {
 async function clearSocket(path: string): Promise<void> {
   const found = await lstat(path).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return null
-    throw new SocketError(`socket ${path} cannot be used: ${String(error)}`, { cause: error })
+    throw new OperatorError(`socket ${path} cannot be used: ${String(error)}`, { cause: error })
   })
   if (found === null) return
   if (!found.isSocket())
-    throw new SocketError(`socket ${path} cannot be created: the path exists and is not a socket`)
+    throw new OperatorError(`socket ${path} cannot be created: the path exists and is not a socket`)
   if (await isServed(path))
-    throw new SocketError(`socket ${path} is already in use by another process`)
+    throw new OperatorError(`socket ${path} is already in use by another process`)
   await unlink(path).catch((cause: unknown) => {
     if (hasCode(cause, 'ENOENT')) return
-    throw new SocketError(`socket ${path} is stale and cannot be removed: ${String(cause)}`, {
+    throw new OperatorError(`socket ${path} is stale and cannot be removed: ${String(cause)}`, {
       cause,
     })
   })

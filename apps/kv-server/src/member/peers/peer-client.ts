@@ -5,6 +5,7 @@ import type { ConnectionOptions } from 'node:tls'
 import type { ForwardedAnswer, ForwardedCall } from '@coracle/etcd-api'
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { parseAddress } from '@coracle/raft-core/transport'
+import { readBody } from '../../base/read-body.ts'
 import { urlsOfAddress } from './addresses.ts'
 import {
   CLUSTER_HEADER,
@@ -17,7 +18,6 @@ import {
   parseClusterView,
   parseHash,
   parseRefusal,
-  readBody,
   type RemoteHash,
   STATE_PATH,
 } from './protocol.ts'

@@ -60,21 +60,6 @@ export function splitCredentials(text: string): Credentials | null {
   return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }
 }
 
-/** Null if the body is larger than `maxBytes`. */
-export async function readBody(
-  message: AsyncIterable<Uint8Array>,
-  maxBytes: number,
-): Promise<Uint8Array | null> {
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  for await (const chunk of message) {
-    bytes += chunk.length
-    if (bytes > maxBytes) return null
-    chunks.push(chunk)
-  }
-  return new Uint8Array(Buffer.concat(chunks))
-}
-
 /** Null if the text is not a valid response. */
 export function parseClusterView(text: string): ClusterView | null {
   const value: Partial<ClusterView> | null = parse(text)

@@ -9,6 +9,7 @@ import {
 import { requestTooLarge } from '@coracle/etcd-protocol/errors'
 import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
+import { readBody } from '../../base/read-body.ts'
 import { stateGuard } from './access.ts'
 import { urlsOfAddress } from './addresses.ts'
 import {
@@ -17,7 +18,6 @@ import {
   FORWARD_PATH,
   HASH_PATH,
   MEMBERS_PATH,
-  readBody,
   type RemoteHash,
   STATE_PATH,
   VERSION_PATH,

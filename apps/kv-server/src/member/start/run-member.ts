@@ -1,5 +1,6 @@
 /** Runs a member until a signal stops it, it is removed from the cluster, or it fails. */
 import { RaftError, recoverCluster } from '@coracle/raft-core'
+import { howToChangePort } from '../listen/port-advice.ts'
 import { firstSteps } from './first-steps.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
@@ -16,7 +17,7 @@ import { connectionLimits, limitConnections } from '../listen/connection-limits.
 import { withHealthSocket } from '../listen/health-socket.ts'
 import { transportOf } from '../listen/peers.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
-import { explain, howToChangePort } from '../../base/log/explain.ts'
+import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { addressOfUrls } from '../peers/addresses.ts'

@@ -1,5 +1,6 @@
 /** `coracle repair`: takes the flags of the member, for its data directory and its certificates. */
 import { stat } from 'node:fs/promises'
+import type { CommandContext } from '../../base/arguments/command.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { dataDirOf, resolveConfig } from '../../member/config/config.ts'
 import { isInitialized, storageLocation } from '../../member/data-dir/identity.ts'
@@ -30,7 +31,10 @@ With TLS between members, add the --peer-... flags of this member, or its --conf
 `
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
-export async function runRepairCommand(args: readonly string[]): Promise<number> {
+export async function runRepairCommand(
+  args: readonly string[],
+  { commands }: CommandContext,
+): Promise<number> {
   const words = args.flatMap(
     (arg) => /^(--(?:from|user|password))=(.*)$/s.exec(arg)?.slice(1) ?? [arg],
   )
@@ -39,7 +43,7 @@ export async function runRepairCommand(args: readonly string[]): Promise<number>
   const from = take('--from')
   const user = take('--user') ?? process.env['ETCDCTL_USER']
   const password = take('--password') ?? process.env['ETCDCTL_PASSWORD']
-  const asked = parseCommandLine(words, process.env, { isTerminal: false })
+  const asked = parseCommandLine(words, process.env, { isTerminal: false, commands })
   if (asked.type !== 'run') {
     process.stdout.write(HELP)
     return OK

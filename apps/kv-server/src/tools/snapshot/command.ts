@@ -1,9 +1,9 @@
 /** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
+import { OperatorError } from '../../base/operator-error.ts'
 import { tableOf } from '../../base/text/table.ts'
 import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
-import { SnapshotError } from './error.ts'
 import { addMemberFlags, type MemberFlags, newMemberOf } from './member-flags.ts'
 import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'
@@ -160,7 +160,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   if (lacksDigest) warn(`${path} has no hash, so its values cannot be verified`)
   for (const each of damage) warn(each)
   if (damage.length > 0)
-    throw new SnapshotError(
+    throw new OperatorError(
       `${path} is damaged; \`coracle snapshot restore\` restores what is intact`,
     )
 }

@@ -4,10 +4,10 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { type BoltSource, isBoltFile } from '@coracle/bolt-file'
 import { SNAPSHOT_BLOCK_BYTES, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import type { SnapshotContent, SnapshotSource } from './content.ts'
 import { coracleSnapshot } from './coracle-format.ts'
-import { SnapshotError } from './error.ts'
 import { etcdSnapshot } from './etcd-format.ts'
 
 export async function openFile(path: string, bar: ProgressBar): Promise<SnapshotSource> {
@@ -73,7 +73,7 @@ function hasDigest(sizeBytes: number): boolean {
 async function checkDigest(file: OpenFile): Promise<void> {
   const { sizeBytes } = file
   if (!hasDigest(sizeBytes))
-    throw new SnapshotError('snapshot missing hash but --skip-hash-check=false')
+    throw new OperatorError('snapshot missing hash but --skip-hash-check=false')
   const end = sizeBytes - SNAPSHOT_DIGEST_BYTES
   const hash = createHash('sha256')
   for await (const chunk of bytesOf(file, 0, end)) hash.update(chunk)
@@ -81,7 +81,7 @@ async function checkDigest(file: OpenFile): Promise<void> {
   let wanted = ''
   for await (const chunk of bytesOf(file, end, sizeBytes))
     wanted += Buffer.from(chunk).toString('hex')
-  if (found !== wanted) throw new SnapshotError(`expected sha256 [${wanted}], got [${found}]`)
+  if (found !== wanted) throw new OperatorError(`expected sha256 [${wanted}], got [${found}]`)
 }
 
 async function* bytesOf(

@@ -2,15 +2,15 @@
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { OperatorError } from '../../base/operator-error.ts'
 import { progressBar } from '../../base/terminal/status-line.ts'
 import type { SnapshotSource } from './content.ts'
 import { openDirectory } from './directory.ts'
-import { SnapshotError } from './error.ts'
 import { openFile } from './file.ts'
 import { scratchIn } from './scratch.ts'
 import { unpack } from './unpack.ts'
 
-/** Its methods reject with a {@link SnapshotError} if it is corrupted. */
+/** Its methods reject with an {@link OperatorError} if it is corrupted. */
 export interface SnapshotFile extends SnapshotSource {
   /** Encodes its contents as a snapshot of the state machine. */
   readonly encode: typeof encodeSnapshot
@@ -24,7 +24,7 @@ export async function withSnapshot<Result>(
 ): Promise<Result> {
   const failure = (problem: string) => (cause: unknown) => {
     const reason = cause instanceof Error ? cause.message : String(cause)
-    throw new SnapshotError(`snapshot ${path} ${problem}: ${reason}`, { cause })
+    throw new OperatorError(`snapshot ${path} ${problem}: ${reason}`, { cause })
   }
   const corrupted = failure('is corrupted')
   using scratch = scratchIn(temporaryDir)

@@ -2,8 +2,8 @@
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { fileStateFiles, StorageError } from '@coracle/storage-file'
+import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
-import { SnapshotError } from './error.ts'
 
 /** Hidden, so that the data directory counts as empty. */
 const LOCK = '.restoring'
@@ -16,7 +16,7 @@ export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable
   const lock = fileStateFiles({ location, fsync: false })
   await lock.names().catch((cause: unknown) => {
     if (!(cause instanceof StorageError && cause.code === 'LOCKED')) throw cause
-    throw new SnapshotError(`data-dir "${dataDir}" is being restored by another process`)
+    throw new OperatorError(`data-dir "${dataDir}" is being restored by another process`)
   })
   return {
     async [Symbol.asyncDispose]() {

@@ -4,6 +4,7 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
+import { OperatorError } from '../../base/operator-error.ts'
 import { type BeginningSettings, beginningOf } from '../../member/config/initial-cluster.ts'
 import { newNameOf } from '../../member/data-dir/durable.ts'
 import { contentOf, filesIn, partsOf, storageLocation } from '../../member/data-dir/identity.ts'
@@ -17,7 +18,6 @@ import type { StorageSettings } from '../../member/flags/storage.ts'
 import { foundersOf } from '../../member/peers/addresses.ts'
 import { originOf } from '../../member/peers/origin.ts'
 import { storageOf } from '../../member/start/storage.ts'
-import { SnapshotError } from './error.ts'
 import { type SnapshotFile, withSnapshot } from './open.ts'
 import { reserveDirectory } from './reservation.ts'
 import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
@@ -51,7 +51,7 @@ const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
  * Resolves with the revision of the restored state. Every initial member must be restored from the same file,
- * with the same members. An interrupted restore can be repeated. Rejects with a {@link SnapshotError} if the
+ * with the same members. An interrupted restore can be repeated. Rejects with an {@link OperatorError} if the
  * file is corrupt or the directory is not empty; then the directory is as before.
  */
 export async function restoreSnapshot(
@@ -95,7 +95,7 @@ function remove(path: string): Promise<void> {
 async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<void> {
   const found = await contentOf(dataDir).catch((error: unknown) => {
     if ((error as { code?: unknown }).code === 'ENOENT') return []
-    throw new SnapshotError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
+    throw new OperatorError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
   })
   const isFree = async (name: string): Promise<boolean> => {
     const path = join(dataDir, name)
@@ -107,7 +107,7 @@ async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<voi
     (await Promise.all(found.map(isFree))).includes(false) &&
     readRestored(dataDir)?.isWhole !== false
   )
-    throw new SnapshotError(`data-dir "${dataDir}" not empty or could not be read`)
+    throw new OperatorError(`data-dir "${dataDir}" not empty or could not be read`)
 }
 
 async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {
@@ -135,12 +135,12 @@ function startOf(saved: KvContents, { bumpRevision, migration }: RestoreOptions)
   const contents = { ...saved, alarms: [], migration }
   if (bumpRevision === 0) return contents
   if (migration !== undefined)
-    throw new SnapshotError(
+    throw new OperatorError(
       '--follow needs the revisions of the old cluster: leave out --bump-revision',
     )
   const revision = contents.revision + bumpRevision
   if (!Number.isSafeInteger(revision))
-    throw new SnapshotError(`--bump-revision=${bumpRevision} exceeds the largest revision`)
+    throw new OperatorError(`--bump-revision=${bumpRevision} exceeds the largest revision`)
   return { ...contents, revision, compactRevision: revision }
 }
 

@@ -1,5 +1,7 @@
+import { OperatorError } from '../../../base/operator-error.ts'
+
 /** A migration cannot continue. The message tells what to do. */
-export class MigrationError extends Error {
+export class MigrationError extends OperatorError {
   override readonly name = 'MigrationError'
 }
 

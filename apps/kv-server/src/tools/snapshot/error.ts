@@ -1,4 +1,0 @@
-/** A snapshot is unreadable or corrupt, or cannot be restored. */
-export class SnapshotError extends Error {
-  override readonly name = 'SnapshotError'
-}
