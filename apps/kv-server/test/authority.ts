@@ -15,7 +15,7 @@ import {
   issueCertificate,
   type Issued,
   pem,
-  signatureOf,
+  signStructure,
 } from '../src/member/tls/x509.ts'
 
 export interface Files {
@@ -88,7 +88,7 @@ export class Authority implements Disposable {
     const list = new CertificateList({
       tbsCertList,
       signatureAlgorithm: ECDSA_WITH_SHA256,
-      signature: signatureOf(tbsCertList, this.#issuer.key),
+      signature: signStructure(tbsCertList, this.#issuer.key),
     })
     return this.write(name, pem('X509 CRL', list))
   }

@@ -5,7 +5,7 @@ import type { Log } from '../src/base/log/log.ts'
 import { objectionTo, objectionToAddress } from '../src/member/tls/admission.ts'
 import { openCertificates } from '../src/member/tls/certificates.ts'
 import { openSslName } from '../src/member/config/ciphers.ts'
-import { clientTlsOf, peerTlsOf } from '../src/member/config/tls.ts'
+import { resolveClientTls, resolvePeerTls } from '../src/member/config/tls.ts'
 import { remarksOn, verdictOn } from '../src/member/tls/verdicts.ts'
 import { issueCertificate } from '../src/member/tls/x509.ts'
 import { Authority } from './authority.ts'
@@ -81,8 +81,8 @@ describe('host names and addresses', () => {
 
   test('a certificate for hosts must come from one of them', async () => {
     const resolver = {
-      addressesOf: async (name: string) => (name === 'a.example' ? ['10.0.0.9'] : []),
-      namesOf: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
+      lookUpAddresses: async (name: string) => (name === 'a.example' ? ['10.0.0.9'] : []),
+      lookUpNames: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
     }
     const objection = (hosts: readonly string[], from: string): Promise<string | null> =>
       objectionToAddress(issue(hosts), from, resolver)
@@ -129,7 +129,7 @@ describe('the reason why a certificate is rejected', () => {
       `--peer-client-cert-file=${expired.certFile}`,
       `--peer-client-key-file=${expired.keyFile}`,
     )
-    for (const config of [clientTlsOf(settings, around), peerTlsOf(settings, around)]) {
+    for (const config of [resolveClientTls(settings, around), resolvePeerTls(settings, around)]) {
       if (config === null) throw new Error('no TLS')
       using _ = await openCertificates(config, { log })
       expect(lines.splice(0)).toEqual([
@@ -164,17 +164,17 @@ describe('flags of TLS', () => {
 
   test('as in etcd, a CA file implies that client certificates are required', () => {
     const settings = settingsOf(...PAIR, '--trusted-ca-file=/ca')
-    expect(clientTlsOf(settings, around)).toMatchObject({ requiresCertificate: true })
-    expect(peerTlsOf(settings, around)).toMatchObject({ requiresCertificate: false })
+    expect(resolveClientTls(settings, around)).toMatchObject({ requiresCertificate: true })
+    expect(resolvePeerTls(settings, around)).toMatchObject({ requiresCertificate: false })
   })
 
   test('certificate files take precedence over generated certificates, which are in the data directory', () => {
-    const made = clientTlsOf(settingsOf('--auto-tls', '--self-signed-cert-validity=3'), around)
+    const made = resolveClientTls(settingsOf('--auto-tls', '--self-signed-cert-validity=3'), around)
     expect(made).toMatchObject({
       certFile: '/data/fixtures/client/cert.pem',
       selfSigned: { hosts: ['127.0.0.1'], years: 3 },
     })
-    const given = clientTlsOf(settingsOf(...PAIR, '--auto-tls'), around)
+    const given = resolveClientTls(settingsOf(...PAIR, '--auto-tls'), around)
     expect(given).toMatchObject({ certFile: '/c', selfSigned: null })
   })
 
@@ -192,8 +192,8 @@ describe('flags of TLS', () => {
     ],
   ])('%j: no', (args, message) => {
     expect(() => {
-      clientTlsOf(settingsOf(...args), around)
-      peerTlsOf(settingsOf(...args), around)
+      resolveClientTls(settingsOf(...args), around)
+      resolvePeerTls(settingsOf(...args), around)
     }).toThrow(message)
   })
 })

@@ -13,7 +13,7 @@ import { parseCommandLine } from '../src/member/flags/parse.ts'
 import type { Log } from '../src/base/log/log.ts'
 import { type Certificates, openCertificates } from '../src/member/tls/certificates.ts'
 import { clientSecurity, peerSecurity } from '../src/member/tls/connections.ts'
-import { peerTlsOf } from '../src/member/config/tls.ts'
+import { resolvePeerTls } from '../src/member/config/tls.ts'
 import { Authority } from './authority.ts'
 import { ACCEPTED, type Chain, chainForNames, REFUSED, TOLERATED } from './chains.ts'
 import { etcdctl } from './etcdctl.ts'
@@ -38,7 +38,7 @@ function openChain({ ca, cert, key }: Chain): Promise<Certificates> {
   if (line.type !== 'run') throw new Error(line.type)
   const around = { dataDir: folder.directory, isWanted: true, hosts: [], srvDomain: null }
   const log = { info() {}, warn() {} } as unknown as Log
-  return openCertificates(peerTlsOf(line.settings, around)!, { log })
+  return openCertificates(resolvePeerTls(line.settings, around)!, { log })
 }
 
 /** Whether the client gets an answer. */

@@ -6,7 +6,7 @@ import {
   type MemberFacts,
   type StatusFacts,
 } from '../src/console/health/diagnosis.ts'
-import { reportOf } from '../src/console/health/survey.ts'
+import { toReport } from '../src/console/health/survey.ts'
 
 const WELL: StatusFacts = {
   leaderId: '1',
@@ -90,6 +90,6 @@ test.each([
 ])('of Coracle’s files, only the %d bytes in use count towards the quota', (inUse, severity) => {
   const reports = codecOf('coracle.ReportResponse')
   const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
-  const report = reportOf(reports.decode(reports.encode({ status, version: WELL.version })))
+  const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
   expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
 })

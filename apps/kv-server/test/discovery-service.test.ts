@@ -19,8 +19,8 @@ import { createCluster, startCluster, type TestMember } from './members.ts'
 const TOKEN = '8A591FAB-1D72-41FA-BDF2-A27162FDA1E0'
 const DIRECTORY = `/_etcd/registry/${TOKEN}`
 const NO_DNS: Dns = {
-  servicesOf: () => Promise.reject(new Error('nobody asks DNS')),
-  addressesOf: () => Promise.reject(new Error('nobody asks DNS')),
+  lookUpServices: () => Promise.reject(new Error('nobody asks DNS')),
+  lookUpAddresses: () => Promise.reject(new Error('nobody asks DNS')),
 }
 
 function configOf(args: readonly string[], isInitialized = false): ServerConfig {

@@ -36,7 +36,7 @@ interface Zone {
 /** A DNS client with fixed records. */
 function dnsOf({ services = {}, addresses = {} }: Zone): Dns {
   return {
-    async servicesOf(name) {
+    async lookUpServices(name) {
       const found = services[name] ?? []
       if (found instanceof Error) throw found
       return found.map((place) => {
@@ -44,7 +44,7 @@ function dnsOf({ services = {}, addresses = {} }: Zone): Dns {
         return { host, port: Number(port) }
       })
     },
-    async addressesOf(host) {
+    async lookUpAddresses(host) {
       if (/^[\d.]+$/.test(host)) return [host]
       const address = addresses[host]
       if (address === undefined) throw new Error(`getaddrinfo ENOTFOUND ${host}`)
@@ -245,9 +245,9 @@ describe('a name server', () => {
     const resolver = new Resolver({ timeout: 1_000, tries: 1 })
     resolver.setServers([server.address])
     const dns = systemDns(resolver)
-    expect(await dns.servicesOf('_etcd-server._tcp.nowhere.example')).toEqual([])
-    expect(await dns.servicesOf(PLAIN)).toEqual([])
-    await expect(dns.servicesOf(SSL)).rejects.toThrow('ESERVFAIL')
+    expect(await dns.lookUpServices('_etcd-server._tcp.nowhere.example')).toEqual([])
+    expect(await dns.lookUpServices(PLAIN)).toEqual([])
+    await expect(dns.lookUpServices(SSL)).rejects.toThrow('ESERVFAIL')
   })
 })
 

@@ -5,7 +5,7 @@ import { PROMISED_VERSION } from '@coracle/tooling-test-support'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { COMMANDS } from '../src/commands.ts'
-import { FLAGS, parseCommandLine, variableOf } from '../src/member/flags/parse.ts'
+import { FLAGS, parseCommandLine, toVariableName } from '../src/member/flags/parse.ts'
 import { startCluster, type TestCluster, type TestMember } from './members.ts'
 
 const FILE = new URL('released/names.txt', import.meta.url)
@@ -61,7 +61,7 @@ async function unknown(
 test('every flag and its environment variable are accepted', async () => {
   const messageOf = (flag: string): string => {
     try {
-      const line = parseCommandLine([flag], { [variableOf(flag.slice('--'.length))]: '' })
+      const line = parseCommandLine([flag], { [toVariableName(flag.slice('--'.length))]: '' })
       return line.type === 'run' ? line.warnings.join() : ''
     } catch (error) {
       return String(error)

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { storageOf } from '../src/member/start/storage.ts'
+import { openStorage } from '../src/member/start/storage.ts'
 
 let dataDir = ''
 beforeEach(async () => {
@@ -18,7 +18,7 @@ test.each([
   async (storage, other, file) => {
     const hardState = { term: 7, votedFor: 'a', commitIndex: 0 }
     {
-      await using begun = await storageOf(
+      await using begun = await openStorage(
         { dataDir, storage, fsync: true },
         { createIfMissing: true },
       )
@@ -27,14 +27,14 @@ test.each([
       await begun.defragment()
     }
     expect(await readdir(join(dataDir, 'raft'))).toContain(file)
-    await using found = await storageOf({ dataDir, storage: other, fsync: true })
+    await using found = await openStorage({ dataDir, storage: other, fsync: true })
     expect((await found.load()).hardState).toEqual(hardState)
   },
 )
 
 test('a log that is gone is refused with either storage', async () => {
   for (const storage of ['file', 'level'] as const) {
-    await using lost = await storageOf({ dataDir, storage, fsync: true })
+    await using lost = await openStorage({ dataDir, storage, fsync: true })
     await expect(lost.load()).rejects.toMatchObject({ code: 'CORRUPT' })
   }
 })

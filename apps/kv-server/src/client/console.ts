@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import type { EtcdClientOptions } from '@coracle/etcd-client'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
-import { failureOf } from '../console/operations/failure.ts'
+import { toFailure } from '../console/operations/failure.ts'
 import { refuse } from '../console/http.ts'
 import type { Routes } from '../console/routes.ts'
 import { ClusterClients } from '../console/health/survey.ts'
@@ -27,7 +27,7 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     const etcd = clients.any
     // A wrong endpoint or certificate is reported here; the page asks for a missing login.
     await etcd.status().catch((error: unknown) => {
-      if (!['unauthenticated', 'denied'].includes(failureOf(error).reason)) throw error
+      if (!['unauthenticated', 'denied'].includes(toFailure(error).reason)) throw error
     })
     // Not with the other commands, which have no use for its schemas.
     const { consoleRoutes } = await import('../console/routes.ts')

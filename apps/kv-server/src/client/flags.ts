@@ -1,6 +1,6 @@
 /** Flags in the syntax of etcdctl, on top of commander. */
 import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import { refusalOf } from '../base/arguments/usage.ts'
+import { toUsageError } from '../base/arguments/usage.ts'
 import { parseDuration } from '../base/text/duration.ts'
 
 const BOOLEAN = ' [boolean]'
@@ -79,6 +79,6 @@ export function parseFlags(command: Command, args: readonly string[]): boolean {
     if (!(error instanceof CommanderError)) throw error
     if (error.exitCode === 0) return false
     const flags = command.options.map((option) => option.name())
-    throw refusalOf(error.message.replaceAll(BOOLEAN, ''), { flags })
+    throw toUsageError(error.message.replaceAll(BOOLEAN, ''), { flags })
   }
 }

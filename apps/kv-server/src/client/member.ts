@@ -2,7 +2,7 @@
 import { type Int64, toUnsigned } from '@coracle/etcd-protocol'
 import type { Member, MemberAddResponse, MemberListResponse } from '@coracle/etcd-protocol/wire'
 import { Option } from 'commander'
-import { tableOf } from '../base/text/table.ts'
+import { formatTable } from '../base/text/table.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand } from './client-command.ts'
@@ -100,7 +100,7 @@ function listLines(response: MemberListResponse, style: Style): readonly string[
     case 'simple':
       return members.map((member) => cellsOf(member).join(', '))
     case 'table':
-      return tableOf(TITLES, members.map(cellsOf))
+      return formatTable(TITLES, members.map(cellsOf))
     case 'json':
       return [jsonOf('etcdserverpb.MemberListResponse', response, style)]
     case 'fields':

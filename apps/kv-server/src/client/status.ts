@@ -1,5 +1,5 @@
 /** `coracle status`. */
-import { tableOf } from '../base/text/table.ts'
+import { formatTable } from '../base/text/table.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
 import {
   ClusterClients,
@@ -28,7 +28,7 @@ export const status: ClientCommand = {
 }
 
 function* linesOf({ members }: Survey, findings: readonly Finding[]): Iterable<string> {
-  yield* tableOf(TITLES, members.toSorted((a, b) => a.name.localeCompare(b.name)).map(cellsOf))
+  yield* formatTable(TITLES, members.toSorted((a, b) => a.name.localeCompare(b.name)).map(cellsOf))
   for (const { name, failure } of members) if (failure) yield `${name}: ${failure}`
   for (const { severity, text, advice } of findings) {
     yield ''

@@ -3,7 +3,7 @@ import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api'
 import { readBody } from '../base/read-body.ts'
-import { ConsoleError, failureOf } from './operations/failure.ts'
+import { ConsoleError, toFailure } from './operations/failure.ts'
 import { JSON_TYPE, type Request } from './http.ts'
 import type { Caller } from './operations/operation.ts'
 
@@ -49,7 +49,7 @@ export function checkName(name: string): asserts name is RequestName {
 export async function checkCaller(name: RequestName, { etcd, options }: Caller): Promise<void> {
   if (name === 'signIn') return
   await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options).catch((error: unknown) => {
-    if (failureOf(error).reason !== 'denied') throw error
+    if (toFailure(error).reason !== 'denied') throw error
   })
 }
 
@@ -76,7 +76,7 @@ function parseJson(text: string): unknown {
     return JSON.parse(text)
   } catch (error) {
     // The parser's own message would quote the text, which may hold a password.
-    throw invalid([error instanceof SyntaxError ? 'it is not JSON' : failureOf(error).message])
+    throw invalid([error instanceof SyntaxError ? 'it is not JSON' : toFailure(error).message])
   }
 }
 

@@ -6,7 +6,7 @@ import type { Event } from '@coracle/etcd-protocol/wire'
 import { ConsoleError } from './operations/failure.ts'
 import type { Response } from './http.ts'
 import { intersect } from './operations/key-range.ts'
-import { keyOfText, textOfKey } from './operations/key-text.ts'
+import { parseKey, formatKey } from './operations/key-text.ts'
 import type { Caller } from './operations/operation.ts'
 
 const BATCH_MS = 300
@@ -20,14 +20,14 @@ export async function streamChanges(
   { etcd, options }: Caller,
   response: Response,
 ): Promise<void> {
-  const keys = intersect(keyOfText(prefix), range)
+  const keys = intersect(parseKey(prefix), range)
   if (keys === null) throw new ConsoleError('invalid', 'the prefix is outside the range')
   using watch = await etcd.raw.open('etcdserverpb.Watch/Watch', options)
   watch.send({ create_request: { ...intervalOf(keys), fragment: true } })
   const created = await watch.next()
   if (created?.canceled)
     throw new ClientError({ code: Code.UNKNOWN, message: created.cancel_reason })
-  const batches = new Batches(keyOfText(listed))
+  const batches = new Batches(parseKey(listed))
   let silentMs = 0
   const flush = (): void => {
     silentMs = 0
@@ -65,23 +65,23 @@ class Batches {
 
   add(events: readonly Event[]): void {
     if (this.#keys !== null && this.#keys.length + events.length > BATCH_CHANGES) this.#keys = null
-    this.#keys?.push(...events.map((event) => changeOf(event).key))
+    this.#keys?.push(...events.map((event) => toChange(event).key))
     const listed = events.filter(({ kv }) => this.#listed.every((byte, at) => kv?.key[at] === byte))
     this.#last = this.#last.concat(listed).slice(-BATCH_CHANGES)
   }
 
   take(): ChangeBatch {
-    const batch = { keys: this.#keys, changes: this.#last.map(changeOf).reverse() }
+    const batch = { keys: this.#keys, changes: this.#last.map(toChange).reverse() }
     this.#keys = []
     this.#last = []
     return batch
   }
 }
 
-function changeOf({ kv }: Event): Change {
+function toChange({ kv }: Event): Change {
   const type = (['deleted', 'created'] as const)[toSafeInteger(kv?.version)] ?? 'updated'
   return {
-    key: textOfKey(kv?.key ?? new Uint8Array(0)),
+    key: formatKey(kv?.key ?? new Uint8Array(0)),
     revision: toSafeInteger(kv?.mod_revision),
     type,
   }

@@ -5,7 +5,7 @@ import type { ClusterClients } from './health/survey.ts'
 import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts'
 import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'
-import { failureOf, HTTP_STATUS } from './operations/failure.ts'
+import { toFailure, HTTP_STATUS } from './operations/failure.ts'
 import { sendFile } from './files.ts'
 import { JSON_TYPE, refuse, type Request, type Response, send } from './http.ts'
 import { activity, writers } from './operations/activity.ts'
@@ -63,7 +63,7 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   }
 
   async function operate(name: string, request: Request, response: Response): Promise<void> {
-    const caller = { etcd, options: optionsOf(request, response) }
+    const caller = { etcd, options: toCallOptions(request, response) }
     checkOrigin(request)
     checkName(name)
     await checkCaller(name, caller)
@@ -85,7 +85,7 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   return (path, request, response) => {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     serve(path.replace(/\?.*/, ''), request, response).catch((error: unknown) => {
-      const failure = failureOf(error)
+      const failure = toFailure(error)
       if (response.headersSent) response.destroy()
       else
         send(response, {
@@ -97,7 +97,7 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   }
 }
 
-function optionsOf({ headers }: Request, response: Response): Caller['options'] {
+function toCallOptions({ headers }: Request, response: Response): Caller['options'] {
   const token = headers['x-etcd-token']
   const gone = new AbortController()
   // An operation makes many calls at a time.

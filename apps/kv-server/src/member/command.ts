@@ -1,7 +1,7 @@
 /** `coracle [flags]`: runs a member, or prints the help or the version. */
 import { isatty } from 'node:tty'
 import type { CommandContext } from '../base/arguments/command.ts'
-import { dataDirOf, resolveConfig } from './config/config.ts'
+import { resolveDataDir, resolveConfig } from './config/config.ts'
 import { isInitialized } from './data-dir/identity.ts'
 import { parseCommandLine } from './flags/parse.ts'
 import { withPorts } from './listen/any-port.ts'
@@ -20,7 +20,7 @@ export async function runMemberCommand(
     return 0
   }
   const settings = await withPorts(asked.settings)
-  const config = resolveConfig(settings, { isInitialized: isInitialized(dataDirOf(settings)) })
+  const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
   const { log, flush, tell } = openLog({
     level: settings['log-level'],
     format: settings['log-format'],

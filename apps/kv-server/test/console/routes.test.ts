@@ -8,7 +8,7 @@ import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { keyOfText, textOfKey } from '../../src/console/operations/key-text.ts'
+import { parseKey, formatKey } from '../../src/console/operations/key-text.ts'
 import { Authority } from '../authority.ts'
 import {
   builtProgram,
@@ -71,8 +71,8 @@ test('every key survives as text', () => {
   )
   const survives = fc.property(fc.array(part), (parts) => {
     const key = Buffer.concat(parts.map((each) => Buffer.from(each)))
-    expect(textOfKey(key)).not.toMatch(/\p{C}/u)
-    expect(keyOfText(textOfKey(key))).toEqual(key)
+    expect(formatKey(key)).not.toMatch(/\p{C}/u)
+    expect(parseKey(formatKey(key))).toEqual(key)
   })
   fc.assert(survives, { seed: 1, numRuns: 1_000 })
 })

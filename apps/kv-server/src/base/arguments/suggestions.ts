@@ -23,13 +23,13 @@ function nearest(given: string, known: readonly string[]): readonly string[] {
   const least = Math.min(...distances)
   if (least <= Math.min(MAX_EDITS, Math.ceil(given.length / 4)))
     return known.filter((_, i) => distances[i] === least).slice(0, MAX_NAMES)
-  const longer = known.filter((name) => hasWordsOf(name, given))
+  const longer = known.filter((name) => containsWords(name, given))
   if (longer.length > 0) return longer.length > MAX_NAMES ? [] : longer
-  const shorter = known.filter((name) => name.includes('-') && hasWordsOf(given, name))
+  const shorter = known.filter((name) => name.includes('-') && containsWords(given, name))
   return shorter.toSorted((a, b) => b.length - a.length).slice(0, 1)
 }
 
-function hasWordsOf(name: string, part: string): boolean {
+function containsWords(name: string, part: string): boolean {
   const words = name.split('-')
   return part.split('-').every((word) => words.includes(word))
 }

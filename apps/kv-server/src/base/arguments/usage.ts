@@ -12,7 +12,7 @@ export class ConfigFileError extends UsageError {
 }
 
 /** Converts an error of commander, and suggests the nearest of the given names. */
-export function refusalOf(
+export function toUsageError(
   error: unknown,
   {
     flags,

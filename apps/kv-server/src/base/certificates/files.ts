@@ -41,14 +41,14 @@ export async function readPair({ certFile, keyFile }: PairFiles): Promise<Pair> 
       `the certificate in ${certFile} does not match the key in ${keyFile}`,
     )
   return {
-    cert: textOf(certificates),
+    cert: formatPem(certificates),
     key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
   }
 }
 
 /** The CA certificates in a file. Rejects with a {@link CertificateError}. */
 export async function readAuthorities(file: string): Promise<string> {
-  return textOf(await readCertificates(file))
+  return formatPem(await readCertificates(file))
 }
 
 /** The revocation list in a file. Rejects with a {@link CertificateError}. */
@@ -63,7 +63,7 @@ export async function readRevoked(file: string): Promise<RevocationList> {
   return list
 }
 
-function textOf(certificates: readonly X509Certificate[]): string {
+function formatPem(certificates: readonly X509Certificate[]): string {
   return certificates.map(String).join('')
 }
 

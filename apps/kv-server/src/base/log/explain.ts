@@ -15,7 +15,7 @@ export function explain(error: unknown): string {
 }
 
 /** The message of a system error, such as `permission denied`. */
-export function reasonOf(error: unknown): string {
+export function describeSystemError(error: unknown): string {
   const { errno } = error as { readonly errno?: unknown }
   const [, words] = (typeof errno === 'number' && getSystemErrorMap().get(errno)) || []
   return words ?? (error instanceof Error ? error.message : String(error))

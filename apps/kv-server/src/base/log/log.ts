@@ -27,11 +27,11 @@ export interface OpenLog {
 
 /** Throws a {@link UsageError} if a file is not writable. */
 export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): OpenLog {
-  const places = [...new Set(outputs.map((output) => descriptorOf(output)))]
-  const streams = places.map((place) => {
-    const isTerminal = format === '' && typeof place === 'number' && isatty(place)
+  const targets = [...new Set(outputs.map((output) => resolveOutput(output)))]
+  const streams = targets.map((target) => {
+    const isTerminal = format === '' && typeof target === 'number' && isatty(target)
     const formatted = isTerminal ? terminalLine : format === 'console' ? consoleLine : jsonLine
-    return { stream: openOutput(place), isTerminal, formatted }
+    return { stream: openOutput(target), isTerminal, formatted }
   })
   const destination: DestinationStream = {
     write(line) {
@@ -48,14 +48,14 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
 }
 
 /** An open file descriptor, or a path. systemd's journal collects stderr. */
-function descriptorOf(output: string): number | string {
+function resolveOutput(output: string): number | string {
   if (output === 'stdout') return 1
   return ['default', 'stderr', 'systemd/journal'].includes(output) ? 2 : output
 }
 
-function openOutput(place: number | string): ReturnType<typeof pino.destination> {
+function openOutput(target: number | string): ReturnType<typeof pino.destination> {
   try {
-    const fd = typeof place === 'number' ? place : openSync(place, 'a', 0o600)
+    const fd = typeof target === 'number' ? target : openSync(target, 'a', 0o600)
     // Asynchronous: a slow reader of the log must not block the member.
     const stream = pino.destination({ fd, sync: false })
     // A closed pipe must not stop the member.
@@ -87,13 +87,13 @@ function jsonLine(line: string): string {
 
 /** Time, level, message, and the other fields as `key=value`. */
 function consoleLine(line: string): string {
-  const { ts, level, msg, fields } = partsOf(line)
+  const { ts, level, msg, fields } = parseLine(line)
   return `${ts} ${level.toUpperCase().padEnd(5)} ${msg}${fields}\n`
 }
 
 /** Time of day, message and fields; the level only from warnings on. */
 function terminalLine(line: string): string {
-  const { ts, level, msg, fields } = partsOf(line)
+  const { ts, level, msg, fields } = parseLine(line)
   const time = new Date(ts).toLocaleTimeString('en-GB')
   const [paint, prefix] = PAINTS[level] ?? [pc.red, `${level}: `]
   return `${pc.dim(time)}  ${paint(prefix + msg)}${fields && pc.dim(fields)}\n`
@@ -105,7 +105,7 @@ const PAINTS: Readonly<Record<string, readonly [(text: string) => string, string
   warn: [pc.yellow, 'warning: '],
 }
 
-function partsOf(line: string): Readonly<Record<'ts' | 'level' | 'msg' | 'fields', string>> {
+function parseLine(line: string): Readonly<Record<'ts' | 'level' | 'msg' | 'fields', string>> {
   const { ts, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>
   const fields = Object.entries(rest).map(
     ([key, value]) => ` ${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`,

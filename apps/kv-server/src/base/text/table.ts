@@ -1,5 +1,5 @@
 /** The lines of a table as etcdctl draws it: titles centred, cells to the right. */
-export function tableOf(
+export function formatTable(
   titles: readonly string[],
   rows: readonly (readonly string[])[],
 ): readonly string[] {

@@ -5,7 +5,7 @@
  * Error that names the line for other encodings: a guess could change letters of a name or a path.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes)
+  const encoding = detectEncoding(bytes)
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll(/\r\n?/g, '\n')
   } catch (cause) {
@@ -17,7 +17,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** Every other byte of ASCII text in UTF-16 is zero. UTF-8 text has no zero bytes. */
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
   return 'utf-8'

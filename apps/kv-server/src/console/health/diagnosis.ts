@@ -67,7 +67,7 @@ export function diagnose(facts: ClusterFacts): readonly Finding[] {
 }
 
 /** The leader of the highest term that has one, according to the members that answer. */
-export function leaderOf({ members }: ClusterFacts): MemberFacts | null {
+export function findLeader({ members }: ClusterFacts): MemberFacts | null {
   const led = members.filter(isWorking).sort((a, b) => b.status.term - a.status.term)
   return members.find(({ id }) => id === led[0]?.status.leaderId) ?? null
 }
@@ -75,7 +75,7 @@ export function leaderOf({ members }: ClusterFacts): MemberFacts | null {
 /** Whether fewer voters answer than a quorum needs. */
 export function lacksAnswers({ members }: ClusterFacts): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  return voters.filter(isAnswering).length < quorumOf(voters)
+  return voters.filter(isAnswering).length < countQuorum(voters)
 }
 
 function healthy(facts: ClusterFacts): Finding {
@@ -111,7 +111,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
     )
   for (const member of members.filter((each) => each.status?.leaderId === null))
     yield warning(
-      `${nameOf(member)} is running, but has no contact with the leader. ${outlook}`,
+      `${formatMember(member)} is running, but has no contact with the leader. ${outlook}`,
       'Check the network and the certificates between their peer URLs.',
     )
 }
@@ -119,7 +119,7 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
 /** As from behind a tunnel, or outside the network of some containers. */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
-    `The cluster has a quorum, but ${silent.map(nameOf).join(', ')} cannot be reached from here. Some of them may be down.`,
+    `The cluster has a quorum, but ${silent.map(formatMember).join(', ')} cannot be reached from here. Some of them may be down.`,
     'Give `--endpoints` an address of every member that this machine can reach.',
   )
 }
@@ -127,7 +127,7 @@ function unreachable(silent: readonly MemberFacts[]): Finding {
 function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): Finding {
   const voters = members.filter(({ isLearner }) => !isLearner)
   const answering = voters.filter(isAnswering).length
-  const count = `The cluster needs ${quorumOf(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
+  const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
     'Start the missing members. If they run, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is newer than a backup: see "Lost quorum" in the manual.',
@@ -184,7 +184,7 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
   if (fullest === undefined || share(fullest) < QUOTA_SHARE) return
   const { quotaUsedBytes, sizeInUseBytes, quotaBytes } = fullest.status
   yield warning(
-    `${nameOf(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
+    `${formatMember(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
     sizeInUseBytes < quotaUsedBytes / 2
       ? `Run \`etcdctl defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
       : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
@@ -192,12 +192,12 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
 }
 
 function* replication(facts: ClusterFacts): Iterable<Finding> {
-  const appliedIndex = leaderOf(facts)?.status?.appliedIndex ?? 0
+  const appliedIndex = findLeader(facts)?.status?.appliedIndex ?? 0
   for (const member of facts.members.filter(isWorking)) {
     const lag = appliedIndex - member.status.appliedIndex
     if (member.status.appliedIndex > 0 && lag >= LAG_ENTRIES)
       yield warning(
-        `${nameOf(member)} is ${formatCount(lag)} entries behind the leader.`,
+        `${formatMember(member)} is ${formatCount(lag)} entries behind the leader.`,
         'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',
       )
   }
@@ -208,10 +208,10 @@ function* disks({ members }: ClusterFacts): Iterable<Finding> {
     const { fsyncMs = 0, errors } = member.status
     // Alarms, a migration and a missing leader have findings of their own.
     for (const error of errors.filter((each) => !/alarm:|migration:|no leader/.test(each)))
-      yield critical(`${nameOf(member)} reports: ${error}.`, 'See its log.')
+      yield critical(`${formatMember(member)} reports: ${error}.`, 'See its log.')
     if (fsyncMs > SLOW_FSYNC_MS)
       yield warning(
-        `The disk of ${nameOf(member)} is slow: one write in a hundred takes up to ${formatDuration(fsyncMs)}.`,
+        `The disk of ${formatMember(member)} is slow: one write in a hundred takes up to ${formatDuration(fsyncMs)}.`,
         'Give the data directory an SSD that no other busy process uses.',
       )
   }
@@ -230,7 +230,9 @@ function* elections(facts: ClusterFacts): Iterable<Finding> {
 function* versions({ members }: ClusterFacts): Iterable<Finding> {
   const answering = members.filter(isAnswering)
   if (new Set(answering.map(({ status }) => status.version)).size <= 1) return
-  const list = answering.map((member) => `${nameOf(member)} ${member.status.version}`).join(', ')
+  const list = answering
+    .map((member) => `${formatMember(member)} ${member.status.version}`)
+    .join(', ')
   yield warning(
     `The members run different versions: ${list}.`,
     'Finish the upgrade, one member at a time.',
@@ -240,10 +242,10 @@ function* versions({ members }: ClusterFacts): Iterable<Finding> {
 /** How many more voters may fail; negative without a quorum that follows a leader. */
 function spareVoters({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  return voters.filter(isWorking).length - quorumOf(voters)
+  return voters.filter(isWorking).length - countQuorum(voters)
 }
 
-function quorumOf(voters: readonly MemberFacts[]): number {
+function countQuorum(voters: readonly MemberFacts[]): number {
   return Math.floor(voters.length / 2) + 1
 }
 
@@ -255,7 +257,7 @@ function isWorking(member: MemberFacts): member is Answering {
   return isAnswering(member) && member.status.leaderId !== null
 }
 
-function nameOf({ name, id }: MemberFacts): string {
+function formatMember({ name, id }: MemberFacts): string {
   return name || id
 }
 

@@ -14,7 +14,7 @@ import { hexId } from '../../base/text/ids.ts'
 import {
   type ClusterFacts,
   lacksAnswers,
-  leaderOf,
+  findLeader,
   type MemberFacts,
   type StatusFacts,
 } from './diagnosis.ts'
@@ -89,11 +89,11 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
       [...endpoints].map(async (url) => [url, await ask(clients.at(url), options)] as const),
     ),
   )
-  const facts = surveyOf(
-    members.map((member) => factsOf(member, answers)),
+  const facts = combineReports(
+    members.map((member) => toMemberFacts(member, answers)),
     [...answers.values()].flatMap((answer) => (answer instanceof ClientError ? [] : answer)),
   )
-  const isInDoubt = lacksAnswers(facts) && leaderOf(facts) !== null
+  const isInDoubt = lacksAnswers(facts) && findLeader(facts) !== null
   return {
     clusterId: clusterId.toString(16),
     ...facts,
@@ -102,7 +102,7 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
 }
 
 /** Completes the members by what the reports tell of each other and of the cluster. */
-export function surveyOf(
+export function combineReports(
   members: readonly SurveyedMember[],
   reports: readonly Report[],
 ): Omit<Survey, 'clusterId'> {
@@ -114,7 +114,7 @@ export function surveyOf(
       const silence = member.status === null && silences.find(({ id }) => id === member.id)
       return silence ? { ...member, silentMs: silence.ms } : member
     }),
-    alarms: alarmsOf(members),
+    alarms: findAlarms(members),
     elections,
   }
 }
@@ -144,20 +144,20 @@ async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
 /** etcd and earlier releases tell only their status. */
 async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Report> {
   try {
-    return reportOf(await etcd.raw.call('coracle.Inspection/Report', {}, options))
+    return toReport(await etcd.raw.call('coracle.Inspection/Report', {}, options))
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== Code.UNIMPLEMENTED) throw error
     const status = await etcd.raw.call('etcdserverpb.Maintenance/Status', {}, options)
     return {
       id: hexId(status.header?.member_id),
-      status: statusOf(status),
+      status: toStatus(status),
       elections: [],
       silences: [],
     }
   }
 }
 
-function factsOf(
+function toMemberFacts(
   { id, name, isLearner, clientUrls }: Member,
   answers: ReadonlyMap<string, Answer>,
 ): SurveyedMember {
@@ -172,14 +172,14 @@ function factsOf(
   return { ...member, status: null, failure: failures.join('; ') }
 }
 
-export function reportOf({
+export function toReport({
   status,
   version,
   fsync_micros,
   leader_changes,
   silences,
 }: ReportResponse): Report {
-  const facts = statusOf(status as StatusResponse)
+  const facts = toStatus(status as StatusResponse)
   return {
     id: hexId(status?.header?.member_id),
     status: {
@@ -200,7 +200,7 @@ export function reportOf({
   }
 }
 
-function statusOf(response: StatusResponse): Report['status'] {
+function toStatus(response: StatusResponse): Report['status'] {
   return {
     leaderId: toUnsigned(response.leader) === 0n ? null : hexId(response.leader),
     term: toSafeInteger(response.raftTerm),
@@ -216,7 +216,7 @@ function statusOf(response: StatusResponse): Report['status'] {
 }
 
 /** From the errors of the members, since the list of alarms needs a quorum. */
-function alarmsOf(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
+function findAlarms(members: readonly MemberFacts[]): ClusterFacts['alarms'] {
   const errors = new Set(members.flatMap(({ status }) => status?.errors ?? []))
   return [...errors].flatMap((error) => {
     const [, id = '0', type] = /(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(error) ?? []

@@ -3,14 +3,14 @@ import type { Activity, Load, RequestOf } from '@coracle/console/api'
 import { type Int64, toSafeInteger } from '@coracle/etcd-protocol'
 import type { ActivityInterval, ActivityResponse } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
-import { childOf, keyOfText, textOfKey } from './key-text.ts'
+import { findChild, parseKey, formatKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 import { MEMBER_TIMEOUT_MS } from './reports.ts'
 
 const TOP = 8
 
 /** The statistics of this member, and those of each member: null if it sends none. */
-async function reportsOf({ etcd, options }: Caller) {
+async function fetchReports({ etcd, options }: Caller) {
   const { members, status } = await etcd.raw.call('coracle.Inspection/Report', {}, options)
   const own = await etcd.raw.call('coracle.Inspection/Activity', {}, options)
   const ask = async (id: Int64): Promise<ActivityResponse | null> =>
@@ -30,14 +30,14 @@ async function reportsOf({ etcd, options }: Caller) {
 }
 
 export async function activity(_request: object, caller: Caller): Promise<Activity> {
-  const { own, all, reports } = await reportsOf(caller)
-  const loads = reports.flatMap(loadsOf)
+  const { own, all, reports } = await fetchReports(caller)
+  const loads = reports.flatMap(toLoads)
   const slow = all.flatMap(({ member, report }) =>
     (report?.slow_requests ?? []).map(({ client, method, key, micros, age_ms }) => ({
       member,
       client,
       method,
-      key: textOfKey(key),
+      key: formatKey(key),
       ms: toSafeInteger(micros) / 1_000,
       ageMs: toSafeInteger(age_ms),
     })),
@@ -46,13 +46,13 @@ export async function activity(_request: object, caller: Caller): Promise<Activi
     (report?.lagging_watchers ?? []).map(({ client, key, revisions }) => ({
       member,
       client,
-      key: textOfKey(key),
+      key: formatKey(key),
       revisions: toSafeInteger(revisions),
     })),
   )
   return {
     intervalMs: own.interval_ms,
-    series: seriesOf(reports, own.interval_ms),
+    series: toSeries(reports, own.interval_ms),
     prefixes: busiest(loads, 'prefix'),
     clients: busiest(loads, 'client'),
     slowRequests: slow.sort((a, b) => b.ms - a.ms).slice(0, TOP),
@@ -62,32 +62,32 @@ export async function activity(_request: object, caller: Caller): Promise<Activi
 }
 
 export async function writers(request: RequestOf<'writers'>, caller: Caller): Promise<Load[]> {
-  const prefix = keyOfText(request.prefix)
-  const { reports } = await reportsOf(caller)
-  const loads = reports.flatMap(loadsOf).flatMap((load) => {
-    const key = keyOfText(load.prefix)
+  const prefix = parseKey(request.prefix)
+  const { reports } = await fetchReports(caller)
+  const loads = reports.flatMap(toLoads).flatMap((load) => {
+    const key = parseKey(load.prefix)
     const isBelow = key.length > prefix.length && prefix.equals(key.subarray(0, prefix.length))
     return isBelow && load.writtenBytes > 0
-      ? { ...load, prefix: textOfKey(childOf(prefix, key).name) }
+      ? { ...load, prefix: formatKey(findChild(prefix, key).name) }
       : []
   })
-  const byBytes = summed(loads, pairOf).sort((a, b) => b.writtenBytes - a.writtenBytes)
+  const byBytes = summed(loads, toLoadKey).sort((a, b) => b.writtenBytes - a.writtenBytes)
   return summed(byBytes, (load) => load.prefix)
 }
 
 /** Intervals are aligned by their age, so that the clocks of the members do not matter. */
-function seriesOf(reports: readonly ActivityResponse[], intervalMs: number): Activity['series'] {
+function toSeries(reports: readonly ActivityResponse[], intervalMs: number): Activity['series'] {
   type Field = (interval: ActivityInterval) => Int64 | undefined
   const length = Math.max(0, ...reports.map(({ intervals }) => intervals.length))
   const columns = Array.from({ length }, (_, at) =>
     reports.flatMap(({ intervals }) => intervals[length - 1 - at] ?? []),
   )
-  const valuesOf = (field: Field): number[][] =>
+  const selectValues = (field: Field): number[][] =>
     columns.map((column) => column.map((interval) => toSafeInteger(field(interval))))
   const rate = (field: Field) =>
-    valuesOf(field).map((counts) => (1_000 * counts.reduce((a, b) => a + b)) / intervalMs)
+    selectValues(field).map((counts) => (1_000 * counts.reduce((a, b) => a + b)) / intervalMs)
   const slowest = (field: Field) =>
-    valuesOf(field).map((micros) => Math.max(...micros) / 1_000 || null)
+    selectValues(field).map((micros) => Math.max(...micros) / 1_000 || null)
   return {
     reads: rate(({ reads }) => reads?.count),
     writes: rate(({ writes }) => writes?.count),
@@ -99,11 +99,11 @@ function seriesOf(reports: readonly ActivityResponse[], intervalMs: number): Act
   }
 }
 
-function loadsOf({ loads, window_ms }: ActivityResponse): Load[] {
+function toLoads({ loads, window_ms }: ActivityResponse): Load[] {
   const rate = (count: Int64): number => (1_000 * toSafeInteger(count)) / window_ms
   return loads.map(({ client, prefix, reads, writes, written_bytes }) => ({
     client,
-    prefix: textOfKey(prefix),
+    prefix: formatKey(prefix),
     reads: rate(reads),
     writes: rate(writes),
     writtenBytes: rate(written_bytes),
@@ -112,13 +112,13 @@ function loadsOf({ loads, window_ms }: ActivityResponse): Load[] {
 
 /** Those with the most requests, and those that write the most bytes: they fill the database. */
 function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
-  const pairs = summed(loads, pairOf)
+  const pairs = summed(loads, toLoadKey)
   const groups = summed(pairs, (load) => load[by])
   const largest = groups.toSorted((a, b) => b.writtenBytes - a.writtenBytes).slice(0, TOP / 2)
   return groups.filter((group, at) => at < TOP || largest.includes(group))
 }
 
-function pairOf({ client, prefix }: Load): string {
+function toLoadKey({ client, prefix }: Load): string {
   return `${client}\0${prefix}`
 }
 

@@ -5,7 +5,7 @@
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
 import { intersect } from './key-range.ts'
-import { childOf, keyOfText, textOfKey } from './key-text.ts'
+import { findChild, parseKey, formatKey } from './key-text.ts'
 import type { Caller } from './operation.ts'
 
 const PAGE_CHILDREN = 100
@@ -16,20 +16,20 @@ export async function children(
   request: RequestOf<'children'>,
   { etcd, options }: Caller,
 ): Promise<Children> {
-  const prefix = keyOfText(request.prefix)
+  const prefix = parseKey(request.prefix)
   const local = { ...options, serializable: true }
   const deadline = performance.now() + PAGE_MS
   const found: { key: string; count: number | null }[] = []
-  let from: Uint8Array = keyOfText(request.from)
+  let from: Uint8Array = parseKey(request.from)
   for (let limit = PAGE_CHILDREN; ;) {
     const rest = intersect(prefix, request.range, from)
     if (rest === null) return { children: found, next: null }
     const { pairs, count } = await etcd.range(rest, { ...local, keysOnly: true, limit })
     const known = found.length
     for (const { key } of pairs) {
-      const { name, isPrefix } = childOf(prefix, key)
+      const { name, isPrefix } = findChild(prefix, key)
       const last = found.at(-1)
-      const text = textOfKey(name)
+      const text = formatKey(name)
       if (last?.key === text) last.count = (last.count ?? 0) + 1
       else found.push({ key: text, count: isPrefix ? 1 : null })
       from = isPrefix
@@ -39,7 +39,7 @@ export async function children(
     let left = count - pairs.length
     const last = found.at(-1)
     // The limit may have cut the last prefix short.
-    const ofLast = last && intersect(keyOfText(last.key), request.range)
+    const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
       const whole = await etcd.range(ofLast, { ...local, countOnly: true })
       left -= whole.count - last.count
@@ -47,7 +47,7 @@ export async function children(
     }
     if (count === pairs.length) return { children: found, next: null }
     if (found.length >= PAGE_CHILDREN || performance.now() > deadline)
-      return { children: found, next: left === 0 ? null : textOfKey(from) }
+      return { children: found, next: left === 0 ? null : formatKey(from) }
     limit = Math.min(4 * (found.length - known), PAGE_CHILDREN - found.length)
   }
 }

@@ -1,5 +1,5 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { diagnose, isFreeze, leaderOf, type MemberFacts } from '../health/diagnosis.ts'
+import { diagnose, isFreeze, findLeader, type MemberFacts } from '../health/diagnosis.ts'
 import { type ClusterClients, survey } from '../health/survey.ts'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'
 import type { Caller, Handlers } from './operation.ts'
@@ -27,7 +27,7 @@ export function clusterOperations(
       const facts = { ...surveyed, members }
       return {
         id: facts.clusterId,
-        leaderId: leaderOf(facts)?.id ?? null,
+        leaderId: findLeader(facts)?.id ?? null,
         members,
         alarms: facts.alarms.map((alarm) => ({ ...alarm, isFreeze: isFreeze(alarm) })),
         ...(reported && { elections: reported.elections }),
@@ -44,7 +44,7 @@ export function clusterOperations(
       )
       if ((await moving.catch(nullIfUnsupported)) !== null) return null
       const facts = await surveyOfEtcd(caller)
-      const endpoint = facts.members.find((member) => member === leaderOf(facts))?.endpoint
+      const endpoint = facts.members.find((member) => member === findLeader(facts))?.endpoint
       if (endpoint === undefined)
         throw new ConsoleError('conflict', 'No leader answers. Nothing was changed.')
       await clients?.at(endpoint).moveLeader(target, options)

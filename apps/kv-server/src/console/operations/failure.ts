@@ -23,23 +23,23 @@ export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
   unavailable: 503,
 }
 
-export function failureOf(error: unknown): Failure {
+export function toFailure(error: unknown): Failure {
   return {
-    reason: reasonOf(error),
+    reason: classifyError(error),
     message: error instanceof Error ? error.message : String(error),
   }
 }
 
 /** For `catch`: null if the server lacks the method, as etcd lacks those of coracle.Inspection. */
 export function nullIfUnsupported(error: unknown): null {
-  if (reasonOf(error) !== 'unsupported') throw error
+  if (classifyError(error) !== 'unsupported') throw error
   return null
 }
 
 /** etcd gives these with various codes and prefixes. */
 const NEEDS_LOGIN = /user name is empty|invalid auth token|revision .* is old/
 
-function reasonOf(error: unknown): Failure['reason'] {
+function classifyError(error: unknown): Failure['reason'] {
   if (error instanceof ConsoleError) return error.reason
   if (!(error instanceof ClientError)) return 'invalid'
   if (NEEDS_LOGIN.test(error.message)) return 'unauthenticated'

@@ -4,8 +4,8 @@ import type { Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
 import { formatCount } from '../../base/text/units.ts'
-import { ConsoleError, failureOf, nullIfUnsupported } from './failure.ts'
-import { keyOfText, textOfKey } from './key-text.ts'
+import { ConsoleError, toFailure, nullIfUnsupported } from './failure.ts'
+import { parseKey, formatKey } from './key-text.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS, SCAN_TIMEOUT_MS } from './operation.ts'
 
 const PAGE = 30
@@ -26,13 +26,13 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
     async deletions({ prefix }, { etcd, options }) {
       const { deletions } = await etcd.raw.call(
         'coracle.Inspection/Deletions',
-        { prefix: keyOfText(prefix), limit: PAGE },
+        { prefix: parseKey(prefix), limit: PAGE },
         { ...options, timeoutMs: SCAN_TIMEOUT_MS },
       )
       return deletions.map((each) => ({
         revision: toSafeInteger(each.revision),
         count: toSafeInteger(each.keys),
-        prefix: textOfKey(each.prefix),
+        prefix: formatKey(each.prefix),
       }))
     },
     async previewRestore({ prefix: text, revision }, { etcd, options }) {
@@ -40,17 +40,17 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
       if (revision < 1) return preview
       const keysOnly = { ...options, keysOnly: true }
       for await (const { pairs } of etcd.pages(
-        { prefix: keyOfText(text) },
+        { prefix: parseKey(text) },
         { ...keysOnly, revision },
       )) {
         const [first, last] = [pairs[0], pairs.at(-1)]
         if (first === undefined || last === undefined) break
-        const missing = new Set(pairs.map(({ key }) => textOfKey(key)))
+        const missing = new Set(pairs.map(({ key }) => formatKey(key)))
         for await (const page of etcd.pages(
           { from: first.key, to: Buffer.concat([last.key, Uint8Array.of(0)]) },
           keysOnly,
         ))
-          for (const { key } of page.pairs) missing.delete(textOfKey(key))
+          for (const { key } of page.pairs) missing.delete(formatKey(key))
         preview.count += missing.size
         preview.keys = [...preview.keys, ...missing].slice(0, PREVIEW_KEYS)
       }
@@ -68,14 +68,14 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
       }
       try {
         for await (const { pairs } of etcd.pages(
-          { prefix: keyOfText(prefix) },
+          { prefix: parseKey(prefix) },
           { ...options, revision, pageSize: RESTORE_BATCH },
         ))
           for (const result of await Promise.allSettled(pairs.map(create)))
             if (result.status === 'rejected') throw result.reason
         return null
       } catch (error) {
-        const { reason, message } = failureOf(error)
+        const { reason, message } = toFailure(error)
         throw new ConsoleError(
           reason,
           `${message}. ${formatCount(restored)} keys were put back; another attempt continues with the rest.`,
@@ -90,7 +90,7 @@ async function listedVersions(
 ): Promise<Version[]> {
   const { versions, compact_revision } = await etcd.raw.call(
     'coracle.Inspection/Versions',
-    { key: keyOfText(key), revision, limit: PAGE + 1 },
+    { key: parseKey(key), revision, limit: PAGE + 1 },
     options,
   )
   return versions.map((version) => {
@@ -110,7 +110,7 @@ async function walkedVersions(
   const versions: Version[] = []
   try {
     for (let { revision } = request; versions.length <= PAGE;) {
-      const answer = await etcd.range(keyOfText(request.key), {
+      const answer = await etcd.range(parseKey(request.key), {
         ...options,
         revision,
         keysOnly: true,
@@ -122,7 +122,7 @@ async function walkedVersions(
       revision = pair.modRevision - 1
     }
   } catch (error) {
-    if (failureOf(error).message !== compacted.message) throw error
+    if (toFailure(error).message !== compacted.message) throw error
   }
   return versions
 }

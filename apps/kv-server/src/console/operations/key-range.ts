@@ -1,6 +1,6 @@
 import type { KeyRange } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
-import { keyOfText } from './key-text.ts'
+import { parseKey } from './key-text.ts'
 
 /** As the end of a range, this means that it has none. */
 const NO_END = Buffer.of(0)
@@ -11,9 +11,9 @@ export function intersect(
   range: KeyRange = {},
   start: Uint8Array = prefix,
 ): { readonly from: Uint8Array; readonly to: Uint8Array } | null {
-  const first = keyOfText(range.from ?? '')
+  const first = parseKey(range.from ?? '')
   const from = first.compare(start) > 0 ? first : start
-  const [to] = [intervalOf({ prefix }).range_end, range.to ? keyOfText(range.to) : NO_END]
+  const [to] = [intervalOf({ prefix }).range_end, range.to ? parseKey(range.to) : NO_END]
     .filter((end) => !NO_END.equals(end))
     .sort((a, b) => Buffer.compare(a, b))
   if (to === undefined) return { from, to: NO_END }

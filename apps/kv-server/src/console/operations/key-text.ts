@@ -4,7 +4,7 @@ import { escaped, hexEscaped } from '../../base/text/escapes.ts'
 
 const SLASH = 0x2f
 
-export function textOfKey(key: Uint8Array): Key {
+export function formatKey(key: Uint8Array): Key {
   return escaped(key, (character) => {
     if (character === '\\') return '\\\\'
     return /[\p{C}\p{Z}]/u.test(character) ? hexEscaped(character) : character
@@ -12,7 +12,7 @@ export function textOfKey(key: Uint8Array): Key {
 }
 
 /** A backslash that starts no escape stands for itself. */
-export function keyOfText(text: Key): Buffer {
+export function parseKey(text: Key): Buffer {
   const parts = text.split(/\\(\\|x[\da-fA-F]{2})/)
   return Buffer.concat(
     parts.map((part, at) =>
@@ -25,7 +25,7 @@ export function keyOfText(text: Key): Buffer {
  * The child of `prefix` that holds `key`: the key itself, or its prefix up to the next slash. A slash at the
  * start of a key separates nothing.
  */
-export function childOf(
+export function findChild(
   prefix: Uint8Array,
   key: Uint8Array,
 ): { readonly name: Uint8Array; readonly isPrefix: boolean } {

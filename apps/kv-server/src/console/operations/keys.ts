@@ -1,9 +1,9 @@
 /** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
 import type { Condition, Operation } from '@coracle/etcd-client'
 import { ConsoleError } from './failure.ts'
-import { keyOfText, textOfKey } from './key-text.ts'
+import { parseKey, formatKey } from './key-text.ts'
 import { children } from './children.ts'
-import { textOfLease } from './leases.ts'
+import { formatLeaseId } from './leases.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS } from './operation.ts'
 
 const CHANGED = 'The key has changed since you read it.'
@@ -13,7 +13,7 @@ export const KEY_OPERATIONS: Handlers<
 > = {
   children,
   async get({ key, revision }, { etcd, options }) {
-    const pair = await etcd.get(keyOfText(key), { ...options, revision, serializable: true })
+    const pair = await etcd.get(parseKey(key), { ...options, revision, serializable: true })
     if (pair === null) return null
     const { value, createRevision, modRevision, version, lease } = pair
     return {
@@ -21,11 +21,11 @@ export const KEY_OPERATIONS: Handlers<
       createRevision,
       modRevision,
       version,
-      lease: lease === 0n ? null : textOfLease(lease),
+      lease: lease === 0n ? null : formatLeaseId(lease),
     }
   },
   put({ key: text, value, modRevision }, caller) {
-    const key = keyOfText(text)
+    const key = parseKey(text)
     const exists = modRevision > 0
     return guarded(caller, {
       guard: { key, modRevision },
@@ -34,7 +34,7 @@ export const KEY_OPERATIONS: Handlers<
     })
   },
   delete({ key: text, modRevision }, caller) {
-    const key = keyOfText(text)
+    const key = parseKey(text)
     return guarded(caller, {
       guard: { key, modRevision },
       write: { delete: key },
@@ -43,13 +43,13 @@ export const KEY_OPERATIONS: Handlers<
   },
   async previewDelete({ prefix }, { etcd, options }) {
     const { pairs, count, revision } = await etcd.range(
-      { prefix: keyOfText(prefix) },
+      { prefix: parseKey(prefix) },
       { ...options, keysOnly: true, limit: PREVIEW_KEYS },
     )
-    return { keys: pairs.map(({ key }) => textOfKey(key)), count, revision }
+    return { keys: pairs.map(({ key }) => formatKey(key)), count, revision }
   },
   deletePrefix({ prefix, revision }, caller) {
-    const keys = { prefix: keyOfText(prefix) }
+    const keys = { prefix: parseKey(prefix) }
     return guarded(caller, {
       guard: { key: keys, is: '<', modRevision: revision + 1 },
       write: { delete: keys },

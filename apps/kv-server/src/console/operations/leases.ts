@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Id, Lease, Lock } from '@coracle/console/api'
 import type { LeaseInfo } from '@coracle/etcd-client'
-import { keyOfText, textOfKey } from './key-text.ts'
+import { parseKey, formatKey } from './key-text.ts'
 import type { Caller, Handlers } from './operation.ts'
 
 const PAGE = 50
@@ -35,13 +35,13 @@ export const LEASE_OPERATIONS: Handlers<'leases' | 'lease' | 'locks'> = {
   },
   async locks(_request, caller) {
     const ids = await leaseIds(caller)
-    const found = await readLeases(ids.subarray(0, SEARCHED_LEASES), lockNamesOf, caller)
+    const found = await readLeases(ids.subarray(0, SEARCHED_LEASES), findLockNames, caller)
     const names = new Set(found.flat())
     const locks = await Promise.all(
       [...names]
         .sort()
         .slice(0, MAX_LOCKS)
-        .map((name) => lockOf(name, caller)),
+        .map((name) => fetchLock(name, caller)),
     )
     return {
       locks: locks.filter(({ count }) => count > 0),
@@ -50,7 +50,7 @@ export const LEASE_OPERATIONS: Handlers<'leases' | 'lease' | 'locks'> = {
   },
 }
 
-export function textOfLease(id: bigint): Id {
+export function formatLeaseId(id: bigint): Id {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0')
 }
 
@@ -82,16 +82,16 @@ async function readLeases<Result>(
 
 function describe({ id, ttl, remainingTtl, keys }: LeaseInfo, maxKeys: number): Lease {
   return {
-    id: textOfLease(id),
+    id: formatLeaseId(id),
     grantedSeconds: ttl,
     ttlSeconds: remainingTtl,
     count: keys.length,
-    keys: firstOf(keys, maxKeys).map(textOfKey),
+    keys: takeFirst(keys, maxKeys).map(formatKey),
   }
 }
 
 /** The first `count` in key order, without sorting the others. */
-function firstOf(keys: readonly Uint8Array[], count: number): Uint8Array[] {
+function takeFirst(keys: readonly Uint8Array[], count: number): Uint8Array[] {
   const first: Uint8Array[] = []
   const trim = (): Uint8Array | undefined =>
     first.sort((a, b) => Buffer.compare(a, b)).splice(count)[0]
@@ -103,22 +103,22 @@ function firstOf(keys: readonly Uint8Array[], count: number): Uint8Array[] {
 }
 
 /** In etcd's recipe, each contender has a key `NAME/LEASE` that is attached to that lease. */
-function lockNamesOf({ id, keys }: LeaseInfo): string[] {
+function findLockNames({ id, keys }: LeaseInfo): string[] {
   const suffix = Buffer.from(`/${id.toString(16)}`)
   return keys
     .filter((key) => suffix.every((byte, at) => key[key.length - suffix.length + at] === byte))
-    .map((key) => textOfKey(key.subarray(0, -suffix.length)))
+    .map((key) => formatKey(key.subarray(0, -suffix.length)))
 }
 
-async function lockOf(name: string, { etcd, options }: Caller): Promise<Lock> {
+async function fetchLock(name: string, { etcd, options }: Caller): Promise<Lock> {
   const { pairs, count } = await etcd.range(
-    { prefix: keyOfText(`${name}/`) },
+    { prefix: parseKey(`${name}/`) },
     { ...options, sortBy: 'createRevision', order: 'ascending', limit: QUEUE_SHOWN },
   )
   const queue = pairs.map(({ key, value, lease, createRevision }) => ({
-    key: textOfKey(key),
-    value: textOfKey(value.subarray(0, VALUE_SHOWN_BYTES)),
-    lease: textOfLease(lease),
+    key: formatKey(key),
+    value: formatKey(value.subarray(0, VALUE_SHOWN_BYTES)),
+    lease: formatLeaseId(lease),
     revision: createRevision,
   }))
   return { name, count, queue }

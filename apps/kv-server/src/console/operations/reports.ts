@@ -1,8 +1,8 @@
 /** The members of a Coracle cluster, all asked through one of them. */
 import type { Member } from '@coracle/etcd-protocol/wire'
-import { type Report, reportOf, type Survey, surveyOf } from '../health/survey.ts'
+import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
 import { hexId } from '../../base/text/ids.ts'
-import { failureOf } from './failure.ts'
+import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 
 /** After this time, a member counts as not answering. */
@@ -18,8 +18,8 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
         { member_id: ID },
         { ...options, timeoutMs: MEMBER_TIMEOUT_MS },
       )
-      .then(reportOf, (error: unknown) =>
-        failureOf(error).reason === 'unsupported' ? ofEarlierRelease(ID, reportOf(own)) : null,
+      .then(toReport, (error: unknown) =>
+        toFailure(error).reason === 'unsupported' ? ofEarlierRelease(ID, toReport(own)) : null,
       )
   const reports = await Promise.all(own.members.map(ask))
   const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
@@ -31,7 +31,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
   }))
   return {
     clusterId: hexId(own.status?.header?.cluster_id),
-    ...surveyOf(
+    ...combineReports(
       members,
       reports.filter((report) => report !== null),
     ),

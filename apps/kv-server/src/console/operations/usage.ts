@@ -4,7 +4,7 @@ import { intervalOf, type Pair } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { PrefixUsage } from '@coracle/etcd-protocol/wire'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'
-import { childOf, keyOfText, textOfKey } from './key-text.ts'
+import { findChild, parseKey, formatKey } from './key-text.ts'
 import { type Caller, SCAN_TIMEOUT_MS } from './operation.ts'
 
 type Child = Size & { readonly key: Uint8Array }
@@ -26,19 +26,19 @@ export async function usage(
   caller: Caller,
   limit = 50,
 ): Promise<Usage> {
-  const prefix = keyOfText(request.prefix)
+  const prefix = parseKey(request.prefix)
   const told = await toldSizes(prefix, limit, caller).catch(nullIfUnsupported)
   if (told === null && !request.mayReadValues)
     throw new ConsoleError('unsupported', 'this server does not tell sizes')
   const { total, children } = told ?? (await countedSizes(prefix, limit, caller))
   const rest = children.reduce((left: Size, child) => sum(left, child, -1), total)
   return {
-    prefix: textOfKey(prefix),
+    prefix: formatKey(prefix),
     total,
     children: children.map((child) => ({
       ...child,
-      key: textOfKey(child.key),
-      isPrefix: childOf(prefix, child.key).isPrefix,
+      key: formatKey(child.key),
+      isPrefix: findChild(prefix, child.key).isPrefix,
     })),
     rest: rest.liveBytes + rest.historyBytes > 0 ? rest : null,
     hasHistory: told !== null,
@@ -63,14 +63,14 @@ async function toldSizes(
     { prefix, limit },
     { ...options, timeoutMs: SCAN_TIMEOUT_MS },
   )
-  const sizeOf = ({ keys, live_bytes, history_bytes }: PrefixUsage): Size => ({
+  const toSize = ({ keys, live_bytes, history_bytes }: PrefixUsage): Size => ({
     keys: toSafeInteger(keys),
     liveBytes: toSafeInteger(live_bytes),
     historyBytes: toSafeInteger(history_bytes),
   })
   return {
-    total: total ? sizeOf(total) : NOTHING,
-    children: children.map((child) => ({ ...sizeOf(child), key: child.key })),
+    total: total ? toSize(total) : NOTHING,
+    children: children.map((child) => ({ ...toSize(child), key: child.key })),
   }
 }
 
@@ -79,10 +79,10 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
     all.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, limit)
   let total = NOTHING
   let children: Child[] = []
-  for await (const pairs of pagesOf(prefix, caller)) {
+  for await (const pairs of fetchPages(prefix, caller)) {
     for (const { key, value } of pairs) {
       const size = { keys: 1, liveBytes: key.length + value.length, historyBytes: 0 }
-      const { name } = childOf(prefix, key)
+      const { name } = findChild(prefix, key)
       const last = children.at(-1)
       if (last && Buffer.compare(last.key, name) === 0) Object.assign(last, sum(last, size))
       else children.push({ ...size, key: name })
@@ -95,7 +95,7 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
 }
 
 /** etcd holds a page in memory and limits only its pairs, so their number follows the size of the last ones. */
-async function* pagesOf(
+async function* fetchPages(
   prefix: Uint8Array,
   { etcd, options }: Caller,
 ): AsyncIterable<readonly Pair[]> {

@@ -1,6 +1,6 @@
 import type { Grant } from '@coracle/console/api'
 import type { Permission } from '@coracle/etcd-client'
-import { textOfKey } from './key-text.ts'
+import { formatKey } from './key-text.ts'
 import type { Handlers } from './operation.ts'
 
 /** `ownUser` is the one that the client connects as, if any. */
@@ -19,13 +19,13 @@ export function userOperations(ownUser: string | undefined): Handlers<'signIn' |
       if (name === undefined) return []
       const { roles } = await etcd.users.get(name, options)
       const all = await Promise.all(roles.map((role) => etcd.roles.get(role, options)))
-      return all.flatMap(({ permissions }) => permissions.flatMap(grantsOf))
+      return all.flatMap(({ permissions }) => permissions.flatMap(toGrants))
     },
   }
 }
 
-function grantsOf({ keys, access }: Permission): Grant[] {
-  const text = (key: string | Uint8Array): string => textOfKey(Buffer.from(key))
+function toGrants({ keys, access }: Permission): Grant[] {
+  const text = (key: string | Uint8Array): string => formatKey(Buffer.from(key))
   if (access === 'write') return []
   if (typeof keys === 'string' || keys instanceof Uint8Array) return [{ key: text(keys) }]
   if ('prefix' in keys) return [{ prefix: text(keys.prefix) }]

@@ -24,7 +24,7 @@ export function parseAuthToken(text: string): AuthToken {
   if (type === 'simple') return { type }
   if (type !== 'jwt')
     throw new UsageError(`--auth-token must be simple or jwt,name=value,..., not '${text}'`)
-  const known = rest.filter((each) => KNOWN.includes(nameOf(each)))
+  const known = rest.filter((each) => KNOWN.includes(parseOptionName(each)))
   const given = new Map(known.map((each) => nameAndValue(each)))
   if (given.size < known.length) throw new UsageError('--auth-token has a duplicate option')
   const method = JWT_METHODS.find((each) => each === given.get('sign-method'))
@@ -43,16 +43,16 @@ export function parseAuthToken(text: string): AuthToken {
 /** Warnings about options without an effect, with which etcd starts, too. */
 export function idleTokenOptions(text: string): readonly string[] {
   const [type, ...rest] = text.split(',')
-  const idle = type === 'jwt' ? rest.filter((each) => !KNOWN.includes(nameOf(each))) : rest
-  return idle.map((each) => `--auth-token: ${nameOf(each)} has no effect with ${type}`)
+  const idle = type === 'jwt' ? rest.filter((each) => !KNOWN.includes(parseOptionName(each))) : rest
+  return idle.map((each) => `--auth-token: ${parseOptionName(each)} has no effect with ${type}`)
 }
 
-function nameOf(text: string): string {
+function parseOptionName(text: string): string {
   return text.split('=', 1)[0] ?? ''
 }
 
 function nameAndValue(text: string): readonly [string, string] {
-  const name = nameOf(text)
+  const name = parseOptionName(text)
   const value = text.slice(name.length + 1)
   if (value !== '') return [name, value]
   throw new UsageError(`--auth-token takes ${KNOWN.join(', ')}, each with a value, not '${text}'`)

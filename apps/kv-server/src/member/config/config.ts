@@ -8,14 +8,14 @@ import { type AuthToken, idleTokenOptions, parseAuthToken } from './auth-token.t
 import {
   checkOneSource,
   type DiscoveryService,
-  discoveryServiceOf,
+  resolveDiscoveryService,
   idleDiscovery,
   type SrvDomain,
-  srvDomainOf,
+  parseSrvDomain,
 } from './discovery.ts'
 import { parseDuration } from '../../base/text/duration.ts'
-import { type Beginning, beginningIfAny, beginningOf } from './initial-cluster.ts'
-import { idleSecurity, type Security, securityOf } from './security.ts'
+import { type Beginning, beginningIfAny, resolveBeginning } from './initial-cluster.ts'
+import { idleSecurity, type Security, resolveSecurity } from './security.ts'
 import { advertisedClientUrls, type Endpoint, listenEndpoints, urls } from './urls.ts'
 
 export interface ServerConfig extends Beginning, Security {
@@ -103,8 +103,8 @@ export function resolveConfig(
   if (name === '') throw new UsageError('--name must not be empty')
   checkTimes(settings)
   checkOneSource(settings)
-  const srvDomain = srvDomainOf(settings)
-  const discovery = discoveryServiceOf(settings)
+  const srvDomain = parseSrvDomain(settings)
+  const discovery = resolveDiscoveryService(settings)
   if (discovery !== null && settings['initial-cluster-state'] === 'existing' && !isInitialized)
     throw new UsageError(
       'discovery URL should not be set when joining existing initial cluster: leave out --discovery-token and --discovery-endpoints, or --initial-cluster-state=existing',
@@ -115,7 +115,7 @@ export function resolveConfig(
     'listen-metrics-urls': listenMetrics,
     'listen-peer-urls': listenPeers,
   } = listenEndpoints(settings)
-  const dataDir = dataDirOf(settings)
+  const dataDir = resolveDataDir(settings)
   // As in etcd, the discovery token replaces the cluster token, so that cluster IDs are unique.
   const initial =
     discovery === null ? settings : { ...settings, 'initial-cluster-token': discovery.token }
@@ -135,8 +135,8 @@ export function resolveConfig(
     listenMetrics,
     metricsDetail: settings.metrics,
     listenPeers,
-    ...securityOf(settings, listening),
-    ...(isInitialized ? beginningIfAny(initial) : beginningOf(initial)),
+    ...resolveSecurity(settings, listening),
+    ...(isInitialized ? beginningIfAny(initial) : resolveBeginning(initial)),
     advertisePeerUrls: urls(settings, 'initial-advertise-peer-urls'),
     clusterToken: settings['initial-cluster-token'],
     srvDomain,
@@ -162,8 +162,8 @@ export function resolveConfig(
     keepaliveIntervalMs: Math.ceil(settings['grpc-keepalive-interval']) || NEVER_MS,
     keepaliveTimeoutMs: Math.max(1, Math.ceil(settings['grpc-keepalive-timeout'])),
     watchProgressIntervalMs: Math.ceil(settings['watch-progress-notify-interval']),
-    quotaBackendBytes: quotaOf(settings['quota-backend-bytes']),
-    autoCompaction: autoCompactionOf(settings),
+    quotaBackendBytes: resolveQuota(settings['quota-backend-bytes']),
+    autoCompaction: parseAutoCompaction(settings),
     authToken: parseAuthToken(settings['auth-token']),
     authTokenTtlMs: settings['auth-token-ttl'] * 1_000,
     bcryptCost: settings['bcrypt-cost'],
@@ -189,12 +189,12 @@ export function resolveConfig(
 const NEVER_MS = Number.MAX_SAFE_INTEGER
 
 /** Default: `<name>.coracle`. */
-export function dataDirOf(settings: Pick<Settings, 'name' | 'data-dir'>): string {
+export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']
 }
 
 /** As in etcd, 0 is the default quota, and a negative number disables it. The result is 0 if disabled. */
-function quotaOf(bytes: number): number {
+function resolveQuota(bytes: number): number {
   return bytes < 0 ? 0 : bytes || DEFAULT_QUOTA_BYTES
 }
 
@@ -203,7 +203,7 @@ const HOUR_MS = 3_600_000
 const DEFAULT_HISTORY_MS = HOUR_MS
 
 /** A number without a unit is in hours, or in revisions. */
-function autoCompactionOf(settings: Settings): AutoCompaction | null {
+function parseAutoCompaction(settings: Settings): AutoCompaction | null {
   const mode = settings['auto-compaction-mode']
   const text = settings['auto-compaction-retention']
   const count = /^\d{1,15}$/.test(text) ? Number(text) : null

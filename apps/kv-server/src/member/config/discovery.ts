@@ -48,7 +48,7 @@ export function checkOneSource(settings: Settings): void {
 }
 
 /** Null if `--discovery-srv` is not set. Throws a {@link UsageError} if the domain is invalid. */
-export function srvDomainOf(settings: Settings): SrvDomain | null {
+export function parseSrvDomain(settings: Settings): SrvDomain | null {
   const { 'discovery-srv': given, 'discovery-srv-name': serviceName } = settings
   if (given === '') return null
   const domain = given.replace(/\.$/, '')
@@ -62,19 +62,19 @@ export function srvDomainOf(settings: Settings): SrvDomain | null {
 }
 
 /** Null if no endpoints are set. Throws a {@link UsageError} for invalid combinations of flags. */
-export function discoveryServiceOf(settings: Settings): DiscoveryService | null {
+export function resolveDiscoveryService(settings: Settings): DiscoveryService | null {
   const { 'discovery-token': token, 'discovery-endpoints': urls } = settings
   if ((token === '') !== (urls.length === 0))
     throw new UsageError('both --discovery-token and --discovery-endpoints must be set')
   if (token === '') return null
-  const certificate = certificateOf(settings)
+  const certificate = resolveCertificate(settings)
   const trustedCaFile = settings['discovery-cacert'] || null
   const isSecure =
     certificate !== null || trustedCaFile !== null || !settings['discovery-insecure-transport']
   const { 'discovery-user': name, 'discovery-password': password } = settings
   return {
     token,
-    endpoints: urls.map((url) => endpointOf(url, isSecure)),
+    endpoints: urls.map((url) => parseEndpoint(url, isSecure)),
     dialTimeoutMs: Math.ceil(settings['discovery-dial-timeout']),
     requestTimeoutMs: Math.max(1, Math.ceil(settings['discovery-request-timeout'])),
     keepaliveMs: Math.ceil(settings['discovery-keepalive-time']),
@@ -91,7 +91,7 @@ const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,
 const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
 
 /** As in etcd, the scheme selects TLS. `isSecure` is for endpoints without a scheme. */
-export function endpointOf(
+export function parseEndpoint(
   url: string,
   isSecure: boolean,
   flag = 'discovery-endpoints',
@@ -106,7 +106,7 @@ export function endpointOf(
   return { address, isSecure: scheme === undefined ? isSecure : scheme === 'https' }
 }
 
-function certificateOf(settings: Settings): DiscoveryService['certificate'] {
+function resolveCertificate(settings: Settings): DiscoveryService['certificate'] {
   const { 'discovery-cert': certFile, 'discovery-key': keyFile } = settings
   if (certFile === '' && keyFile === '') return null
   if (certFile !== '' && keyFile !== '') return { certFile, keyFile }

@@ -4,7 +4,7 @@ import { clusterId, type EtcdId, memberId, nodeIdOf } from '@coracle/etcd-api'
 import type { NodeId } from '@coracle/raft-core'
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
-import { checkUrl, hostOf, urls } from './urls.ts'
+import { checkUrl, parseHost, urls } from './urls.ts'
 
 /** A member with which the cluster is bootstrapped. */
 export interface InitialMember {
@@ -21,8 +21,8 @@ export interface Beginning {
   readonly clusterId: EtcdId
 }
 
-export function beginningOf(settings: BeginningSettings): Beginning {
-  const initialMembers = membersOf(settings)
+export function resolveBeginning(settings: BeginningSettings): Beginning {
+  const initialMembers = parseInitialMembers(settings)
   return {
     member: ownMember(settings, initialMembers),
     initialMembers,
@@ -33,7 +33,7 @@ export function beginningOf(settings: BeginningSettings): Beginning {
 /** For an initialized data directory: contradictory flags are ignored, because addresses may have changed. */
 export function beginningIfAny(settings: Settings): Beginning {
   try {
-    return beginningOf(settings)
+    return resolveBeginning(settings)
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     const peerUrls = urls(settings, 'initial-advertise-peer-urls')
@@ -48,21 +48,21 @@ export type BeginningSettings = Pick<
   'name' | 'initial-cluster' | 'initial-cluster-token' | 'initial-advertise-peer-urls'
 >
 
-function membersOf(settings: BeginningSettings): readonly InitialMember[] {
+function parseInitialMembers(settings: BeginningSettings): readonly InitialMember[] {
   const { name, 'initial-cluster': text, 'initial-cluster-token': token } = settings
   const own = settings['initial-advertise-peer-urls'].split(',').map((url) => `${name}=${url}`)
-  const urlsOf = new Map<string, string[]>()
+  const urlsByName = new Map<string, string[]>()
   for (const item of text === '' ? own : text.split(',')) {
     const at = item.indexOf('=')
     if (at < 1) throw new UsageError(`--initial-cluster must be name=url,..., not '${item.trim()}'`)
     const member = item.slice(0, at).trim()
     const url = checkUrl(item.slice(at + 1), 'initial-cluster')
-    urlsOf.set(member, [...(urlsOf.get(member) ?? []), url])
+    urlsByName.set(member, [...(urlsByName.get(member) ?? []), url])
   }
-  const everyUrl = [...urlsOf.values()].flat()
+  const everyUrl = [...urlsByName.values()].flat()
   const twice = everyUrl.find((url, at) => everyUrl.indexOf(url) !== at)
   if (twice !== undefined) throw new UsageError(`--initial-cluster has duplicate URLs: ${twice}`)
-  return [...urlsOf].map(([member, peerUrls]) => {
+  return [...urlsByName].map(([member, peerUrls]) => {
     const id = memberId(peerUrls, token)
     return { name: member, id, nodeId: nodeIdOf(id), peerUrls: [...peerUrls].sort() }
   })
@@ -91,6 +91,7 @@ function ownMember(settings: BeginningSettings, members: readonly InitialMember[
 
 /** Host names may resolve to the same addresses, which is checked at the first start. */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
-  const isName = (url: string): boolean => isIP(hostOf(url)) === 0 && hostOf(url) !== 'localhost'
+  const isName = (url: string): boolean =>
+    isIP(parseHost(url)) === 0 && parseHost(url) !== 'localhost'
   return missing.length === surplus.length && [...missing, ...surplus].some(isName)
 }

@@ -1,8 +1,8 @@
 /** The TLS configuration for clients and for peers, by flags and URLs. */
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
-import { clientTlsOf, idleTls, peerTlsOf, type TlsConfig } from './tls.ts'
-import { advertisedClientUrls, type Endpoint, hostOf, urls } from './urls.ts'
+import { resolveClientTls, idleTls, resolvePeerTls, type TlsConfig } from './tls.ts'
+import { advertisedClientUrls, type Endpoint, parseHost, urls } from './urls.ts'
 
 export interface Security {
   /** Null: no client URL is https. */
@@ -19,20 +19,20 @@ export interface Listening {
 }
 
 /** Throws a {@link UsageError} if a listen URL is https and there is no certificate. */
-export function securityOf(settings: Settings, listening: Listening): Security {
+export function resolveSecurity(settings: Settings, listening: Listening): Security {
   const { clients, peers, dataDir, srvDomain } = listening
   const wanted = wantedBy(listening)
-  const clientTls = clientTlsOf(settings, {
+  const clientTls = resolveClientTls(settings, {
     dataDir,
     srvDomain,
     isWanted: wanted.clients,
-    hosts: hostsOf(clients, advertisedClientUrls(settings)),
+    hosts: listHosts(clients, advertisedClientUrls(settings)),
   })
-  const peerTls = peerTlsOf(settings, {
+  const peerTls = resolvePeerTls(settings, {
     dataDir,
     srvDomain,
     isWanted: wanted.members,
-    hosts: hostsOf(peers, urls(settings, 'initial-advertise-peer-urls')),
+    hosts: listHosts(peers, urls(settings, 'initial-advertise-peer-urls')),
   })
   if (clientTls === null && wanted.clients)
     throw new UsageError(
@@ -55,9 +55,12 @@ function wantedBy({ clients, peers }: Listening): Parameters<typeof idleTls>[1] 
   return { clients: clients.some(isOne), members: peers.some(isOne) }
 }
 
-function hostsOf(endpoints: readonly Endpoint[], advertised: readonly string[]): readonly string[] {
+function listHosts(
+  endpoints: readonly Endpoint[],
+  advertised: readonly string[],
+): readonly string[] {
   return [
     ...endpoints.map((endpoint) => ('path' in endpoint ? 'localhost' : endpoint.host)),
-    ...advertised.map(hostOf),
+    ...advertised.map(parseHost),
   ]
 }

@@ -32,7 +32,8 @@ export interface TlsConfig {
   readonly ciphers: string | null
 }
 
-export interface Surroundings {
+/** What the TLS of one side, clients or peers, depends on besides its own flags. */
+export interface TlsContext {
   readonly dataDir: string
   /** Whether a listen URL of this side is https. */
   readonly isWanted: boolean
@@ -43,12 +44,15 @@ export interface Surroundings {
 }
 
 /** Null if no certificate is configured or needed. Throws a {@link UsageError} for invalid flags. */
-export function clientTlsOf(settings: SecuritySettings, around: Surroundings): TlsConfig | null {
-  const common = commonOf(settings)
-  if (!around.isWanted) return null
-  const pair = pairOf(settings, 'cert-file', 'key-file')
+export function resolveClientTls(
+  settings: SecuritySettings,
+  context: TlsContext,
+): TlsConfig | null {
+  const common = resolveProtocol(settings)
+  if (!context.isWanted) return null
+  const pair = resolveKeyPair(settings, 'cert-file', 'key-file')
   const isAuto = settings['auto-tls'] && pair === null
-  const files = pair ?? (isAuto ? selfSignedFiles(around.dataDir, 'client') : null)
+  const files = pair ?? (isAuto ? selfSignedFiles(context.dataDir, 'client') : null)
   if (files === null) return null
   const trustedCaFile = settings['trusted-ca-file'] || null
   return {
@@ -64,7 +68,7 @@ export function clientTlsOf(settings: SecuritySettings, around: Surroundings): T
     allowedCommonNames: [],
     allowedHostnames: settings['client-cert-allowed-hostname'],
     checksCallerAddress: false,
-    selfSigned: isAuto ? selfSignedOf(settings, around) : null,
+    selfSigned: isAuto ? resolveSelfSigned(settings, context) : null,
   }
 }
 
@@ -72,9 +76,9 @@ export function clientTlsOf(settings: SecuritySettings, around: Surroundings): T
  * The same for peers. The certificate is also used for outgoing connections to https URLs, even if this member
  * listens without TLS.
  */
-export function peerTlsOf(settings: SecuritySettings, around: Surroundings): TlsConfig | null {
-  const common = commonOf(settings)
-  const pair = pairOf(settings, 'peer-cert-file', 'peer-key-file')
+export function resolvePeerTls(settings: SecuritySettings, context: TlsContext): TlsConfig | null {
+  const common = resolveProtocol(settings)
+  const pair = resolveKeyPair(settings, 'peer-cert-file', 'peer-key-file')
   const isAuto = settings['peer-auto-tls'] && pair === null
   const allowedCommonNames = settings['peer-cert-allowed-cn']
   const allowedHostnames = settings['peer-cert-allowed-hostname']
@@ -82,7 +86,8 @@ export function peerTlsOf(settings: SecuritySettings, around: Surroundings): Tls
     throw new UsageError(
       '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive',
     )
-  const files = pair ?? (isAuto && around.isWanted ? selfSignedFiles(around.dataDir, 'peer') : null)
+  const files =
+    pair ?? (isAuto && context.isWanted ? selfSignedFiles(context.dataDir, 'peer') : null)
   if (files === null) return null
   const trustedCaFile = settings['peer-trusted-ca-file'] || null
   const requiresCertificate = settings['peer-client-cert-auth'] || trustedCaFile !== null
@@ -94,17 +99,17 @@ export function peerTlsOf(settings: SecuritySettings, around: Surroundings): Tls
     ...common,
     ...files,
     side: 'members',
-    calling: pairOf(settings, 'peer-client-cert-file', 'peer-client-key-file'),
+    calling: resolveKeyPair(settings, 'peer-client-cert-file', 'peer-client-key-file'),
     // As in etcd: SRV records may be forged, and a public CA signs certificates for any host. So the certificate
     // must be valid for the domain itself.
-    serverName: isAuto || trustedCaFile !== null ? null : around.srvDomain,
+    serverName: isAuto || trustedCaFile !== null ? null : context.srvDomain,
     trustedCaFile,
     crlFile: settings['peer-crl-file'] || null,
     requiresCertificate,
     allowedCommonNames,
     allowedHostnames,
     checksCallerAddress: !settings['peer-skip-client-san-verification'],
-    selfSigned: isAuto ? selfSignedOf(settings, around) : null,
+    selfSigned: isAuto ? resolveSelfSigned(settings, context) : null,
   }
 }
 
@@ -160,7 +165,7 @@ type FileFlag = {
   [Name in keyof SecuritySettings]: SecuritySettings[Name] extends string ? Name : never
 }[keyof SecuritySettings]
 
-function pairOf(
+function resolveKeyPair(
   settings: SecuritySettings,
   cert: FileFlag,
   key: FileFlag,
@@ -173,7 +178,7 @@ function pairOf(
   )
 }
 
-function commonOf(
+function resolveProtocol(
   settings: SecuritySettings,
 ): Pick<TlsConfig, 'minVersion' | 'maxVersion' | 'ciphers'> {
   const least = settings['tls-min-version'] || 'TLS1.2'
@@ -190,11 +195,11 @@ function commonOf(
   return {
     minVersion: nodeVersion(least),
     maxVersion: nodeVersion(most),
-    ciphers: ciphersOf(suites),
+    ciphers: toOpenSslCiphers(suites),
   }
 }
 
-function ciphersOf(suites: readonly string[]): string | null {
+function toOpenSslCiphers(suites: readonly string[]): string | null {
   if (suites.length === 0) return null
   const names = suites.flatMap((suite) => {
     const name = openSslName(suite)
@@ -218,9 +223,9 @@ function selfSignedFiles(
   return { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem') }
 }
 
-function selfSignedOf(
+function resolveSelfSigned(
   settings: SecuritySettings,
-  { hosts }: Surroundings,
+  { hosts }: TlsContext,
 ): NonNullable<TlsConfig['selfSigned']> {
   return { hosts: [...new Set(hosts)], years: settings['self-signed-cert-validity'] }
 }

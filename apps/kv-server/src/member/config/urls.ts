@@ -12,7 +12,7 @@ export type Endpoint = Place & { readonly isSecure: boolean }
 export function advertisedClientUrls(settings: Settings): readonly string[] {
   if (settings['advertise-client-urls'] !== '') return urls(settings, 'advertise-client-urls')
   const listening = urls(settings, 'listen-client-urls')
-  const wildcard = listening.find((url) => isWildcard(hostOf(url)))
+  const wildcard = listening.find((url) => isWildcard(parseHost(url)))
   if (wildcard === undefined) return listening
   const named = wildcard.replace(/(?<=:\/\/).*(?=:)/, hostname())
   throw new UsageError(
@@ -45,27 +45,27 @@ export function listenEndpoints(
   settings: Settings,
 ): Readonly<Record<ListenFlag, readonly Endpoint[]>> {
   const users = new Map<string, { flag: ListenFlag; url: string; isSecure: boolean }>()
-  const endpointsOf = (flag: ListenFlag): readonly Endpoint[] => {
+  const parseEndpoints = (flag: ListenFlag): readonly Endpoint[] => {
     if (settings[flag] === '' && OPTIONAL.has(flag)) return []
     const given = new Set(urls(settings, flag))
     return [...given].map((url) => {
       const endpoint = listenEndpoint(url, flag)
-      const place = formatEndpoint(endpoint)
-      const other = users.get(place)
+      const address = formatEndpoint(endpoint)
+      const other = users.get(address)
       const isOther = other?.flag === flag && other.isSecure !== endpoint.isSecure
       if (other !== undefined && !(isOther && BOTH_WAYS.has(flag)))
         throw new UsageError(
           `--${other.flag}=${other.url} and --${flag}=${url} are the same address: change one of them`,
         )
-      users.set(place, { flag, url, isSecure: endpoint.isSecure })
+      users.set(address, { flag, url, isSecure: endpoint.isSecure })
       return endpoint
     })
   }
   return {
-    'listen-client-urls': endpointsOf('listen-client-urls'),
-    'listen-client-http-urls': endpointsOf('listen-client-http-urls'),
-    'listen-metrics-urls': endpointsOf('listen-metrics-urls'),
-    'listen-peer-urls': endpointsOf('listen-peer-urls'),
+    'listen-client-urls': parseEndpoints('listen-client-urls'),
+    'listen-client-http-urls': parseEndpoints('listen-client-http-urls'),
+    'listen-metrics-urls': parseEndpoints('listen-metrics-urls'),
+    'listen-peer-urls': parseEndpoints('listen-peer-urls'),
   }
 }
 
@@ -134,7 +134,7 @@ function listenEndpoint(url: string, flag: ListenFlag): Endpoint {
 }
 
 /** The host of a checked URL, without brackets. A Unix socket is on localhost. */
-export function hostOf(url: string): string {
+export function parseHost(url: string): string {
   const [, , host] = URL_FORM.exec(url) ?? []
   return host?.replaceAll(/[[\]]/g, '') ?? 'localhost'
 }
@@ -144,13 +144,13 @@ function isWildcard(host: string): boolean {
 }
 
 /** `host:port`, with the brackets that IPv6 needs, or `unix://path`. */
-export function formatEndpoint(place: Place): string {
-  if ('path' in place) return `unix://${place.path}`
-  const { host, port } = place
+export function formatEndpoint(endpoint: Place): string {
+  if ('path' in endpoint) return `unix://${endpoint.path}`
+  const { host, port } = endpoint
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-export function urlOf(endpoint: Endpoint): string {
+export function formatUrl(endpoint: Endpoint): string {
   if ('path' in endpoint) return `${endpoint.isSecure ? 'unixs' : 'unix'}://${endpoint.path}`
   return `${endpoint.isSecure ? 'https' : 'http'}://${formatEndpoint(endpoint)}`
 }

@@ -5,14 +5,14 @@ import { syncDirectory, syncPath } from '@coracle/storage-file'
 
 /** Writes and syncs a temporary file, then renames it: after a crash, either the old or the new file exists. */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = newNameOf(path)
+  const temporary = toTemporaryPath(path)
   await writeFile(temporary, text, { mode: 0o600, flush: true })
   await rename(temporary, path)
   await syncDirectory(dirname(path))
 }
 
 /** The name of the temporary file. */
-export function newNameOf(path: string): string {
+export function toTemporaryPath(path: string): string {
   return `${path}.new`
 }
 

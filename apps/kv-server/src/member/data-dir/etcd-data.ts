@@ -21,13 +21,13 @@ export function etcdDatabaseLocation(dataDir: string): string {
 }
 
 export async function recordEtcdData(dataDir: string): Promise<void> {
-  await replaceFile(join(dataDir, ETCD_FINGERPRINT), await fingerprintOf(dataDir))
+  await replaceFile(join(dataDir, ETCD_FINGERPRINT), await readFingerprint(dataDir))
 }
 
 /** Whether etcd's data is the recorded one. */
 export async function isEtcdDataRecorded(dataDir: string): Promise<boolean> {
   const path = join(dataDir, ETCD_FINGERPRINT)
-  return existsSync(path) && (await readFile(path, 'utf8')) === (await fingerprintOf(dataDir))
+  return existsSync(path) && (await readFile(path, 'utf8')) === (await readFingerprint(dataDir))
 }
 
 /** Whether there is data of etcd that differs from the recorded one. The first call in a directory records it. */
@@ -50,7 +50,7 @@ export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean
   return false
 }
 
-async function fingerprintOf(dataDir: string): Promise<string> {
+async function readFingerprint(dataDir: string): Promise<string> {
   const path = etcdDatabaseLocation(dataDir)
   if (!existsSync(path)) return ABSENT
   await using file = await open(path)

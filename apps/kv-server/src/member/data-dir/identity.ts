@@ -11,7 +11,7 @@ import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import type { Log } from '../../base/log/log.ts'
 import { hasNewEtcdData } from './etcd-data.ts'
 import { ETCD_MEMBER, reasonAgainst } from './foreign-files.ts'
-import { durableDirectory, newNameOf, replaceFile } from './durable.ts'
+import { durableDirectory, toTemporaryPath, replaceFile } from './durable.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeSealed, encodeSealed } from './sealed-json.ts'
 
@@ -48,7 +48,7 @@ export interface Identity {
 }
 
 /** The configuration that identifies a member. */
-type Placed = Pick<
+type IdentifiedConfig = Pick<
   ServerConfig,
   | 'dataDir'
   | 'name'
@@ -67,7 +67,7 @@ const STORAGE = 'raft'
 const STATE = 'state'
 /** Generated self-signed certificates. */
 const FIXTURES = 'fixtures'
-const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, newNameOf(name)])
+const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, toTemporaryPath(name)])
 /** The names in a data directory that make up a member. */
 export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
 const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
@@ -85,7 +85,7 @@ export function stateLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): strin
 }
 
 /** The directories of the log and the store. Each may be a link, or a disk of its own. */
-export function partsOf(dataDir: string): readonly string[] {
+export function listPartDirectories(dataDir: string): readonly string[] {
   return [storageLocation({ dataDir }), stateLocation({ dataDir })]
 }
 
@@ -104,7 +104,7 @@ export function isInitialized(dataDir: string): boolean {
 }
 
 /** The file names in a directory, except ignored ones. */
-export async function contentOf(dataDir: string): Promise<readonly string[]> {
+export async function readFileNames(dataDir: string): Promise<readonly string[]> {
   return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
 }
 
@@ -134,7 +134,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
   const { dataDir } = config
   return reportFailure(dataDir, async () => {
     await durableDirectory(dataDir)
-    const names = await contentOf(dataDir)
+    const names = await readFileNames(dataDir)
     const isInUse = names.includes(FILE)
     const foreign = foreignAmong(names)
     // `migrate` keeps the files of etcd.
@@ -165,16 +165,16 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
   // Windows has no POSIX modes: a directory inherits access rights from its parent.
   if (process.getuid === undefined) return
   const storage = join(dataDir, STORAGE)
-  const modeOf = async (path: string): Promise<number> =>
+  const readMode = async (path: string): Promise<number> =>
     ((await stat(path).catch(() => null))?.mode ?? 0) & 0o777
-  if ((await modeOf(storage)) & 0o077)
+  if ((await readMode(storage)) & 0o077)
     await chmod(storage, 0o700).catch((error: unknown) =>
       log.warn(
         { error: String(error) },
         'failed to restrict the permissions of the log: other users may be able to read it',
       ),
     )
-  const mode = await modeOf(dataDir)
+  const mode = await readMode(dataDir)
   if (mode & 0o007)
     log.warn(
       { 'data-dir': dataDir, mode: mode.toString(8), recommended: '700' },
@@ -184,7 +184,7 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
 
 /** The recorded identity overrides the flags: members and addresses may have changed since the first start. */
 export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
-  const isFounder = identity.joined !== true && idOf(config) === identity.clusterId
+  const isFounder = identity.joined !== true && formatClusterId(config) === identity.clusterId
   return {
     ...config,
     member: {
@@ -202,9 +202,9 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
  * Records the identity at the first start. Must be called while the new log is open, and so locked, and
  * before the member votes: if `member.json` exists without a log, the log was lost.
  */
-export async function recordIdentity(config: Placed): Promise<Identity> {
+export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
   const { dataDir } = config
-  const identity = identityOf(config)
+  const identity = toIdentity(config)
   await reportFailure(dataDir, async () => {
     if (existsSync(join(dataDir, FILE)))
       throw new DirectoryError(`data directory ${dataDir} was just initialized by another member`)
@@ -235,13 +235,13 @@ async function amendIdentity(dataDir: string, change: Partial<Identity>): Promis
   })
 }
 
-function identityOf(config: Placed): Identity {
+function toIdentity(config: IdentifiedConfig): Identity {
   const { name, member, advertisePeerUrls: peerUrls, clusterToken: token, isNewCluster } = config
   const identity = {
     format: 1,
     name,
     memberId: member.nodeId,
-    clusterId: idOf(config),
+    clusterId: formatClusterId(config),
     origin: config.origin,
     token,
     peerUrls,
@@ -249,7 +249,7 @@ function identityOf(config: Placed): Identity {
   return isNewCluster ? identity : { ...identity, joined: true }
 }
 
-function idOf({ clusterId }: Pick<ServerConfig, 'clusterId'>): string {
+function formatClusterId({ clusterId }: Pick<ServerConfig, 'clusterId'>): string {
   return clusterId.toString(16)
 }
 
@@ -284,10 +284,12 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
   // The default token means that the flag is not set, so it matches any.
   const tokens = [found.token, CLUSTER_FLAGS['initial-cluster-token'].default]
   const isSame =
-    found.token === undefined ? found.clusterId === idOf(config) : tokens.includes(clusterToken)
+    found.token === undefined
+      ? found.clusterId === formatClusterId(config)
+      : tokens.includes(clusterToken)
   if (isSame) return
   throw new DirectoryError(
-    `${belongs} of cluster ${found.clusterId}, and the flags describe cluster ${idOf(config)}`,
+    `${belongs} of cluster ${found.clusterId}, and the flags describe cluster ${formatClusterId(config)}`,
   )
 }
 

@@ -4,7 +4,7 @@ import { decodeText } from '../../base/text/text-file.ts'
 
 /** The checksum covers the fields in `sealed`. */
 export function encodeSealed<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
-  return `${JSON.stringify({ ...value, checksum: checksumOf(value, sealed) }, null, 2)}\n`
+  return `${JSON.stringify({ ...value, checksum: computeChecksum(value, sealed) }, null, 2)}\n`
 }
 
 /** Null if the file is corrupted. Files of earlier releases have no checksum. */
@@ -14,13 +14,13 @@ export function decodeSealed<Value>(
 ): Partial<Value> | null {
   try {
     const { checksum, ...fields } = JSON.parse(decodeText(bytes)) as { checksum?: unknown }
-    const isIntact = checksum === undefined || checksum === checksumOf(fields as Value, sealed)
+    const isIntact = checksum === undefined || checksum === computeChecksum(fields as Value, sealed)
     return isIntact ? fields : null
   } catch {
     return null
   }
 }
 
-function checksumOf<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
+function computeChecksum<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
   return crc32(JSON.stringify(sealed.map((field) => value[field]))).toString(16)
 }

@@ -10,9 +10,9 @@ export interface Service {
 
 export interface Dns {
   /** Empty if there are no records. Rejects if the query fails. */
-  readonly servicesOf: (name: string) => Promise<readonly Service[]>
+  readonly lookUpServices: (name: string) => Promise<readonly Service[]>
   /** The IP addresses of a host. Rejects if there are none. */
-  readonly addressesOf: (host: string) => Promise<readonly string[]>
+  readonly lookUpAddresses: (host: string) => Promise<readonly string[]>
 }
 
 /** Errors of successful queries without records. */
@@ -21,7 +21,7 @@ const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
 /** SRV records come from `resolver`, addresses from the operating system, which also reads `/etc/hosts`. */
 export function systemDns(resolver: Pick<Resolver, 'resolveSrv'> = new Resolver()): Dns {
   return {
-    async servicesOf(name) {
+    async lookUpServices(name) {
       try {
         const records = await resolver.resolveSrv(name)
         return records.map(({ name: target, port }) => ({ host: target.replace(/\.$/, ''), port }))
@@ -30,14 +30,15 @@ export function systemDns(resolver: Pick<Resolver, 'resolveSrv'> = new Resolver(
         throw error
       }
     },
-    addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+    lookUpAddresses: async (host) =>
+      (await lookup(host, { all: true })).map(({ address }) => address),
   }
 }
 
 /** Whether two normalized URLs lead to the same address. Names that do not resolve are compared as text. */
-export async function areSamePlace(one: string, other: string, dns: Dns): Promise<boolean> {
+export async function areSameAddress(one: string, other: string, dns: Dns): Promise<boolean> {
   if (one === other) return true
-  const [a, b] = [partsOf(one), partsOf(other)]
+  const [a, b] = [parseUrl(one), parseUrl(other)]
   if (a === null || b === null || a.scheme !== b.scheme || a.port !== b.port) return false
   if (a.host.toLowerCase() === b.host.toLowerCase()) return true
   const [of, theirs] = await Promise.all([a, b].map(({ host }) => addressesIfAny(host, dns)))
@@ -46,7 +47,7 @@ export async function areSamePlace(one: string, other: string, dns: Dns): Promis
 
 async function addressesIfAny(host: string, dns: Dns): Promise<readonly string[]> {
   try {
-    return await dns.addressesOf(host)
+    return await dns.lookUpAddresses(host)
   } catch {
     return []
   }
@@ -59,7 +60,7 @@ interface Parts {
 }
 
 /** Null for a Unix socket. */
-function partsOf(url: string): Parts | null {
+function parseUrl(url: string): Parts | null {
   const [, scheme, ipv6, name, port] =
     /^(https?):\/\/(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(url) ?? ([] as string[])
   const host = ipv6 ?? name

@@ -45,7 +45,10 @@ export async function openEndpoints(
 ): Promise<Endpoints> {
   const tls = await readTls(service)
   // A client for each, so that the log can name every endpoint that fails. The first is in use.
-  const queue = service.endpoints.map((each) => ({ ...each, client: clientOf(each, service, tls) }))
+  const queue = service.endpoints.map((each) => ({
+    ...each,
+    client: createClient(each, service, tls),
+  }))
   return {
     async ask(request) {
       for (let round = 0; ; round++)
@@ -75,7 +78,7 @@ export async function openEndpoints(
   }
 }
 
-function clientOf(
+function createClient(
   { address, isSecure }: DiscoveryEndpoint,
   service: DiscoveryService,
   tls: ClientTls,

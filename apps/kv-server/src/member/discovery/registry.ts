@@ -23,7 +23,7 @@ export async function foundersByRegistry(
 ): Promise<readonly string[]> {
   await using endpoints = await openEndpoints(service, { log, signal })
   const registry = new Registry(service.token, endpoints)
-  const ownKey = registry.keyOf(itself)
+  const ownKey = registry.toMemberKey(itself)
   // Check before registering, so that a surplus member does not leave a key.
   await registry.find(ownKey)
   await registry.register(itself)
@@ -55,7 +55,7 @@ class Registry {
     this.#endpoints = endpoints
   }
 
-  keyOf({ nodeId }: InitialMember): string {
+  toMemberKey({ nodeId }: InitialMember): string {
     return `${this.#members}${nodeId}`
   }
 
@@ -84,7 +84,7 @@ class Registry {
       .map((url) => `${itself.name}=${url}`)
       .toSorted()
       .join(',')
-    const key = this.keyOf(itself)
+    const key = this.toMemberKey(itself)
     const putIfAbsent = {
       compare: [{ key, createRevision: 0 }],
       success: [{ put: key, value }],

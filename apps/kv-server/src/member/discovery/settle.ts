@@ -3,9 +3,9 @@ import { OperatorError } from '../../base/operator-error.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
-import { type Beginning, beginningOf, type InitialMember } from '../config/initial-cluster.ts'
+import { type Beginning, resolveBeginning, type InitialMember } from '../config/initial-cluster.ts'
 import type { Log } from '../../base/log/log.ts'
-import { areSamePlace, type Dns } from './dns.ts'
+import { areSameAddress, type Dns } from './dns.ts'
 import { foundersBySrv } from './srv.ts'
 
 export interface SettleOptions {
@@ -30,7 +30,7 @@ export async function settleBeginning(
     const items = founders.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
     log.info({ domain: srvDomain.domain, members: items }, 'found members by DNS')
     const [itself] = founders
-    const beginning = beginningOf({
+    const beginning = resolveBeginning({
       name: config.name,
       'initial-cluster': items.join(','),
       'initial-cluster-token': config.clusterToken,
@@ -57,7 +57,7 @@ function beginningByRegistry(
   // etcd merges members with the same name, which results in a cluster that is too small.
   if (names.size < founders.length) throw failed('duplicate member name')
   try {
-    return beginningOf({
+    return resolveBeginning({
       name,
       'initial-cluster': text,
       'initial-cluster-token': token,
@@ -75,7 +75,7 @@ async function checkAdvertised(
   dns: Dns,
 ): Promise<void> {
   const isAmong = async (url: string, others: readonly string[]): Promise<boolean> => {
-    const answers = await Promise.all(others.map((other) => areSamePlace(url, other, dns)))
+    const answers = await Promise.all(others.map((other) => areSameAddress(url, other, dns)))
     return answers.includes(true)
   }
   for (const [url, others] of [

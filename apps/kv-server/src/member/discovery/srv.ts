@@ -1,7 +1,7 @@
 /** Finds the initial members by the SRV records of a domain (`--discovery-srv`). */
 import type { SrvDomain } from '../config/discovery.ts'
 import { OperatorError } from '../../base/operator-error.ts'
-import { areSamePlace, type Dns, type Service } from './dns.ts'
+import { areSameAddress, type Dns, type Service } from './dns.ts'
 
 export interface Founder {
   readonly name: string
@@ -18,11 +18,11 @@ export async function foundersBySrv(
   itself: Founder,
   dns: Dns,
 ): Promise<readonly Founder[]> {
-  const [wanted = ''] = itself.peerUrls.map(schemeOf)
+  const [wanted = ''] = itself.peerUrls.map(parseScheme)
   const urls = withoutTwins(
     [
-      ...(await urlsOf('https', serviceAt('etcd-server-ssl', asked), dns)),
-      ...(await urlsOf('http', serviceAt('etcd-server', asked), dns)),
+      ...(await lookUpUrls('https', serviceAt('etcd-server-ssl', asked), dns)),
+      ...(await lookUpUrls('http', serviceAt('etcd-server', asked), dns)),
     ],
     wanted,
   )
@@ -31,7 +31,7 @@ export async function foundersBySrv(
     throw new OperatorError(
       `no DNS SRV records of ${names}: add them, or name the members with --initial-cluster`,
     )
-  const isOwn = await Promise.all(urls.map((url) => isOneOf(url, itself.peerUrls, dns)))
+  const isOwn = await Promise.all(urls.map((url) => matchesAny(url, itself.peerUrls, dns)))
   const own = urls.filter((_, at) => isOwn[at])
   if (own.length === 0)
     throw new OperatorError(
@@ -40,7 +40,7 @@ export async function foundersBySrv(
   const others = urls.filter((url) => !own.includes(url))
   return [
     { name: itself.name, peerUrls: own },
-    ...others.map((url) => ({ name: placeOf(url), peerUrls: [url] })),
+    ...others.map((url) => ({ name: stripScheme(url), peerUrls: [url] })),
   ]
 }
 
@@ -49,9 +49,9 @@ function serviceAt(service: string, { domain, serviceName }: SrvDomain): string 
   return `_${service}${suffix}._tcp.${domain}`
 }
 
-async function urlsOf(scheme: string, name: string, dns: Dns): Promise<readonly string[]> {
+async function lookUpUrls(scheme: string, name: string, dns: Dns): Promise<readonly string[]> {
   try {
-    const services = await dns.servicesOf(name)
+    const services = await dns.lookUpServices(name)
     // The root domain as the target means that the service is not available (RFC 2782).
     return services.filter(({ host }) => host !== '').map((service) => urlAt(scheme, service))
   } catch (cause) {
@@ -68,19 +68,20 @@ function urlAt(scheme: string, { host, port }: Service): string {
 function withoutTwins(urls: readonly string[], wanted: string): readonly string[] {
   const chosen = new Map<string, string>()
   for (const url of urls)
-    if (!chosen.has(placeOf(url)) || schemeOf(url) === wanted) chosen.set(placeOf(url), url)
+    if (!chosen.has(stripScheme(url)) || parseScheme(url) === wanted)
+      chosen.set(stripScheme(url), url)
   return [...chosen.values()].toSorted()
 }
 
-async function isOneOf(url: string, others: readonly string[], dns: Dns): Promise<boolean> {
-  const answers = await Promise.all(others.map((other) => areSamePlace(url, other, dns)))
+async function matchesAny(url: string, others: readonly string[], dns: Dns): Promise<boolean> {
+  const answers = await Promise.all(others.map((other) => areSameAddress(url, other, dns)))
   return answers.includes(true)
 }
 
-function schemeOf(url: string): string {
+function parseScheme(url: string): string {
   return url.slice(0, url.indexOf(':'))
 }
 
-function placeOf(url: string): string {
+function stripScheme(url: string): string {
   return url.slice(url.indexOf('//') + 2)
 }

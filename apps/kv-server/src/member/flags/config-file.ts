@@ -29,7 +29,7 @@ export interface Understood {
   readonly names: readonly string[]
   /** Candidates for "did you mean". */
   readonly suggested: readonly string[]
-  readonly kindOf: (name: string) => ValueKind
+  readonly findValueKind: (name: string) => ValueKind
 }
 
 export interface ConfigFile {
@@ -115,7 +115,7 @@ export function readConfigFile(path: string, understood: Understood): ConfigFile
     return { entries: [], warnings: [`${path} is empty: all flags have their defaults`] }
   if (!isMap(document.contents))
     throw new ConfigFileError(`${path} must be a mapping of names to values`)
-  return { entries: reader.entriesOf(document.contents, document), warnings: reader.warnings }
+  return { entries: reader.readEntries(document.contents, document), warnings: reader.warnings }
 }
 
 function read(path: string): string {
@@ -124,7 +124,7 @@ function read(path: string): string {
     bytes = readFileSync(path)
   } catch (error) {
     throw new ConfigFileError(
-      `the configuration file cannot be read: ${reasonOf(error)}; see --config-file`,
+      `the configuration file cannot be read: ${describeError(error)}; see --config-file`,
     )
   }
   if (bytes.length > MAX_BYTES)
@@ -132,11 +132,11 @@ function read(path: string): string {
   try {
     return decodeText(bytes)
   } catch (error) {
-    throw new ConfigFileError(`${path} cannot be read: ${reasonOf(error)}`)
+    throw new ConfigFileError(`${path} cannot be read: ${describeError(error)}`)
   }
 }
 
-function reasonOf(error: unknown): string {
+function describeError(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
@@ -152,24 +152,29 @@ class Reader {
     this.#understood = understood
   }
 
-  entriesOf(map: YAMLMap, document: Document, section?: Section): FileEntry[] {
+  readEntries(map: YAMLMap, document: Document, section?: Section): FileEntry[] {
     const seen = new Set<string>()
     return map.items.flatMap(({ key, value: given }) => {
       const at = isScalar(key) ? (key.range?.[0] ?? 0) : 0
       // As in etcd, keys are case-insensitive.
       const found = String(isScalar(key) ? key.value : key).toLowerCase()
       const value = isAlias(given) ? given.resolve(document) : given
-      const meaning = this.#meaningOf(found, section)
+      const meaning = this.#resolveKey(found, section)
       if (meaning === null) {
-        this.warn(at, `unknown key ${found} is ignored${didYouMean(found, this.#keysOf(section))}`)
+        this.warn(
+          at,
+          `unknown key ${found} is ignored${didYouMean(found, this.#listKeys(section))}`,
+        )
         return []
       }
       if (seen.has(found)) this.warn(at, `duplicate key ${found}: the last one counts`)
       seen.add(found)
       if (isEmpty(value)) return []
       if (typeof meaning === 'string')
-        return [{ name: meaning, text: this.#textOf(meaning, value, at), line: this.#lineAt(at) }]
-      if (isMap(value)) return this.entriesOf(value, document, meaning)
+        return [
+          { name: meaning, text: this.#toFlagText(meaning, value, at), line: this.#lineAt(at) },
+        ]
+      if (isMap(value)) return this.readEntries(value, document, meaning)
       throw this.wrong(at, `${found} must be a mapping`)
     })
   }
@@ -183,28 +188,28 @@ class Reader {
   }
 
   /** The name of a flag, or a section. Null for an unknown key. */
-  #meaningOf(key: string, section: Section | undefined): string | Section | null {
+  #resolveKey(key: string, section: Section | undefined): string | Section | null {
     if (section === undefined && this.#understood.names.includes(key)) return key
     const keys = section ?? SECTIONS
     return Object.hasOwn(keys, key) ? (keys[key] ?? null) : null
   }
 
-  #keysOf(section: Section | undefined): readonly string[] {
+  #listKeys(section: Section | undefined): readonly string[] {
     return section === undefined
       ? [...this.#understood.suggested, ...Object.keys(SECTIONS)]
       : Object.keys(section)
   }
 
-  #textOf(name: string, value: unknown, at: number): string {
-    if (isSeq(value)) return value.items.map((item) => this.#textOf(name, item, at)).join(',')
+  #toFlagText(name: string, value: unknown, at: number): string {
+    if (isSeq(value)) return value.items.map((item) => this.#toFlagText(name, item, at)).join(',')
     if (!isScalar(value)) throw this.wrong(at, `${name} must be a value or a list of values`)
-    return textOf(value, this.#understood.kindOf(name))
+    return toFlagText(value, this.#understood.findValueKind(name))
   }
 }
 
 /** The value as on the command line. */
-function textOf({ value, source }: Scalar, kind: ValueKind): string {
-  if (kind === 'switch') return truthOf(String(value))
+function toFlagText({ value, source }: Scalar, kind: ValueKind): string {
+  if (kind === 'switch') return normalizeBoolean(String(value))
   // As in etcd, a plain number is in nanoseconds.
   if (kind === 'duration') return typeof value === 'number' ? `${value}ns` : String(value)
   // A text such as 007 is parsed as a number, which drops its zeros.
@@ -212,7 +217,7 @@ function textOf({ value, source }: Scalar, kind: ValueKind): string {
 }
 
 /** The booleans of YAML 1.1, which etcd's library accepts. */
-function truthOf(text: string): string {
+function normalizeBoolean(text: string): string {
   if (/^(?:y|yes|on)$/i.test(text)) return 'true'
   return /^(?:n|no|off)$/i.test(text) ? 'false' : text
 }

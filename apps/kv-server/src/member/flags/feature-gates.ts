@@ -29,7 +29,7 @@ export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {
   'feature-gates': {
     value: 'Name=true,...',
     default: '',
-    parse: (text) => new Map(text === '' ? [] : text.split(',').map(gateOf)),
+    parse: (text) => new Map(text === '' ? [] : text.split(',').map(parseGate)),
     help: `${CORRUPT_CHECK}=true is --initial-corrupt-check`,
   },
 }
@@ -39,7 +39,7 @@ export function idleGates(gates: FeatureGates): readonly string[] {
   return [...gates.keys()].filter((name) => name !== CORRUPT_CHECK)
 }
 
-function gateOf(text: string): [string, boolean] {
+function parseGate(text: string): [string, boolean] {
   const [name = '', value = ''] = text.split('=').map((part) => part.trim())
   if (!KNOWN.has(name))
     throw new InvalidArgumentError(`must name feature gates of etcd, not '${name}'`)

@@ -43,7 +43,7 @@ const RULES = `Flags are etcd's, with one dash or two. Each has an environment v
 A flag overrides its variable; with --config-file, a YAML file replaces both. Separate several URLs by commas.`
 
 /** The options of `command` must have their help groups. */
-export function helpOf(command: Command, { isWhole }: { readonly isWhole: boolean }): string {
+export function formatHelp(command: Command, { isWhole }: { readonly isWhole: boolean }): string {
   const essential = ESSENTIAL.flatMap((name) =>
     command.options.filter((each) => each.name() === name),
   )

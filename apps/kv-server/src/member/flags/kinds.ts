@@ -10,7 +10,7 @@ export interface Flag<Value> {
   /** Throws an InvalidArgumentError that states the valid values. */
   readonly parse: (text: string) => Value
   /** The replacement for an invalid value with which etcd starts; null if etcd rejects it, too. */
-  readonly insteadOf?: (text: string) => string | null
+  readonly substitute?: (text: string) => string | null
   readonly help: string
 }
 
@@ -66,7 +66,7 @@ export function whole(
       if (number !== null && number >= least && number <= most) return number
       throw new InvalidArgumentError(`must be a whole number ${range}`)
     },
-    insteadOf(given) {
+    substitute(given) {
       const number = integerIn(given)
       if (isStrict || number === null || number < 0) return null
       return String(number > most ? most : initial)
@@ -108,7 +108,7 @@ export function duration(
       if (ms <= mostMs) return ms
       throw new InvalidArgumentError(`must be a duration of at most ${MAX_TIMER_HOURS}h`)
     },
-    insteadOf(given) {
+    substitute(given) {
       const ms = parseDuration(given)
       if (ms === null) return null
       if (ms > mostMs) return `${MAX_TIMER_HOURS}h`

@@ -2,12 +2,12 @@
 import { Command, Option } from 'commander'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { aboutWord, intendedCommand } from './unknown-word.ts'
-import { ConfigFileError, firstLine, refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
 import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
 import { FEATURE_FLAGS, type FeatureSettings, idleGates } from './feature-gates.ts'
-import { helpOf } from './help.ts'
+import { formatHelp } from './help.ts'
 import type { Flag } from './kinds.ts'
 import { LOG_FLAGS, type LogSettings } from './logging.ts'
 import { OLD_NAMES } from './old-names.ts'
@@ -84,7 +84,7 @@ type Variables = Readonly<Record<string, string | undefined>>
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
 /** The environment variable of a flag: `ETCD_DATA_DIR` for `data-dir`. */
-export function variableOf(flag: string): string {
+export function toVariableName(flag: string): string {
   return `ETCD_${flag.replaceAll('-', '_').toUpperCase()}`
 }
 
@@ -103,13 +103,13 @@ export function parseCommandLine(
     command.parse(args.map(withTwoDashes), { from: 'user' })
   } catch (error) {
     const intended = intendedCommand(args)
-    if (intended === undefined) throw refusalOf(error, { flags: SUGGESTED })
+    if (intended === undefined) throw toUsageError(error, { flags: SUGGESTED })
     throw new UsageError(aboutWord(intended, args, { flags: SUGGESTED, commands }))
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
     const isWhole = options['all'] === true || !isTerminal
-    return { type: 'help', text: helpOf(command, { isWhole }) }
+    return { type: 'help', text: formatHelp(command, { isWhole }) }
   }
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
@@ -121,7 +121,7 @@ export function parseCommandLine(
   const given = path === undefined ? outside : givenInFile(path, outside, warnings)
   warnings.push(...remarksOn(given))
   const settings: Record<string, unknown> = {}
-  for (const name of NAMES) settings[name] = settingOf(name, given, warnings)
+  for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
   const { 'feature-gates': gates } = settings as unknown as Settings
   warnings.push(...idleGates(gates).map((gate) => `feature gate ${gate} has no effect`))
   warnings.push(...unknownVariables(env))
@@ -136,7 +136,7 @@ function givenOutside(
 ): Given {
   const given: Given = new Map()
   for (const name of ALL_NAMES) {
-    const variable = variableOf(name)
+    const variable = toVariableName(name)
     // An empty variable counts as unset: container images declare variables without a value.
     const fromEnv = env[variable] === '' ? undefined : env[variable]
     const option = options[camelCase(name)]
@@ -155,7 +155,7 @@ function givenInFile(path: string, outside: Given, warnings: string[]): Given {
   for (const [name, { by }] of outside)
     if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)
   const given: Given = new Map()
-  const file = readConfigFile(path, { names: ALL_NAMES, suggested: SUGGESTED, kindOf })
+  const file = readConfigFile(path, { names: ALL_NAMES, suggested: SUGGESTED, findValueKind })
   warnings.push(...file.warnings)
   for (const { name, text, line } of file.entries) {
     const by = `${path}:${line}: ${name}`
@@ -166,7 +166,7 @@ function givenInFile(path: string, outside: Given, warnings: string[]): Given {
   return given
 }
 
-function kindOf(option: string): ValueKind {
+function findValueKind(option: string): ValueKind {
   const name = OLD_NAMES.get(option) ?? option
   if (!Object.hasOwn(FLAGS, name)) return 'text'
   const { value, default: initial, parse } = FLAGS[name as FlagName]
@@ -191,14 +191,14 @@ function keep(
   if (!given.has(present)) given.set(present, what)
 }
 
-function settingOf(name: FlagName, given: Given, warnings: string[]): unknown {
-  const { parse, default: initial, insteadOf } = FLAGS[name]
+function parseSetting(name: FlagName, given: Given, warnings: string[]): unknown {
+  const { parse, default: initial, substitute } = FLAGS[name]
   const { text, by } = given.get(name) ?? { text: initial, by: '' }
   try {
     return parse(text)
   } catch (error) {
     const why = `: ${firstLine(error)}, not '${text}'`
-    const instead = insteadOf?.(text) ?? null
+    const instead = substitute?.(text) ?? null
     if (instead === null) throw problemWith(by, why)
     warnings.push(`${by}${why}; using ${instead}`)
     return parse(instead)
@@ -225,12 +225,12 @@ function remarksOn(given: Given): string[] {
 }
 
 function unknownVariables(env: Variables): string[] {
-  const known = new Set([...OTHER_VARIABLES, ...ALL_NAMES.map(variableOf)])
+  const known = new Set([...OTHER_VARIABLES, ...ALL_NAMES.map(toVariableName)])
   return Object.keys(env)
     .filter((variable) => variable.startsWith('ETCD_') && !known.has(variable))
     .map((variable) => {
       const name = variable.slice('ETCD_'.length)
-      return `unrecognized environment variable ${variable}${didYouMean(name, SUGGESTED, variableOf)}`
+      return `unrecognized environment variable ${variable}${didYouMean(name, SUGGESTED, toVariableName)}`
     })
 }
 
@@ -246,19 +246,19 @@ function buildCommand(): Command {
     .option('-h, --help', 'print this help')
     .option('--all', '--help --all lists all flags')
   for (const [group, flags] of Object.entries(GROUPS))
-    for (const name of Object.keys(flags)) command.addOption(optionOf(name).helpGroup(group))
+    for (const name of Object.keys(flags)) command.addOption(createOption(name).helpGroup(group))
   for (const name of Object.keys(FOREIGN))
-    command.addOption(optionOf(name).helpGroup('Flags of etcd without an effect:'))
+    command.addOption(createOption(name).helpGroup('Flags of etcd without an effect:'))
   for (const [old, name] of OLD_NAMES) {
-    const { flags } = optionOf(name)
+    const { flags } = createOption(name)
     const option = new Option(flags.replace(name, old), `now --${name}`)
     command.addOption(option.helpGroup('Deprecated names:'))
   }
   return command
 }
 
-/** The value stays a text: {@link settingOf} parses it. */
-function optionOf(name: string): Option {
+/** The value stays a text: {@link parseSetting} parses it. */
+function createOption(name: string): Option {
   const foreign = FOREIGN[name]
   if (foreign !== undefined)
     return new Option(`--${name} ${foreign.isSwitch ? '[true|false]' : '<value>'}`, foreign.why)

@@ -41,7 +41,7 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   'listen-metrics-urls': text('urls', '', 'additional URLs for /metrics and health checks'),
   metrics: {
     ...oneOf(['basic', 'extensive'], 'basic', 'extensive adds gRPC latency histograms'),
-    insteadOf: () => 'basic',
+    substitute: () => 'basic',
   },
   'max-request-bytes': whole(
     'bytes',

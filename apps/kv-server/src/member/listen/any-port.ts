@@ -49,9 +49,9 @@ interface Chosen {
 async function chosen(text: string): Promise<Chosen> {
   const hosts = [
     ...new Set(text.split(',').flatMap((url) => FORM.exec(url.trim())?.[2] ?? [])),
-  ].filter((host) => isIP(addressOf(host)) !== 0)
+  ].filter((host) => isIP(toIpAddress(host)) !== 0)
   const ports: number[] = []
-  for (const host of hosts) ports.push(await freePort(addressOf(host), ports))
+  for (const host of hosts) ports.push(await freePort(toIpAddress(host), ports))
   const urls = text.split(',').map((url) => {
     const [, start, host = ''] = FORM.exec(url.trim()) ?? []
     const port = ports[hosts.indexOf(host)]
@@ -85,6 +85,6 @@ async function freePort(host: string, taken: readonly number[]): Promise<number>
   return candidates.find((port) => !taken.includes(port)) as number
 }
 
-function addressOf(host: string): string {
+function toIpAddress(host: string): string {
   return host === 'localhost' ? '127.0.0.1' : host.replaceAll(/[[\]]/g, '')
 }

@@ -9,10 +9,10 @@ import {
 import manifest from '../../../package.json' with { type: 'json' }
 import { loadAuthToken } from '../config/auth-token.ts'
 import type { ServerConfig } from '../config/config.ts'
-import { urlOf } from '../config/urls.ts'
+import { formatUrl } from '../config/urls.ts'
 import { memberConsole } from '../../console/of-member.ts'
 import type { Log } from '../../base/log/log.ts'
-import { urlsOfAddress } from '../peers/addresses.ts'
+import { splitPeerUrls } from '../peers/addresses.ts'
 import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'
 
@@ -45,14 +45,14 @@ export async function serveClients(
     metricsDetail: config.metricsDetail,
     cluster: {
       id: config.clusterId,
-      peerUrls: ({ address }) => urlsOfAddress(address),
+      peerUrls: ({ address }) => splitPeerUrls(address),
       strictReconfigCheck: config.strictReconfigCheck,
       maxLearners: config.maxLearners,
     },
     member: { id: config.member.id },
     forward: (call) =>
       forwardCall(call, {
-        ...askingOf(config, security),
+        ...toAskOptions(config, security),
         timeoutMs: requestTimeoutMs(config),
       }).catch((error: unknown) => {
         // An open console keeps asking a silent member, and shows the failure itself.
@@ -83,9 +83,9 @@ export async function serveClients(
     },
     ...(config.autoCompaction === null ? {} : { autoCompaction: config.autoCompaction }),
     ...security?.forClients,
-    listen: config.listenClients.map(urlOf),
-    listenHttp: config.listenHttp.map(urlOf),
-    listenMetrics: config.listenMetrics.map(urlOf),
+    listen: config.listenClients.map(formatUrl),
+    listenHttp: config.listenHttp.map(formatUrl),
+    listenMetrics: config.listenMetrics.map(formatUrl),
     jsonGateway: config.jsonGateway,
     statistics: config.statistics,
     serverVersion: manifest.version,
@@ -104,7 +104,7 @@ export async function serveClients(
 }
 
 /** Options for requests to other members, with the present certificates. */
-export function askingOf(
+export function toAskOptions(
   { clusterId }: ServerConfig,
   security: Security | undefined,
 ): Pick<AskOptions, 'clusterId' | 'tls'> {

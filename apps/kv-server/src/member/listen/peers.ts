@@ -5,7 +5,7 @@ import type { GrpcTransport } from '@coracle/transport-grpc'
 import { type TcpTransport, tcpTransport } from '@coracle/transport-tcp'
 import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../../base/log/log.ts'
-import { clusterNameOf } from '../peers/origin.ts'
+import { formatClusterName } from '../peers/origin.ts'
 import type { Security } from '../tls/security.ts'
 import type { TlsConfig } from '../config/tls.ts'
 
@@ -18,15 +18,18 @@ export interface TransportParts {
   readonly onHttp: (socket: Socket) => void
 }
 
-export async function transportOf(
+export async function openTransport(
   config: ServerConfig,
   { log, security, maxConnections, onHttp }: TransportParts,
 ): Promise<TcpTransport | GrpcTransport> {
   const options = {
     id: config.member.nodeId,
     // Members of another cluster may still dial this address if it was theirs before.
-    cluster: clusterNameOf(config),
-    listen: config.listenPeers.map(({ isSecure, ...place }) => ({ ...place, secure: isSecure })),
+    cluster: formatClusterName(config),
+    listen: config.listenPeers.map(({ isSecure, ...endpoint }) => ({
+      ...endpoint,
+      secure: isSecure,
+    })),
     maxConnections,
     onHttp,
     ...security.forPeers,
@@ -41,11 +44,11 @@ function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): v
   const { type, ...fields } = event
   const message = type.replaceAll('-', ' ')
   if (type === 'peer-connected') log.info(fields, message)
-  else log.warn({ ...fields, ...tlsFilesOf(event, tls) }, message)
+  else log.warn({ ...fields, ...listTlsFiles(event, tls) }, message)
 }
 
 /** A peer that rejects the certificate of this member only closes the connection: the log names the files. */
-function tlsFilesOf(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
+function listTlsFiles(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
   if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))
     return {}
   const { certFile } = tls.calling ?? tls

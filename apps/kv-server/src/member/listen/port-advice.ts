@@ -1,16 +1,18 @@
 /** Names the flag behind an address that this member could not listen on. */
-import type { Place } from '@coracle/raft-core/transport'
+import type { Endpoint } from '../config/urls.ts'
 import { causes, isListenError, isPortTaken } from '../../base/log/explain.ts'
 
-type Listening = Readonly<Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Place[]>>
+type Listening = Readonly<
+  Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Endpoint[]>
+>
 
 /** A suffix for errors about an address to listen on: the flags that change it. Empty for other errors. */
 export function howToChangePort(error: unknown, listening: Listening): string {
   const failed = causes(error).find((each) => isListenError(each))
   if (failed === undefined) return ''
-  const isAmong = (places: readonly Place[]): boolean =>
-    places.some((place) =>
-      'port' in place ? place.port === failed.port : place.path === failed.address,
+  const isAmong = (endpoints: readonly Endpoint[]): boolean =>
+    endpoints.some((endpoint) =>
+      'port' in endpoint ? endpoint.port === failed.port : endpoint.path === failed.address,
     )
   const [, flags = '--listen-client-urls'] =
     (
@@ -19,7 +21,7 @@ export function howToChangePort(error: unknown, listening: Listening): string {
         [listening.listenMetrics, '--listen-metrics-urls'],
         [listening.listenHttp, '--listen-client-http-urls'],
       ] as const
-    ).find(([places]) => isAmong(places)) ?? []
+    ).find(([endpoints]) => isAmong(endpoints)) ?? []
   return isPortTaken(failed)
     ? `; is this member running already? change the port with ${flags}`
     : `; change the address with ${flags}`

@@ -15,8 +15,8 @@ type Listening = Pick<
  */
 export async function clearSockets(config: Listening): Promise<void> {
   const { listenClients, listenHttp, listenMetrics, listenPeers } = config
-  for (const place of [...listenPeers, ...listenClients, ...listenHttp, ...listenMetrics])
-    if ('path' in place) await clearSocket(place.path)
+  for (const endpoint of [...listenPeers, ...listenClients, ...listenHttp, ...listenMetrics])
+    if ('path' in endpoint) await clearSocket(endpoint.path)
 }
 
 async function clearSocket(path: string): Promise<void> {

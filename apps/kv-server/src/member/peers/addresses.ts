@@ -5,17 +5,17 @@
 import { bootstrapMembership, type Membership } from '@coracle/raft-core'
 import type { InitialMember } from '../config/initial-cluster.ts'
 
-export function addressOfUrls(urls: readonly string[]): string {
+export function joinPeerUrls(urls: readonly string[]): string {
   return urls.join(',')
 }
 
-export function urlsOfAddress(address: string): readonly string[] {
+export function splitPeerUrls(address: string): readonly string[] {
   return address.split(',')
 }
 
 /** The initial membership of a new cluster. */
-export function foundersOf(members: readonly InitialMember[]): Membership {
+export function toInitialMembership(members: readonly InitialMember[]): Membership {
   return bootstrapMembership(
-    members.map(({ nodeId, peerUrls }) => ({ id: nodeId, address: addressOfUrls(peerUrls) })),
+    members.map(({ nodeId, peerUrls }) => ({ id: nodeId, address: joinPeerUrls(peerUrls) })),
   )
 }

@@ -1,7 +1,7 @@
 /** Detects data corruption: members that have applied the same log must have the same hash. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { type Peer, systemEnvironment } from '@coracle/raft-core'
-import { urlsOfAddress } from './addresses.ts'
+import { splitPeerUrls } from './addresses.ts'
 import { type AskOptions, askHash } from './peer-client.ts'
 
 const ANSWER_TIMEOUT_MS = 5_000
@@ -40,7 +40,7 @@ export async function compareWith(
   const options = { ...asking, timeoutMs: ANSWER_TIMEOUT_MS }
   const others = peers.filter((peer) => peer.id !== id)
   const answers = await Promise.all(
-    others.map(({ address }) => askHash(urlsOfAddress(address), revision, options)),
+    others.map(({ address }) => askHash(splitPeerUrls(address), revision, options)),
   )
   const holdings = [{ id, hash: own.hash }]
   const silent: string[] = []

@@ -3,7 +3,7 @@ import { memberIdOf } from '@coracle/etcd-api'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { addressOfUrls } from './addresses.ts'
+import { joinPeerUrls } from './addresses.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
@@ -60,7 +60,7 @@ async function join(
     member: { ...config.member, id: memberIdOf(itself.id), nodeId: itself.id },
     clusterId: BigInt(`0x${view.clusterId}`),
     origin: view.origin,
-    contacts: view.members.map(({ id, peerUrls }) => ({ id, address: addressOfUrls(peerUrls) })),
+    contacts: view.members.map(({ id, peerUrls }) => ({ id, address: joinPeerUrls(peerUrls) })),
   }
 }
 

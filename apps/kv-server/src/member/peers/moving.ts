@@ -4,7 +4,7 @@ import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import type { Identity } from '../data-dir/identity.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
-import { addressOfUrls } from './addresses.ts'
+import { joinPeerUrls } from './addresses.ts'
 
 const POLL_MS = 100
 
@@ -12,12 +12,12 @@ const POLL_MS = 100
  * The new address of the member, or null if it is unchanged. An unchanged flag has no effect, because
  * `member update` may have changed the address since; neither has an omitted one.
  */
-export function newAddressOf(
+export function findNewAddress(
   { advertisePeerUrls }: Pick<ServerConfig, 'advertisePeerUrls'>,
   identity: Pick<Identity, 'peerUrls'> | null,
 ): string | null {
-  const address = addressOfUrls(advertisePeerUrls)
-  if (identity?.peerUrls === undefined || address === addressOfUrls(identity.peerUrls)) return null
+  const address = joinPeerUrls(advertisePeerUrls)
+  if (identity?.peerUrls === undefined || address === joinPeerUrls(identity.peerUrls)) return null
   return address === CLUSTER_FLAGS['initial-advertise-peer-urls'].default ? null : address
 }
 

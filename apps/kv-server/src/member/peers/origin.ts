@@ -7,13 +7,13 @@ import { setTimeout } from 'node:timers/promises'
 import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { addressOfUrls, urlsOfAddress } from './addresses.ts'
+import { joinPeerUrls, splitPeerUrls } from './addresses.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'
 
 const INTERVAL_MS = 500
 const ANSWER_TIMEOUT_MS = 2_000
 
-export function originOf(checksum: string, revision: number): string {
+export function formatOrigin(checksum: string, revision: number): string {
   const hash = createHash('sha256').update(checksum).digest('hex')
   return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
 }
@@ -24,7 +24,7 @@ export function describeOrigin(origin: string | undefined): string {
 }
 
 /** What transports compare in their handshake. The ID alone is etcd's, which does not depend on the data. */
-export function clusterNameOf({ clusterId, origin }: ServerConfig): string {
+export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   const id = clusterId.toString(16)
   return origin === undefined ? id : `${id} (restored from ${origin})`
 }
@@ -60,11 +60,11 @@ async function otherOrigins(
   const answers = membership.peers
     .filter((peer) => peer !== itself && membership.voters.includes(peer.id))
     .map(async ({ address }) => {
-      const view = await askCluster(urlsOfAddress(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
+      const view = await askCluster(splitPeerUrls(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
       if (view === null || view.origin === origin) return []
       // An unrelated cluster may have got the address of a member.
       const isMeant = view.members.some(
-        ({ peerUrls }) => addressOfUrls(peerUrls) === itself?.address,
+        ({ peerUrls }) => joinPeerUrls(peerUrls) === itself?.address,
       )
       return isMeant ? [`${address} ${describeOrigin(view.origin)}`] : []
     })

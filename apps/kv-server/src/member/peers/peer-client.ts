@@ -6,7 +6,7 @@ import type { ForwardedAnswer, ForwardedCall } from '@coracle/etcd-api'
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { parseAddress } from '@coracle/raft-core/transport'
 import { readBody } from '../../base/read-body.ts'
-import { urlsOfAddress } from './addresses.ts'
+import { splitPeerUrls } from './addresses.ts'
 import {
   CLUSTER_HEADER,
   type ClusterView,
@@ -88,13 +88,16 @@ export async function forwardCall(
   { leader, path, request }: ForwardedCall,
   options: AskOptions,
 ): Promise<ForwardedAnswer | null> {
-  const bases = urlsOfAddress(leader.address)
+  const bases = splitPeerUrls(leader.address)
   // An unreachable URL must not use up the timeout of the others.
   const connectTimeoutMs = options.timeoutMs / bases.length
   const question = { method: 'POST', path: FORWARD_PATH + path, body: request } as const
   for (const base of bases) {
     try {
-      return outcomeOf(await ask({ ...question, base, connectTimeoutMs, ...options }), base)
+      return parseForwardedAnswer(
+        await ask({ ...question, base, connectTimeoutMs, ...options }),
+        base,
+      )
     } catch (error) {
       if (!(error instanceof NeverSentError)) throw error
     }
@@ -102,7 +105,7 @@ export async function forwardCall(
   return null
 }
 
-function outcomeOf({ status, body }: Answer, base: string): ForwardedAnswer {
+function parseForwardedAnswer({ status, body }: Answer, base: string): ForwardedAnswer {
   if (status === 200) return { response: body }
   const refusal = status === 422 ? parseRefusal(new TextDecoder().decode(body)) : null
   if (refusal === null) throw new Error(`${base} answered with status ${status}`)
@@ -136,16 +139,16 @@ export async function askState(
   const question = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
   const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
   if (response.statusCode === 200) return receiveState(response, base)
-  const why = new TextDecoder().decode(await bodyOf(response, base)).trim()
+  const why = new TextDecoder().decode(await readAnswerBody(response, base)).trim()
   throw new Error(`${base} answered with status ${response.statusCode}: ${why.slice(0, 200)}`)
 }
 
 async function ask(question: Question): Promise<Answer> {
   const response = await send(question, { signal: AbortSignal.timeout(question.timeoutMs) })
-  return { status: response.statusCode ?? 0, body: await bodyOf(response, question.base) }
+  return { status: response.statusCode ?? 0, body: await readAnswerBody(response, question.base) }
 }
 
-async function bodyOf(response: IncomingMessage, base: string): Promise<Uint8Array> {
+async function readAnswerBody(response: IncomingMessage, base: string): Promise<Uint8Array> {
   const body = await readBody(response, MAX_ANSWER_BYTES)
   if (body === null) throw new Error(`the response of ${base} exceeds ${MAX_ANSWER_BYTES} bytes`)
   return body
@@ -158,11 +161,11 @@ function send(
 ): Promise<IncomingMessage> {
   const address = parseAddress(base)
   if (address === null) return Promise.reject(new Error(`${base} is not a valid peer URL`))
-  const { secure, ...place } = address
+  const { secure, ...endpoint } = address
   if (secure === true && tls === null)
     return Promise.reject(new Error(`${base} requires TLS, but this member has no certificate`))
   const request = secure === true ? httpsRequest : httpRequest
-  const to = 'path' in place ? { socketPath: place.path } : place
+  const to = 'path' in endpoint ? { socketPath: endpoint.path } : endpoint
   const { timeoutMs, connectTimeoutMs = timeoutMs } = times
   return new Promise((resolve, reject) => {
     const headers = {

@@ -11,7 +11,7 @@ import type { KvOnDisk, KvStateMachine } from '@coracle/kv-state-machine'
 import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { readBody } from '../../base/read-body.ts'
 import { stateGuard } from './access.ts'
-import { urlsOfAddress } from './addresses.ts'
+import { splitPeerUrls } from './addresses.ts'
 import {
   CLUSTER_HEADER,
   type ClusterView,
@@ -95,7 +95,7 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
   const serve: PeerRoutes = async (request, response) => {
     response.setHeader(CLUSTER_HEADER, answers.clusterId)
     const { method, url = '' } = request
-    if (method === 'GET' && url === MEMBERS_PATH) return sendJson(response, viewOf(answers))
+    if (method === 'GET' && url === MEMBERS_PATH) return sendJson(response, toClusterView(answers))
     if (method === 'GET' && url === VERSION_PATH)
       return sendJson(response, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION })
     if (method !== 'POST') return refuse(response, 404, 'not found')
@@ -125,10 +125,10 @@ async function answerState(
   else await sendState(response, snapshot)
 }
 
-function viewOf({ clusterId, origin, node, stateMachine }: PeerAnswers): ClusterView {
+function toClusterView({ clusterId, origin, node, stateMachine }: PeerAnswers): ClusterView {
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>
-    urlsOfAddress(address)
+    splitPeerUrls(address)
   return {
     format: 1,
     clusterId,

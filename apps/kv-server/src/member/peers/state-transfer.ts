@@ -43,7 +43,7 @@ export async function sendState(
 export function receiveState(response: IncomingMessage, source: string): StoredSnapshot {
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {
-    const checksum = yield* summed(bodyOf(response, source))
+    const checksum = yield* summed(streamBody(response, source))
     const damage = response.trailers[DAMAGE]
     if (damage !== undefined)
       throw new Error(
@@ -56,7 +56,7 @@ export function receiveState(response: IncomingMessage, source: string): StoredS
   return { meta, bytes: Number(headers[BYTES]), chunks: verified() }
 }
 
-async function* bodyOf(response: IncomingMessage, source: string): AsyncGenerator<Uint8Array> {
+async function* streamBody(response: IncomingMessage, source: string): AsyncGenerator<Uint8Array> {
   try {
     yield* response
   } catch (cause) {

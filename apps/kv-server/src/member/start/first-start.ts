@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SnapshotMeta, Storage, Stored } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
-import { beginningOf, type InitialMember } from '../config/initial-cluster.ts'
+import { resolveBeginning, type InitialMember } from '../config/initial-cluster.ts'
 import {
   DirectoryError,
   type Identity,
@@ -13,10 +13,10 @@ import {
 import { forgetRestored, readRestored, type Restored } from '../data-dir/restored.ts'
 import { systemDns } from '../discovery/dns.ts'
 import { settleBeginning, type SettleOptions } from '../discovery/settle.ts'
-import { foundersOf } from '../peers/addresses.ts'
+import { toInitialMembership } from '../peers/addresses.ts'
 import { bootstrapOrJoin } from '../peers/joining.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
-import { storageOf } from './storage.ts'
+import { openStorage } from './storage.ts'
 
 export type FirstStartOptions = Omit<SettleOptions, 'dns'> & Pick<AskOptions, 'tls'>
 
@@ -38,7 +38,7 @@ export async function startFirst(
     restored === null ? await settle(flags) : await settleRestored(flags, restored, settle)
   // Also after a restore: a member that is known to a running cluster has lost its votes and acknowledgements.
   const config = await bootstrapOrJoin(settled, options.tls)
-  await using storage = await storageOf(config, { createIfMissing: restored === null })
+  await using storage = await openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)
   if (restored !== null) await setMembership(storage, stored.snapshot, config.initialMembers)
@@ -75,7 +75,7 @@ async function settleRestored(
     throw refuse('contains an incomplete snapshot: run `coracle snapshot restore` again')
   const founding = { ...flags, origin, isNewCluster: true }
   if (beginning !== null) {
-    const { member, initialMembers, clusterId } = beginningOf(beginning)
+    const { member, initialMembers, clusterId } = resolveBeginning(beginning)
     if (member.name !== name && initialMembers.some((each) => each.name === name))
       throw refuse(`was restored for member ${member.name}, but this member is named ${name}`)
     const itself = { ...member, name }
@@ -87,7 +87,7 @@ async function settleRestored(
   const items = members.flatMap((each) => each.peerUrls.map((url) => `${each.name}=${url}`))
   return {
     ...founding,
-    ...beginningOf({
+    ...resolveBeginning({
       name,
       'initial-cluster': items.join(','),
       'initial-cluster-token': `${clusterToken}/${state}`,
@@ -102,7 +102,7 @@ async function setMembership(
   meta: SnapshotMeta | null,
   members: readonly InitialMember[],
 ): Promise<void> {
-  const membership = foundersOf(members)
+  const membership = toInitialMembership(members)
   const snapshot = await storage.readSnapshot()
   if (meta === null || snapshot === null || isDeepStrictEqual(meta.membership, membership)) return
   await storage.writeSnapshot({ ...meta, membership }, snapshot.chunks)

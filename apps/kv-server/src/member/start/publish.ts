@@ -3,13 +3,16 @@ import { encodeCommand, type MemberAttributes } from '@coracle/kv-state-machine'
 import { RaftError, type RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 
-export function attributesOf({ member, advertiseClientUrls }: ServerConfig): MemberAttributes {
+export function toMemberAttributes({
+  member,
+  advertiseClientUrls,
+}: ServerConfig): MemberAttributes {
   return { id: member.nodeId, name: member.name, clientUrls: advertiseClientUrls }
 }
 
 /** Throws if the node would refuse the attributes for their size: {@link publishMember} would retry for ever. */
 export function checkPublishable(config: ServerConfig): void {
-  const { length } = encodeCommand({ type: 'publish-member', request: attributesOf(config) })
+  const { length } = encodeCommand({ type: 'publish-member', request: toMemberAttributes(config) })
   if (length > config.maxRequestBytes)
     throw new RangeError(
       `--max-request-bytes=${config.maxRequestBytes} is too small: the name and the client URLs of this member take ${length} bytes`,

@@ -15,13 +15,13 @@ import {
 import { diskSpace } from '../data-dir/disk-space.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { withHealthSocket } from '../listen/health-socket.ts'
-import { transportOf } from '../listen/peers.ts'
+import { openTransport } from '../listen/peers.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
-import { addressOfUrls } from '../peers/addresses.ts'
-import { hasMoved, newAddressOf } from '../peers/moving.ts'
+import { joinPeerUrls } from '../peers/addresses.ts'
+import { hasMoved, findNewAddress } from '../peers/moving.ts'
 import { checkOrigin } from '../peers/origin.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
@@ -32,8 +32,8 @@ import { tuningGarbageCollection } from './garbage-collection.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { reportToServiceManager } from './service-manager.ts'
-import { type MemberState, stateOf } from './state.ts'
-import { storageOf } from './storage.ts'
+import { type MemberState, openState } from './state.ts'
+import { openStorage } from './storage.ts'
 
 const OK = 0
 const FAILED = 1
@@ -115,12 +115,12 @@ async function runUntil(
   using peers = peerServer()
   const limits = connectionLimits(config)
   const space = diskSpace(config.dataDir, log, stop)
-  const state = stateOf(config, { waitForSpace: space, onFault })
+  const state = openState(config, { waitForSpace: space, onFault })
   // The log's own writes stop the node if they fail. These are of its work in the background.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
     state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
-  const storage = await storageOf(config, { waitForSpace: space, onError })
-  const transport = await transportOf(config, {
+  const storage = await openStorage(config, { waitForSpace: space, onError })
+  const transport = await openTransport(config, {
     log,
     security,
     maxConnections: limits.peersPerAddress,
@@ -130,7 +130,7 @@ async function runUntil(
   const defragment = (): Promise<void> => storage.defragment()
   try {
     const admit = limitConnections(limits.clients, log)
-    const address = newAddressOf(config, identity)
+    const address = findNewAddress(config, identity)
     const { stateMachine } = state
     const own = { storage, transport, stateMachine }
     const parts = {
@@ -193,9 +193,9 @@ async function recordNewAddress(
  * that only other members had are lost. The IDs of the other members are never reused.
  */
 async function forceNewCluster({ member, ...config }: ServerConfig, log: Log): Promise<void> {
-  await using storage = await storageOf(config)
-  await using state = stateOf(config)
-  const members = [{ id: member.nodeId, address: addressOfUrls(member.peerUrls) }]
+  await using storage = await openStorage(config)
+  await using state = openState(config)
+  const members = [{ id: member.nodeId, address: joinPeerUrls(member.peerUrls) }]
   const { previous, position, knownCommitted } = await recoverCluster(storage, {
     id: member.nodeId,
     members,

@@ -18,16 +18,21 @@ import {
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { askingOf, type ClientApiParts, requestTimeoutMs, serveClients } from '../listen/clients.ts'
+import {
+  toAskOptions,
+  type ClientApiParts,
+  requestTimeoutMs,
+  serveClients,
+} from '../listen/clients.ts'
 import type { Log } from '../../base/log/log.ts'
 import { logEvents } from './raft-events.ts'
 import { remindOfMigration } from './move-reminder.ts'
-import { foundersOf } from '../peers/addresses.ts'
+import { toInitialMembership } from '../peers/addresses.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
-import { attributesOf, checkPublishable, publishMember } from './publish.ts'
+import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
 
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage
@@ -66,7 +71,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   const logEvent = logEvents(log)
   const node = await startNode<KvResult>({
     id: config.member.nodeId,
-    ...(config.isNewCluster ? { membership: foundersOf(config.initialMembers) } : {}),
+    ...(config.isNewCluster ? { membership: toInitialMembership(config.initialMembers) } : {}),
     contacts: config.contacts,
     ...(address === null ? {} : { address }),
     ...(signal === undefined ? {} : { signal }),
@@ -87,7 +92,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   })
   try {
     if (config.initialCorruptCheck)
-      await checkInitialCorruption(node, { ...askingOf(config, parts.security), stateMachine })
+      await checkInitialCorruption(node, { ...toAskOptions(config, parts.security), stateMachine })
     const defragment = async (): Promise<void> => {
       if (durable !== undefined) await defragmentState(durable, node, config)
       await parts.defragment?.()
@@ -140,7 +145,7 @@ async function defragmentState(
 ): Promise<void> {
   await state.defragment()
   const signal = AbortSignal.timeout(config.electionMs)
-  await publishMember(node, attributesOf(config), { signal })
+  await publishMember(node, toMemberAttributes(config), { signal })
   await node.snapshot()
 }
 
@@ -182,7 +187,7 @@ class Member implements Server {
     this.#electionMs = config.electionMs
     this.ready = this.#publish(config)
     remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
-    const asking = (): ReturnType<typeof askingOf> => askingOf(config, parts.security)
+    const asking = (): ReturnType<typeof toAskOptions> => toAskOptions(config, parts.security)
     if (config.corruptCheckMs > 0) this.#scheduleCorruptionChecks(asking, config.corruptCheckMs)
   }
 
@@ -190,7 +195,10 @@ class Member implements Server {
     return (this.#disposal ??= this.#dispose())
   }
 
-  #scheduleCorruptionChecks(asking: () => ReturnType<typeof askingOf>, intervalMs: number): void {
+  #scheduleCorruptionChecks(
+    asking: () => ReturnType<typeof toAskOptions>,
+    intervalMs: number,
+  ): void {
     const timer = setInterval(() => {
       this.#checkCorruption(asking()).catch((error: unknown) =>
         this.#log.warn({ error: String(error) }, 'could not run the data corruption check'),
@@ -200,7 +208,7 @@ class Member implements Server {
   }
 
   /** The leader compares hashes with the other members, and raises a CORRUPT alarm for each that differs. */
-  async #checkCorruption(asking: ReturnType<typeof askingOf>): Promise<void> {
+  async #checkCorruption(asking: ReturnType<typeof toAskOptions>): Promise<void> {
     const { id, role, membership } = this.node.status()
     if (role !== 'leader') return
     const stateMachine = this.#stateMachine
@@ -217,7 +225,7 @@ class Member implements Server {
 
   async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
-    const isPublished = await publishMember(this.node, attributesOf(config), { signal })
+    const isPublished = await publishMember(this.node, toMemberAttributes(config), { signal })
     if (!isPublished) return false
     this.#api.endInitialSync()
     this.#logCompaction(config.autoCompaction)

@@ -36,13 +36,13 @@ export async function reportToServiceManager(
   }
   tellWhenReady().catch(warn)
   // Until the process exits, so that a slow shutdown does not trigger the watchdog.
-  const watchdogMs = watchdogOf(env)
+  const watchdogMs = parseWatchdogTimeout(env)
   if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), watchdogMs / 2).unref()
   return { [Symbol.dispose]: () => tell('STOPPING=1') }
 }
 
 /** The timeout of the watchdog. Null if it is disabled. */
-function watchdogOf({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv): number | null {
+function parseWatchdogTimeout({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv): number | null {
   const isMeant = WATCHDOG_PID === undefined || Number(WATCHDOG_PID) === process.pid
   const ms = Number(WATCHDOG_USEC) / 1_000
   return isMeant && ms > 0 ? ms : null

@@ -15,7 +15,7 @@ export interface MemberState extends AsyncDisposable {
 }
 
 /** The directory is created at the first use. */
-export function stateOf(
+export function openState(
   config: Pick<ServerConfig, 'dataDir' | 'fsync'>,
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},
 ): MemberState {

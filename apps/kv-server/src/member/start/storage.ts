@@ -2,7 +2,7 @@
 import type { Storage } from '@coracle/raft-core'
 import { fileStorage, type FileStorageOptions, isFileStorage } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
-import { contentOf, storageLocation } from '../data-dir/identity.ts'
+import { readFileNames, storageLocation } from '../data-dir/identity.ts'
 
 export interface MemberStorage extends Storage {
   /** Releases unused disk space. */
@@ -13,7 +13,7 @@ export interface MemberStorage extends Storage {
  * `config.storage` applies to new directories; existing ones keep their storage. Loading rejects if the
  * storage does not exist, unless `createIfMissing` is set.
  */
-export async function storageOf(
+export async function openStorage(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
   {
     createIfMissing = false,
@@ -32,6 +32,6 @@ export async function storageOf(
 /** Null if the directory is missing, empty or unreadable. */
 async function existingKind(location: string): Promise<ServerConfig['storage'] | null> {
   if (await isFileStorage(location)) return 'file'
-  const names = await contentOf(location).catch(() => [])
+  const names = await readFileNames(location).catch(() => [])
   return names.length === 0 ? null : 'level'
 }

@@ -7,14 +7,15 @@ import type { TlsConfig } from '../config/tls.ts'
 /** DNS lookups. */
 export interface Resolver {
   /** The addresses of a name. */
-  readonly addressesOf: (name: string) => Promise<readonly string[]>
+  readonly lookUpAddresses: (name: string) => Promise<readonly string[]>
   /** The names of an address. */
-  readonly namesOf: (address: string) => Promise<readonly string[]>
+  readonly lookUpNames: (address: string) => Promise<readonly string[]>
 }
 
 export const systemResolver: Resolver = {
-  addressesOf: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
-  namesOf: (address) => reverse(address),
+  lookUpAddresses: async (name) =>
+    (await lookup(name, { all: true })).map(({ address }) => address),
+  lookUpNames: (address) => reverse(address),
 }
 
 /** The reason to reject a certificate by the allowed common names and host names. Null if it is allowed. */
@@ -26,7 +27,7 @@ export function objectionTo(
   }: Pick<TlsConfig, 'allowedCommonNames' | 'allowedHostnames'>,
 ): string | null {
   if (allowedCommonNames.length > 0) {
-    const name = commonNameOf(certificate)
+    const name = parseCommonName(certificate)
     if (!allowedCommonNames.includes(name))
       return `the certificate's common name ${JSON.stringify(name)} is not allowed`
   }
@@ -44,19 +45,19 @@ export async function objectionToAddress(
   address: string,
   resolver: Resolver,
 ): Promise<string | null> {
-  const { names, hasAddresses } = altNamesOf(certificate)
+  const { names, hasAddresses } = parseAltNames(certificate)
   const from = address.replace(/^::ffff:(?=\d+\.)/, '')
   if (names.length === 0 && !hasAddresses) return null
   if (hasAddresses && certificate.checkIP(from) !== undefined) return null
-  const matches = await Promise.all(names.map((name) => isNameOf(name, from, resolver)))
+  const matches = await Promise.all(names.map((name) => resolvesTo(name, from, resolver)))
   if (matches.includes(true)) return null
   return `the certificate is not valid for ${from} but for ${certificate.subjectAltName}`
 }
 
-async function isNameOf(name: string, address: string, resolver: Resolver): Promise<boolean> {
+async function resolvesTo(name: string, address: string, resolver: Resolver): Promise<boolean> {
   try {
-    if (!name.startsWith('*.')) return (await resolver.addressesOf(name)).includes(address)
-    const names = await resolver.namesOf(address)
+    if (!name.startsWith('*.')) return (await resolver.lookUpAddresses(name)).includes(address)
+    const names = await resolver.lookUpNames(address)
     return names.some((each) => each.slice(each.indexOf('.')) === name.slice(1))
   } catch {
     return false
@@ -68,7 +69,7 @@ function isFor(certificate: X509Certificate, host: string): boolean {
   return certificate.checkHost(host, { subject: 'never' }) !== undefined
 }
 
-function altNamesOf({ subjectAltName = '' }: X509Certificate): {
+function parseAltNames({ subjectAltName = '' }: X509Certificate): {
   readonly names: readonly string[]
   readonly hasAddresses: boolean
 } {
@@ -79,7 +80,7 @@ function altNamesOf({ subjectAltName = '' }: X509Certificate): {
   }
 }
 
-function commonNameOf({ subject }: X509Certificate): string {
+function parseCommonName({ subject }: X509Certificate): string {
   const line = subject.split('\n').find((each) => each.startsWith('CN='))
   return line?.slice(3) ?? ''
 }

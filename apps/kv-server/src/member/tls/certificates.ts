@@ -55,7 +55,7 @@ export async function openCertificates(
     const isNew = await ensureSelfSigned({ certFile, keyFile, ...selfSigned }, new Date())
     if (isNew) log.info({ 'cert-file': certFile }, 'generated a self-signed certificate')
   }
-  const marks = await marksOf(config)
+  const marks = await readFileStamps(config)
   const material = await readMaterial(config)
   for (const remark of material.remarks) log.warn(remark)
   const certificates = new Watched(config, material, marks, log)
@@ -99,7 +99,7 @@ class Watched implements Certificates {
     if (this.#isPolling) return
     this.#isPolling = true
     try {
-      const marks = await marksOf(this.config)
+      const marks = await readFileStamps(this.config)
       if (marks === this.#marks) return
       this.#marks = marks
       this.#material = await readMaterial(this.config)
@@ -124,14 +124,14 @@ class Watched implements Certificates {
   }
 }
 
-function filesOf({ certFile, keyFile, calling, trustedCaFile, crlFile }: TlsConfig): string[] {
+function listFiles({ certFile, keyFile, calling, trustedCaFile, crlFile }: TlsConfig): string[] {
   const files = [certFile, keyFile, calling?.certFile, calling?.keyFile, trustedCaFile, crlFile]
   return files.filter((file) => typeof file === 'string')
 }
 
 /** Changes whenever a file changes. */
-async function marksOf(config: TlsConfig): Promise<string> {
-  const marks = filesOf(config).map((file) =>
+async function readFileStamps(config: TlsConfig): Promise<string> {
+  const marks = listFiles(config).map((file) =>
     stat(file).then(
       ({ mtimeMs, size, ino }) => `${mtimeMs} ${size} ${ino}`,
       () => 'none',

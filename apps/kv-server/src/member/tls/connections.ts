@@ -27,7 +27,7 @@ export function clientSecurity(certificates: Certificates): ClientSecurity {
       rejectUnauthorized: requiresCertificate,
     },
     checkClient(socket) {
-      const objection = objectionOf(socket, certificates)
+      const objection = findObjection(socket, certificates)
       if (objection !== null) throw new ObjectionError(objection)
     },
   }
@@ -52,7 +52,7 @@ export function peerSecurity(
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
       const objection =
-        objectionOf(socket, certificates) ?? (await objectionToSource(socket, config, resolver))
+        findObjection(socket, certificates) ?? (await objectionToSource(socket, config, resolver))
       if (objection !== null) throw new ObjectionError(objection)
     },
   }
@@ -70,13 +70,13 @@ function checkPeer(
 }
 
 /** The reason to reject the certificate of a connection, or null. */
-function objectionOf(socket: TLSSocket, { config, material }: Certificates): string | null {
+function findObjection(socket: TLSSocket, { config, material }: Certificates): string | null {
   const certificate = socket.getPeerX509Certificate()
   // Must come first: Node reports a resumed TLS 1.3 session without a certificate as authorized.
   if (certificate === undefined) return config.requiresCertificate ? NO_CERTIFICATE : null
   if (config.requiresCertificate && !socket.authorized)
     return verdictOn(certificate, String(socket.authorizationError), config)
-  for (const each of chainOf(certificate))
+  for (const each of listChain(certificate))
     if (isRevoked(each, material.revoked))
       return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
   const objection = objectionTo(certificate, config)
@@ -84,7 +84,7 @@ function objectionOf(socket: TLSSocket, { config, material }: Certificates): str
 }
 
 /** The certificate and its issuers. A self-signed CA is its own issuer. */
-function chainOf(certificate: X509Certificate): readonly X509Certificate[] {
+function listChain(certificate: X509Certificate): readonly X509Certificate[] {
   const chain: X509Certificate[] = []
   let next: X509Certificate | undefined = certificate
   while (

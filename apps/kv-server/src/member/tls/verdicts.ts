@@ -72,11 +72,11 @@ export function remarksOn(
 }
 
 function objectionToTime({ validFrom, validTo }: X509Certificate, now: Date): string | null {
-  if (new Date(validTo) < now) return `expired at ${timeOf(validTo)}`
-  return new Date(validFrom) > now ? `is not valid before ${timeOf(validFrom)}` : null
+  if (new Date(validTo) < now) return `expired at ${formatTime(validTo)}`
+  return new Date(validFrom) > now ? `is not valid before ${formatTime(validFrom)}` : null
 }
 
-function timeOf(text: string): string {
+function formatTime(text: string): string {
   return new Date(text).toISOString()
 }
 
@@ -92,12 +92,12 @@ export function whyFailed(
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE
   if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
   if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))
-    return `the remote side rejected the certificate in ${certFile}: ${reasonOf(error)}`
+    return `the remote side rejected the certificate in ${certFile}: ${describeOpenSslError(error)}`
   if (isProbe(error, socket))
     return 'connection closed before the handshake, as by a TCP health check'
   if (code === 'ECONNRESET')
     return `connection closed during the handshake: the remote side may not trust the certificate in ${certFile}`
-  return reasonOf(error)
+  return describeOpenSslError(error)
 }
 
 /** Whether the remote side closed the connection before it was sent a certificate. */
@@ -110,6 +110,6 @@ export function isProbe(error: Error, socket: Socket): boolean {
 export const NO_CERTIFICATE = "client didn't provide a certificate"
 
 /** OpenSSL's reason, without the position in its source code. */
-function reasonOf(error: Error): string {
+function describeOpenSslError(error: Error): string {
   return 'reason' in error ? String(error.reason) : error.message
 }

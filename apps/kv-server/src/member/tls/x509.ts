@@ -61,7 +61,7 @@ const COMMON_NAME = '2.5.4.3'
 /** Generates a key and issues a certificate for it. */
 export function issueCertificate(request: CertificateRequest): Issued {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const subject = nameOf(request)
+  const subject = toSubject(request)
   const { issuer = { key: privateKey, subject }, notBefore, notAfter } = request
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
@@ -74,12 +74,12 @@ export function issueCertificate(request: CertificateRequest): Issued {
       publicKey.export({ type: 'spki', format: 'der' }),
       SubjectPublicKeyInfo,
     ),
-    extensions: new Extensions([...(request.extensions ?? extensionsOf(request))]),
+    extensions: new Extensions([...(request.extensions ?? toExtensions(request))]),
   })
   const certificate = new Certificate({
     tbsCertificate,
     signatureAlgorithm: ECDSA_WITH_SHA256,
-    signatureValue: signatureOf(tbsCertificate, issuer.key),
+    signatureValue: signStructure(tbsCertificate, issuer.key),
   })
   return {
     certificatePem: pem('CERTIFICATE', certificate),
@@ -90,8 +90,8 @@ export function issueCertificate(request: CertificateRequest): Issued {
 }
 
 /** The signature of a structure, as the structure around it holds it. */
-export function signatureOf(body: object, key: KeyObject): ArrayBuffer {
-  return bufferOf(sign('sha256', new Uint8Array(AsnConvert.serialize(body)), key))
+export function signStructure(body: object, key: KeyObject): ArrayBuffer {
+  return toArrayBuffer(sign('sha256', new Uint8Array(AsnConvert.serialize(body)), key))
 }
 
 export function pem(label: string, structure: object): string {
@@ -100,7 +100,7 @@ export function pem(label: string, structure: object): string {
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n')
 }
 
-function nameOf({ organization, commonName }: CertificateRequest): Name {
+function toSubject({ organization, commonName }: CertificateRequest): Name {
   const part = (type: string, text: string | undefined): readonly RelativeDistinguishedName[] => {
     if (text === undefined) return []
     const value = new AttributeValue({ utf8String: text })
@@ -109,7 +109,7 @@ function nameOf({ organization, commonName }: CertificateRequest): Name {
   return new Name([...part(ORGANIZATION, organization), ...part(COMMON_NAME, commonName)])
 }
 
-function extensionsOf({ hosts = [], isAuthority = false }: CertificateRequest): Extension[] {
+function toExtensions({ hosts = [], isAuthority = false }: CertificateRequest): Extension[] {
   const usage = isAuthority
     ? KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
     : KeyUsageFlags.digitalSignature | KeyUsageFlags.keyEncipherment
@@ -152,9 +152,9 @@ function generalName(host: string): GeneralName {
 function serialNumber(): ArrayBuffer {
   const serial = randomBytes(16)
   serial[0] = ((serial[0] ?? 0) & 0x3f) | 0x40
-  return bufferOf(serial)
+  return toArrayBuffer(serial)
 }
 
-function bufferOf(bytes: Uint8Array): ArrayBuffer {
+function toArrayBuffer(bytes: Uint8Array): ArrayBuffer {
   return Uint8Array.from(bytes).buffer
 }

@@ -35,14 +35,15 @@ const RESTART_DELAY_MS = 2_000
 
 /** Disposal shuts down all members gracefully. */
 export interface LocalCluster extends AsyncDisposable {
-  readonly pidOf: (member: MemberPlan) => number | null
+  readonly findPid: (member: MemberPlan) => number | null
 }
 
 /** Starts all members. Rejects with a {@link StartError} that names the first one that cannot start. */
 export async function startLocalCluster(options: ClusterOptions): Promise<LocalCluster> {
   const supervisors = options.plan.members.map((member) => new Supervisor(options, member))
   const cluster: LocalCluster = {
-    pidOf: (member) => supervisors.find((supervisor) => supervisor.member === member)?.pid ?? null,
+    findPid: (member) =>
+      supervisors.find((supervisor) => supervisor.member === member)?.pid ?? null,
     async [Symbol.asyncDispose]() {
       await Promise.all(supervisors.map((supervisor) => supervisor[Symbol.asyncDispose]()))
     },

@@ -6,8 +6,8 @@ import { Command, InvalidArgumentError } from 'commander'
 import { colors } from '../../base/terminal/colors.ts'
 import { invocation } from '../../base/terminal/invocation.ts'
 import { stopSignal } from '../../base/terminal/stop-signal.ts'
-import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
-import { reasonOf } from '../../base/log/explain.ts'
+import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
+import { describeSystemError } from '../../base/log/explain.ts'
 import { addressOf, type ClusterPlan, planCluster, takenPort } from '../processes/index.ts'
 import { startLocalCluster } from './cluster.ts'
 import { observeMembers } from './observer.ts'
@@ -39,7 +39,7 @@ export async function runLocalCluster(
     command.parse(args, { from: 'user' })
   } catch (error) {
     if ((error as { exitCode?: number }).exitCode === OK) return OK
-    throw refusalOf(error, { flags: command.options.map((option) => option.name()) })
+    throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
   }
   const [word] = command.args
   if (word !== undefined)
@@ -80,13 +80,13 @@ function ports(text: string): readonly number[] {
   throw new InvalidArgumentError('It must be three ports: 2379,22379,32379.')
 }
 
-interface Surroundings {
+interface RunContext {
   readonly program: string
   readonly screen: Screen
   readonly signal: AbortSignal
 }
 
-async function run(options: Options, { program, screen, signal }: Surroundings): Promise<void> {
+async function run(options: Options, { program, screen, signal }: RunContext): Promise<void> {
   const { dataDir: directory, clientPorts, peerPorts, peerTransport } = options
   await checkPorts(options)
   openDirectory(directory)
@@ -100,7 +100,7 @@ async function run(options: Options, { program, screen, signal }: Surroundings):
   const events = eventsTo(screen)
   const cluster = await startLocalCluster({ program, directory, plan, events, signal })
   try {
-    await using observer = observeMembers(plan.members, cluster.pidOf)
+    await using observer = observeMembers(plan.members, cluster.findPid)
     const observe = (): Promise<readonly Row[]> => observer.observe()
     await showUntil(signal, { screen, observe, greeting: quickStart(options, plan, program) })
   } finally {
@@ -125,13 +125,13 @@ function openDirectory(directory: string): void {
     accessSync(directory, constants.W_OK)
   } catch (error) {
     throw new Error(
-      `cannot write to ${resolve(directory)}: ${reasonOf(error)}. Nothing was started; --data-dir=PATH selects another directory`,
+      `cannot write to ${resolve(directory)}: ${describeSystemError(error)}. Nothing was started; --data-dir=PATH selects another directory`,
       { cause: error },
     )
   }
 }
 
-interface Shown {
+interface Display {
   readonly screen: Screen
   readonly observe: () => Promise<readonly Row[]>
   /** Printed once all members answer status requests, which is slightly later than their logs report ready. */
@@ -139,15 +139,18 @@ interface Shown {
 }
 
 /** Shows the cluster as it changes, until the signal aborts. */
-async function showUntil(signal: AbortSignal, { screen, observe, greeting }: Shown): Promise<void> {
+async function showUntil(
+  signal: AbortSignal,
+  { screen, observe, greeting }: Display,
+): Promise<void> {
   let isReady = false
   while (!signal.aborted) {
     const rows = await observe()
-    const isNews: boolean = !isReady && rows.every(isServing)
-    isReady ||= isNews
+    const hasJustBecomeReady: boolean = !isReady && rows.every(isServing)
+    isReady ||= hasJustBecomeReady
     // A pipe gets a single table, that of the cluster when it is ready.
     if (screen.isLive) screen.show(renderTable(rows))
-    if (isNews) screen.say(greeting)
+    if (hasJustBecomeReady) screen.say(greeting)
     if (isReady) screen.show(renderTable(rows))
     await setTimeout(REFRESH_MS, undefined, { signal }).catch(() => {})
   }

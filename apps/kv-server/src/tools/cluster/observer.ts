@@ -13,7 +13,7 @@ const TIMEOUT_MS = 1_000
 
 export function observeMembers(
   members: readonly MemberPlan[],
-  pidOf: (member: MemberPlan) => number | null,
+  findPid: (member: MemberPlan) => number | null,
 ): Observer {
   const clients = members.map((member) => ({
     member,
@@ -23,10 +23,10 @@ export function observeMembers(
     observe: () =>
       Promise.all(
         clients.map(async ({ member, client }) => {
-          const pid = pidOf(member)
+          const pid = findPid(member)
           const status = pid === null ? null : await statusOf(client, TIMEOUT_MS)
           const { name } = member
-          return { name, pid, url: clientUrlOf(member), ...stateOf(pid, status) }
+          return { name, pid, url: clientUrlOf(member), ...classifyMember(pid, status) }
         }),
       ),
     async [Symbol.asyncDispose]() {
@@ -35,7 +35,7 @@ export function observeMembers(
   }
 }
 
-function stateOf(
+function classifyMember(
   pid: number | null,
   status: Status | null,
 ): Pick<Row, 'role' | 'term' | 'revision'> {

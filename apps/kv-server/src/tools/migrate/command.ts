@@ -4,10 +4,10 @@
  */
 import { Command, type CommanderError } from 'commander'
 import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
-import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
-import { type Access, type AccessFlags, accessOf } from './operator/access.ts'
+import { type Access, type AccessFlags, loadAccess } from './operator/access.ts'
 import { copyCluster } from './directory/copy.ts'
 import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
 import { MigrationError } from './operator/error.ts'
@@ -31,7 +31,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
     command.parse(args, { from: 'user' })
   } catch (error) {
     if ((error as Partial<CommanderError>).exitCode === OK) return OK
-    throw refusalOf(error, { flags: command.options.map((option) => option.name()) })
+    throw toUsageError(error, { flags: command.options.map((option) => option.name()) })
   }
   const interruption = new AbortController()
   // From then on the command ends in order, so that it leaves no cluster frozen.
@@ -53,9 +53,9 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
 }
 
 async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void> {
-  const step = stepOf(flags)
+  const step = chooseStep(flags)
   if (flags.from === undefined && flags.to === undefined) return takeOverDirectory(flags)
-  const { from, to } = await accessOf(flags)
+  const { from, to } = await loadAccess(flags)
   if (to === null) return copyCluster(from as Access, flags)
   await using target = await connectTarget(to).catch((cause: unknown) => {
     throw new MigrationError(`the new cluster: ${explain(cause)}`, { cause })
@@ -66,7 +66,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
 }
 
 /** Throws a {@link UsageError} unless the flags name one thing to do. */
-function stepOf(flags: Flags): Step | 'finish' {
+function chooseStep(flags: Flags): Step | 'finish' {
   const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
   const { from, to, dataDir } = flags
   if (other !== undefined) throw new UsageError(`--${step} and --${other} exclude each other`)

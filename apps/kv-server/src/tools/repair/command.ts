@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import type { CommandContext } from '../../base/arguments/command.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
-import { dataDirOf, resolveConfig } from '../../member/config/config.ts'
+import { resolveDataDir, resolveConfig } from '../../member/config/config.ts'
 import { isInitialized, storageLocation } from '../../member/data-dir/identity.ts'
 import { parseCommandLine } from '../../member/flags/parse.ts'
 import { explain } from '../../base/log/explain.ts'
@@ -50,8 +50,8 @@ export async function runRepairCommand(
   }
   if (from === undefined)
     throw new UsageError('repair needs --from, a peer URL of another member; see --help')
-  const credentials = credentialsOf({ user, password })
-  const dataDir = dataDirOf(asked.settings)
+  const credentials = parseCredentials({ user, password })
+  const dataDir = resolveDataDir(asked.settings)
   await checkDirectory(dataDir)
   const { peerTls } = resolveConfig(asked.settings, { isInitialized: true })
   try {
@@ -70,7 +70,7 @@ export async function runRepairCommand(
 }
 
 /** As in etcdctl, a separate password is not looked for in the name. */
-function credentialsOf({
+function parseCredentials({
   user = '',
   password,
 }: Record<keyof Credentials, string | undefined>): Credentials | undefined {

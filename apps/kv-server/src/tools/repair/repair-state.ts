@@ -11,8 +11,8 @@ import { type Identity, readIdentity, stateLocation } from '../../member/data-di
 import { describeOrigin } from '../../member/peers/origin.ts'
 import { askCluster, type AskOptions, askState } from '../../member/peers/peer-client.ts'
 import type { Credentials } from '../../member/peers/protocol.ts'
-import { stateOf } from '../../member/start/state.ts'
-import { storageOf } from '../../member/start/storage.ts'
+import { openState } from '../../member/start/state.ts'
+import { openStorage } from '../../member/start/storage.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 
 export interface Repair extends Pick<AskOptions, 'tls'> {
@@ -33,7 +33,7 @@ export async function repairState(repair: Repair): Promise<void> {
   await durableDirectory(dataDir)
   const { clusterId, origin } = await readIdentity(dataDir)
   // The lock of the log keeps the member from running.
-  await using storage = await storageOf({ dataDir, storage: 'file', fsync: true })
+  await using storage = await openStorage({ dataDir, storage: 'file', fsync: true })
   const { compacted } = await storage.load()
   await checkSource(repair, origin)
   const state = stateLocation(repair)
@@ -75,7 +75,7 @@ async function copyState(
     minIndex,
   }: { readonly location: string; readonly clusterId: string; readonly minIndex: LogIndex },
 ): Promise<void> {
-  await using state = stateOf({ dataDir, fsync: true }, { location })
+  await using state = openState({ dataDir, fsync: true }, { location })
   const { stateMachine } = state
   await stateMachine.loadSnapshot(new AbortController())
   const options = { clusterId, credentials, tls, timeoutMs: CONNECT_TIMEOUT_MS }

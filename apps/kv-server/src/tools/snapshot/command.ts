@@ -1,10 +1,10 @@
 /** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
 import { OperatorError } from '../../base/operator-error.ts'
-import { tableOf } from '../../base/text/table.ts'
-import { refusalOf, UsageError } from '../../base/arguments/usage.ts'
+import { formatTable } from '../../base/text/table.ts'
+import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
-import { addMemberFlags, type MemberFlags, newMemberOf } from './member-flags.ts'
+import { addMemberFlags, type MemberFlags, resolveNewMember } from './member-flags.ts'
 import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'
 
@@ -64,7 +64,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     if (code === 'commander.help')
       throw new UsageError('snapshot needs a command: status FILE or restore FILE; see --help')
     const flags = command.commands.flatMap(({ options }) => options.map((option) => option.name()))
-    throw refusalOf(error, { flags, commands: [...COMMANDS, 'save'] })
+    throw toUsageError(error, { flags, commands: [...COMMANDS, 'save'] })
   }
   try {
     await (work as (() => Promise<void>) | null)?.()
@@ -129,7 +129,7 @@ function whole(text: string): number {
 
 async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const { bumpRevision, skipHashCheck } = flags
-  const { text, ...member } = newMemberOf(flags)
+  const { text, ...member } = resolveNewMember(flags)
   const revision = await restoreSnapshot(file, {
     ...member,
     bumpRevision,
@@ -153,7 +153,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   const cells = [hash.toString(16), revision, totalKey, sizeText(totalSize)].map(String)
   const text = {
     json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
-    table: () => tableOf(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
+    table: () => formatTable(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
     simple: () => cells.join(', '),
   }[writeOut]()
   process.stdout.write(`${text}\n`)

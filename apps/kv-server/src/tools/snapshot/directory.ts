@@ -9,21 +9,26 @@ import { encodeSnapshot, type KvContents, salvageKvState } from '@coracle/kv-sta
 import { type StateFiles, StorageError } from '@coracle/raft-core'
 import { fileStateFiles, isDirectoryInUse } from '@coracle/storage-file'
 import { ETCD_MEMBER } from '../../member/data-dir/foreign-files.ts'
-import { filesIn, partsOf, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
-import { stateOf } from '../../member/start/state.ts'
+import {
+  filesIn,
+  listPartDirectories,
+  readIdentity,
+  stateLocation,
+} from '../../member/data-dir/identity.ts'
+import { openState } from '../../member/start/state.ts'
 import type { SnapshotSource, SnapshotStatus } from './content.ts'
 import type { Scratch } from './scratch.ts'
-import { findingOf, openStoppedLog } from './stopped-log.ts'
+import { stripAdvice, openStoppedLog } from './stopped-log.ts'
 
 /** `path` may also be that of `state` or `raft`. Rejects if a member runs there, or nothing can be read. */
 export async function openDirectory(path: string, scratch: Scratch): Promise<SnapshotSource> {
-  const dataDir = dataDirOf(resolve(path))
-  for (const part of partsOf(dataDir))
+  const dataDir = findDataDir(resolve(path))
+  for (const part of listPartDirectories(dataDir))
     if (await isDirectoryInUse(part))
       throw new Error('its member is running: stop it, or use `etcdctl snapshot save`')
   await using log = await openStoppedLog(dataDir, scratch)
   await using files = await linkedState(dataDir, scratch)
-  const rebuilt = stateOf({ dataDir: scratch.pathOf('rebuilt'), fsync: false })
+  const rebuilt = openState({ dataDir: scratch.makePath('rebuilt'), fsync: false })
   try {
     const { stateMachine } = rebuilt
     const { contents, lostKeys, ...state } = await salvageKvState(files, {
@@ -39,12 +44,12 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
     if (log.damage !== null)
       damage.push(`writes after revision ${contents.revision} are lost, if there were any`)
     return {
-      damage: [...damage, ...lostKeys.map((key) => `the key ${nameOf(key)} is lost`)],
+      damage: [...damage, ...lostKeys.map((key) => `the key ${formatKey(key)} is lost`)],
       lacksDigest: false,
       // Every record has a checksum, and all were verified.
       checkDigest: () => Promise.resolve(),
       contents: () => Promise.resolve(contents),
-      status: () => statusOf(contents, stateMachine.keyCount - lostKeys.length),
+      status: () => computeStatus(contents, stateMachine.keyCount - lostKeys.length),
       [Symbol.asyncDispose]: () => rebuilt[Symbol.asyncDispose](),
     }
   } catch (error) {
@@ -53,9 +58,9 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
   }
 }
 
-function dataDirOf(path: string): string {
-  if (partsOf(path).some((part) => existsSync(part))) return path
-  if (partsOf(dirname(path)).includes(path)) return dirname(path)
+function findDataDir(path: string): string {
+  if (listPartDirectories(path).some((part) => existsSync(part))) return path
+  if (listPartDirectories(dirname(path)).includes(path)) return dirname(path)
   throw new Error(
     existsSync(join(path, ETCD_MEMBER))
       ? 'it is a data directory of etcd: use its file member/snap/db, or `coracle migrate`'
@@ -65,7 +70,7 @@ function dataDirOf(path: string): string {
 
 /** Through links, because opening a directory locks it and removes unfinished files. */
 async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFiles> {
-  const [from, location] = [stateLocation({ dataDir }), scratch.pathOf('state')]
+  const [from, location] = [stateLocation({ dataDir }), scratch.makePath('state')]
   // On Windows, a link needs a privilege.
   const link = process.platform === 'win32' ? copyFile : symlink
   await mkdir(location)
@@ -82,13 +87,13 @@ async function identityDamage(dataDir: string): Promise<readonly string[]> {
   try {
     await readIdentity(dataDir)
   } catch (error) {
-    if (error instanceof StorageError) return [findingOf(error)]
+    if (error instanceof StorageError) return [stripAdvice(error)]
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   }
   return []
 }
 
-async function statusOf(contents: KvContents, totalKey: number): Promise<SnapshotStatus> {
+async function computeStatus(contents: KvContents, totalKey: number): Promise<SnapshotStatus> {
   let [hash, totalSize] = [0, 0]
   for await (const chunk of encodeSnapshot(contents)) {
     hash = crc32(chunk, hash)
@@ -97,7 +102,7 @@ async function statusOf(contents: KvContents, totalKey: number): Promise<Snapsho
   return { hash, revision: contents.revision, totalKey, totalSize, version: ETCD_STORAGE_VERSION }
 }
 
-function nameOf(key: Uint8Array): string {
+function formatKey(key: Uint8Array): string {
   const bytes = Buffer.from(key)
   return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`
 }

@@ -16,7 +16,7 @@ export async function openFile(path: string, bar: ProgressBar): Promise<Snapshot
     const { size: sizeBytes } = await handle.stat()
     let count = (_bytes: number): void => {}
     const file = { path, handle, sizeBytes, onRead: (bytes: number) => count(bytes) }
-    const content = await contentOf(file)
+    const content = await readContent(file)
     return {
       damage: [],
       lacksDigest: sizeBytes % SNAPSHOT_BLOCK_BYTES === 0,
@@ -48,7 +48,7 @@ interface OpenFile {
   readonly onRead: (bytes: number) => void
 }
 
-async function contentOf(file: OpenFile): Promise<SnapshotContent> {
+async function readContent(file: OpenFile): Promise<SnapshotContent> {
   const { handle, sizeBytes, onRead } = file
   const start = new Uint8Array(SNAPSHOT_BLOCK_BYTES)
   await handle.read(start, 0, start.length, 0)
@@ -62,7 +62,7 @@ async function contentOf(file: OpenFile): Promise<SnapshotContent> {
   }
   return isBoltFile(start)
     ? etcdSnapshot({ source, sizeBytes: databaseBytes })
-    : coracleSnapshot(start, { sizeBytes, read: (from, to) => bytesOf(file, from, to) })
+    : coracleSnapshot(start, { sizeBytes, read: (from, to) => readBytes(file, from, to) })
 }
 
 /** As in etcd, the size of the file tells. */
@@ -76,15 +76,15 @@ async function checkDigest(file: OpenFile): Promise<void> {
     throw new OperatorError('snapshot missing hash but --skip-hash-check=false')
   const end = sizeBytes - SNAPSHOT_DIGEST_BYTES
   const hash = createHash('sha256')
-  for await (const chunk of bytesOf(file, 0, end)) hash.update(chunk)
+  for await (const chunk of readBytes(file, 0, end)) hash.update(chunk)
   const found = hash.digest('hex')
   let wanted = ''
-  for await (const chunk of bytesOf(file, end, sizeBytes))
+  for await (const chunk of readBytes(file, end, sizeBytes))
     wanted += Buffer.from(chunk).toString('hex')
   if (found !== wanted) throw new OperatorError(`expected sha256 [${wanted}], got [${found}]`)
 }
 
-async function* bytesOf(
+async function* readBytes(
   { path, onRead }: OpenFile,
   from: number,
   to: number,

@@ -1,7 +1,7 @@
 /** The flags of a member that is created from the data of another cluster. */
 import { type Command, Option } from 'commander'
-import { dataDirOf } from '../../member/config/config.ts'
-import { beginningOf } from '../../member/config/initial-cluster.ts'
+import { resolveDataDir } from '../../member/config/config.ts'
+import { resolveBeginning } from '../../member/config/initial-cluster.ts'
 import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
 import type { RestoreOptions } from './restore.ts'
@@ -51,7 +51,7 @@ export interface NewMember extends Pick<
 }
 
 /** Throws a UsageError if the flags contradict each other. */
-export function newMemberOf(flags: MemberFlags): NewMember {
+export function resolveNewMember(flags: MemberFlags): NewMember {
   const { name, initialCluster, initialAdvertisePeerUrls, storage } = flags
   const beginning = {
     name,
@@ -60,8 +60,8 @@ export function newMemberOf(flags: MemberFlags): NewMember {
     'initial-advertise-peer-urls':
       initialAdvertisePeerUrls ?? CLUSTER_FLAGS['initial-advertise-peer-urls'].default,
   }
-  const { member, clusterId } = beginningOf(beginning)
-  const dataDir = dataDirOf({ name, 'data-dir': flags.dataDir })
+  const { member, clusterId } = resolveBeginning(beginning)
+  const dataDir = resolveDataDir({ name, 'data-dir': flags.dataDir })
   const migration = flags.follow === true ? 'following' : undefined
   if ((initialCluster ?? initialAdvertisePeerUrls) === undefined)
     return {

@@ -5,9 +5,14 @@ import { join } from 'node:path'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
 import { OperatorError } from '../../base/operator-error.ts'
-import { type BeginningSettings, beginningOf } from '../../member/config/initial-cluster.ts'
-import { newNameOf } from '../../member/data-dir/durable.ts'
-import { contentOf, filesIn, partsOf, storageLocation } from '../../member/data-dir/identity.ts'
+import { type BeginningSettings, resolveBeginning } from '../../member/config/initial-cluster.ts'
+import { toTemporaryPath } from '../../member/data-dir/durable.ts'
+import {
+  readFileNames,
+  filesIn,
+  listPartDirectories,
+  storageLocation,
+} from '../../member/data-dir/identity.ts'
 import {
   forgetRestored,
   readRestored,
@@ -15,9 +20,9 @@ import {
   writeRestored,
 } from '../../member/data-dir/restored.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
-import { foundersOf } from '../../member/peers/addresses.ts'
-import { originOf } from '../../member/peers/origin.ts'
-import { storageOf } from '../../member/start/storage.ts'
+import { toInitialMembership } from '../../member/peers/addresses.ts'
+import { formatOrigin } from '../../member/peers/origin.ts'
+import { openStorage } from '../../member/start/storage.ts'
 import { type SnapshotFile, withSnapshot } from './open.ts'
 import { reserveDirectory } from './reservation.ts'
 import { SCRATCH_PREFIX, scratchIn } from './scratch.ts'
@@ -67,7 +72,7 @@ export async function restoreSnapshot(
   for (const name of await readdir(dataDir))
     if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
   using scratch = scratchIn(dataDir)
-  const path = typeof source === 'string' ? source : scratch.pathOf('snapshot.db')
+  const path = typeof source === 'string' ? source : scratch.makePath('snapshot.db')
   if (typeof source !== 'string') await source(path)
   const log = storageLocation(options)
   const hadLog = existsSync(log)
@@ -93,15 +98,15 @@ function remove(path: string): Promise<void> {
 
 /** Rejects unless the directory is missing, empty, or left by an interrupted restore. */
 async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<void> {
-  const found = await contentOf(dataDir).catch((error: unknown) => {
+  const found = await readFileNames(dataDir).catch((error: unknown) => {
     if ((error as { code?: unknown }).code === 'ENOENT') return []
     throw new OperatorError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
   })
   const isFree = async (name: string): Promise<boolean> => {
     const path = join(dataDir, name)
     // An empty one is a disk or a link that was prepared for the member.
-    if (partsOf(dataDir).includes(path)) return (await contentOf(path)).length === 0
-    return besides.includes(name) || name === newNameOf(RESTORED_FILE)
+    if (listPartDirectories(dataDir).includes(path)) return (await readFileNames(path)).length === 0
+    return besides.includes(name) || name === toTemporaryPath(RESTORED_FILE)
   }
   if (
     (await Promise.all(found.map(isFree))).includes(false) &&
@@ -112,7 +117,7 @@ async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<voi
 
 async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {
   const { dataDir, beginning } = options
-  const contents = startOf(await file.contents(), options)
+  const contents = toInitialContents(await file.contents(), options)
   const { revision } = contents
   await writeRestored(dataDir, { beginning, state: '', isWhole: false })
   let checksum = ''
@@ -124,14 +129,17 @@ async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise
   await writeRestored(dataDir, {
     beginning,
     state,
-    origin: originOf(checksum, revision),
+    origin: formatOrigin(checksum, revision),
     isWhole: true,
   })
   return revision
 }
 
 /** The first state of the new cluster. Alarms are about members of the old one. */
-function startOf(saved: KvContents, { bumpRevision, migration }: RestoreOptions): KvContents {
+function toInitialContents(
+  saved: KvContents,
+  { bumpRevision, migration }: RestoreOptions,
+): KvContents {
   const contents = { ...saved, alarms: [], migration }
   if (bumpRevision === 0) return contents
   if (migration !== undefined)
@@ -161,11 +169,11 @@ async function writeState(
   chunks: AsyncIterable<Uint8Array>,
   { dataDir, beginning, storage }: RestoreOptions,
 ): Promise<void> {
-  const members = beginning === null ? [] : beginningOf(beginning).initialMembers
-  await using log = await storageOf({ dataDir, storage, fsync: true }, { createIfMissing: true })
+  const members = beginning === null ? [] : resolveBeginning(beginning).initialMembers
+  await using log = await openStorage({ dataDir, storage, fsync: true }, { createIfMissing: true })
   await log.load()
   await log.writeSnapshot(
-    { position: BEGINNING, membership: foundersOf(members), membershipIndex: 0 },
+    { position: BEGINNING, membership: toInitialMembership(members), membershipIndex: 0 },
     chunks,
   )
   await log.append({

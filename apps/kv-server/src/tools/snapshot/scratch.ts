@@ -7,7 +7,7 @@ export const SCRATCH_PREFIX = '.coracle-scratch-'
 
 export interface Scratch extends Disposable {
   /** The path for a new file or directory. Only the user of the process can reach it. */
-  pathOf(name: string): string
+  makePath(name: string): string
 }
 
 /** Creates nothing in `parent` until a path is needed. */
@@ -22,7 +22,7 @@ export function scratchIn(parent: string): Scratch {
     process.kill(process.pid, signal)
   }
   return {
-    pathOf(name) {
+    makePath(name) {
       if (directory === null) {
         directory = mkdtempSync(join(parent, SCRATCH_PREFIX))
         for (const signal of ENDING_SIGNALS) process.on(signal, interrupt)

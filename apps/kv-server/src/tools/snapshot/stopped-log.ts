@@ -11,7 +11,7 @@ import {
 } from '@coracle/raft-core'
 import { salvageEntries } from '@coracle/storage-file'
 import { filesIn, storageLocation } from '../../member/data-dir/identity.ts'
-import { storageOf } from '../../member/start/storage.ts'
+import { openStorage } from '../../member/start/storage.ts'
 import type { Scratch } from './scratch.ts'
 
 const BATCH_BYTES = 1 << 20
@@ -23,14 +23,14 @@ export interface StoppedLog extends SalvagedLog, AsyncDisposable {
 
 /** Opens a copy, because loading a log writes to it. */
 export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise<StoppedLog> {
-  const copy = { dataDir: scratch.pathOf('log'), storage: 'file', fsync: false } as const
+  const copy = { dataDir: scratch.makePath('log'), storage: 'file', fsync: false } as const
   const [from, to] = [storageLocation({ dataDir }), storageLocation(copy)]
   await mkdir(to, { recursive: true })
   for (const name of await filesIn(from)) {
     await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
     await chmod(join(to, name), 0o600)
   }
-  const storage = await storageOf(copy)
+  const storage = await openStorage(copy)
   const disposable = { [Symbol.asyncDispose]: () => storage[Symbol.asyncDispose]() }
   try {
     const stored = await storage.load()
@@ -47,7 +47,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
       throw error
     return {
       ...disposable,
-      damage: findingOf(error).replaceAll(to, from),
+      damage: stripAdvice(error).replaceAll(to, from),
       stored: null,
       snapshot: null,
       async *entriesAfter(position) {
@@ -58,7 +58,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
 }
 
 /** The message without its advice, which is for a member that should run again. */
-export function findingOf({ message }: Error): string {
+export function stripAdvice({ message }: Error): string {
   return message.replace(/; replace this member.*/, '')
 }
 

@@ -28,21 +28,21 @@ const MAX_LAYERS = 3
 export async function unpack(path: string, scratch: Scratch): Promise<string> {
   let file = path
   if (!(await stat(path)).isFile()) {
-    file = scratch.pathOf('piped')
+    file = scratch.makePath('piped')
     await pipeline(
       path === '/dev/stdin' ? process.stdin : createReadStream(path),
       createWriteStream(file),
     )
   }
   for (let layer = 0; ; layer++) {
-    const start = await startOf(file)
+    const start = await readFirstBlock(file)
     if (start.length === 0) throw new Error('it is empty')
     const packing = PACKINGS.find(({ at, magic }) => start.toString('hex', at).startsWith(magic))
     if (packing === undefined) return file
     const { name } = packing
     if ((name !== 'gzip' && name !== 'zip') || layer === MAX_LAYERS)
       throw new Error(`it is packed with ${name}: unpack it first`)
-    const to = scratch.pathOf(`unpacked-${layer}`)
+    const to = scratch.makePath(`unpacked-${layer}`)
     await (name === 'zip' ? unzip : gunzip)({ from: file, to }).catch((cause: Error) => {
       throw new Error(`unpacking it as ${name} failed: ${cause.message}`, { cause })
     })
@@ -75,7 +75,7 @@ async function unzip({ from, to }: Paths): Promise<void> {
     for await (const [entry] of entries) {
       const candidate = `${to}.entry`
       await pipeline(verified(zip, entry), createWriteStream(candidate))
-      const start = await startOf(candidate)
+      const start = await readFirstBlock(candidate)
       if (isBoltFile(start) || isCoracleSnapshot(start)) {
         snapshots.push(entry.fileName)
         await rename(candidate, to)
@@ -101,6 +101,6 @@ async function* verified(zip: yauzl.ZipFile, entry: yauzl.Entry): AsyncGenerator
   if (checksum !== entry.crc32) throw new Error(`${entry.fileName} has a wrong checksum`)
 }
 
-function startOf(path: string): Promise<Buffer> {
+function readFirstBlock(path: string): Promise<Buffer> {
   return buffer(createReadStream(path, { end: SNAPSHOT_BLOCK_BYTES - 1 }))
 }

@@ -2,16 +2,16 @@
 import { open } from 'node:fs/promises'
 import { etcdClient } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
-import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
+import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import { progressBar } from '../../../base/terminal/status-line.ts'
 import type { Access } from '../operator/access.ts'
 import { say } from '../operator/say.ts'
-import { giveToOwnerOf } from './owner.ts'
+import { copyOwnership } from './owner.ts'
 
 /** Takes a snapshot of a running cluster, and restores it. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
-  const { text, migration = 'copied', ...member } = newMemberOf(flags)
+  const { text, migration = 'copied', ...member } = resolveNewMember(flags)
   const { dataDir } = member
   const revision = await restoreSnapshot((path) => saveSnapshot(from, path), {
     ...member,
@@ -19,7 +19,7 @@ export async function copyCluster(from: Access, flags: MemberFlags): Promise<voi
     bumpRevision: 0,
     skipHashCheck: false,
   })
-  await giveToOwnerOf(dataDir, dataDir)
+  await copyOwnership(dataDir, dataDir)
   say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
 Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
 }

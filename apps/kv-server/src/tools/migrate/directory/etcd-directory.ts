@@ -28,7 +28,7 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
   const path = etcdDatabaseLocation(dataDir)
   if (!existsSync(path)) throw new MigrationError(`${dataDir} contains no data of etcd: no ${path}`)
   await using source = await open(path)
-  const lock = await lockOf(source)
+  const lock = await probeLock(source)
   if (lock === 'held')
     throw new MigrationError(`etcd is running in ${dataDir}: stop it first, or use --from`)
   const database = { source, sizeBytes: (await source.stat()).size }
@@ -51,7 +51,7 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
     hasLog,
     isStopped: isClosed || lock === 'free',
     missingWrites: entries.filter(isMissing).length,
-    members: (await membersOf(database)).filter(isMember).length,
+    members: (await readMemberIds(database)).filter(isMember).length,
     hasV2Keys: snapshot?.hasV2Keys === true || entries.some(({ type }) => type === 'v2-write'),
   }
 }
@@ -60,7 +60,7 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
  * bbolt holds flock(2) on its file, which Node cannot call. The program `flock` can, and Linux lists the locks
  * of the same pid namespace.
  */
-async function lockOf(file: FileHandle): Promise<'held' | 'free' | 'unknown'> {
+async function probeLock(file: FileHandle): Promise<'held' | 'free' | 'unknown'> {
   const { status } = spawnSync('flock', ['-n', '-s', '0'], { stdio: [file.fd, 'ignore', 'ignore'] })
   if (status === 0) return 'free'
   if (status === 1) return 'held'
@@ -69,14 +69,14 @@ async function lockOf(file: FileHandle): Promise<'held' | 'free' | 'unknown'> {
   return (await readFile('/proc/locks', 'utf8')).includes(`:${ino} `) ? 'held' : 'unknown'
 }
 
-async function membersOf(database: EtcdDatabaseFile): Promise<readonly bigint[]> {
-  const nameOf = ({ key }: BoltEntry): string => Buffer.from(key).toString()
+async function readMemberIds(database: EtcdDatabaseFile): Promise<readonly bigint[]> {
+  const decodeKey = ({ key }: BoltEntry): string => Buffer.from(key).toString()
   const { root } = await openBolt(database.source, database)
-  const members = (await entriesOf(root)).find((entry) => nameOf(entry) === 'members')?.bucket
-  return members ? (await entriesOf(members)).map((entry) => BigInt(`0x${nameOf(entry)}`)) : []
+  const members = (await readEntries(root)).find((entry) => decodeKey(entry) === 'members')?.bucket
+  return members ? (await readEntries(members)).map((entry) => BigInt(`0x${decodeKey(entry)}`)) : []
 }
 
-async function entriesOf(bucket: BoltBucket): Promise<readonly BoltEntry[]> {
+async function readEntries(bucket: BoltBucket): Promise<readonly BoltEntry[]> {
   const entries: BoltEntry[] = []
   for await (const some of bucket.entries()) entries.push(...some)
   return entries

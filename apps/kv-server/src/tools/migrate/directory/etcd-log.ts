@@ -87,19 +87,19 @@ function* entriesIn(file: Uint8Array): Generator<Entry> {
     if (length === 0 || start + length > file.length) return
     at = start + length + (last & 0x80 ? last & 0x07 : 0)
     const record = new Fields(file.subarray(start, start + length))
-    if (record.number(RECORD.type) === ENTRY_RECORD) yield entryOf(record.message(RECORD.data))
+    if (record.number(RECORD.type) === ENTRY_RECORD) yield decodeEntry(record.message(RECORD.data))
   }
 }
 
-function entryOf(entry: Fields): Entry {
+function decodeEntry(entry: Fields): Entry {
   const index = entry.number(ENTRY.index)
   const data = entry.message(ENTRY.data)
   return entry.number(ENTRY.type) === 0
-    ? { index, type: typeOf(data) }
+    ? { index, type: classifyRequest(data) }
     : { index, type: 'membership', members: data.integers(CONF_CHANGE.nodeId) }
 }
 
-function typeOf(request: Fields): Exclude<Entry['type'], 'membership'> {
+function classifyRequest(request: Fields): Exclude<Entry['type'], 'membership'> {
   if (!request.has(REQUEST.header)) {
     const isWrite = ['PUT', 'POST'].includes(request.text(V2_REQUEST.method))
     return isWrite && request.text(V2_REQUEST.path).startsWith(V2_KEYS) ? 'v2-write' : 'other'

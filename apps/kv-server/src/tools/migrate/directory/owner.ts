@@ -4,7 +4,7 @@ import { ETCD_FINGERPRINT } from '../../../member/data-dir/etcd-data.ts'
 import { MEMBER_FILES } from '../../../member/data-dir/identity.ts'
 
 /** If root has created a member, gives its files to the owner of `model`, who is the user of the service. */
-export async function giveToOwnerOf(model: string, dataDir: string): Promise<void> {
+export async function copyOwnership(model: string, dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const { uid, gid } = await stat(model)
   const give = async (path: string): Promise<void> => {

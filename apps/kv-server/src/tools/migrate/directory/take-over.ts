@@ -8,18 +8,18 @@ import {
 } from '../../../member/data-dir/etcd-data.ts'
 import { ETCD_MEMBER, reasonAgainst } from '../../../member/data-dir/foreign-files.ts'
 import {
-  contentOf,
+  readFileNames,
   foreignAmong,
   howToChooseData,
   MEMBER_FILES,
 } from '../../../member/data-dir/identity.ts'
 import { readRestored } from '../../../member/data-dir/restored.ts'
-import { type MemberFlags, newMemberOf } from '../../snapshot/member-flags.ts'
+import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
-import { giveToOwnerOf } from './owner.ts'
+import { copyOwnership } from './owner.ts'
 
 export interface TakeOverFlags extends MemberFlags {
   readonly walDir?: string
@@ -29,12 +29,12 @@ export interface TakeOverFlags extends MemberFlags {
 
 /** Writes the new data beside the files of etcd, which stay as they are. */
 export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
-  const { text, ...member } = newMemberOf(flags)
+  const { text, ...member } = resolveNewMember(flags)
   const { dataDir } = member
   const etcd = await inspectDirectory(dataDir, flags.walDir)
   if (!flags.skipLogCheck) checkLog(dataDir, etcd)
   checkMembers(flags, etcd)
-  const besides = await otherFilesOf(dataDir)
+  const besides = await listOtherFiles(dataDir)
   const database = etcdDatabaseLocation(dataDir)
   await recordEtcdData(dataDir)
   const revision = await restoreSnapshot(database, {
@@ -43,7 +43,7 @@ export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
     skipHashCheck: true,
     besides,
   })
-  await giveToOwnerOf(database, dataDir)
+  await copyOwnership(database, dataDir)
   if (etcd.hasV2Keys)
     say(
       'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not taken over',
@@ -84,8 +84,8 @@ function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
 }
 
 /** The files that stay. Rejects if a member could not start beside them. */
-async function otherFilesOf(dataDir: string): Promise<readonly string[]> {
-  const names = await contentOf(dataDir)
+async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
+  const names = await readFileNames(dataDir)
   const others = names.filter((name) => !MEMBER_FILES.includes(name))
   if (others.length < names.length && readRestored(dataDir)?.isWhole !== false) {
     const advice = (await isEtcdDataRecorded(dataDir))

@@ -2,7 +2,7 @@
 import type { ClientTls, User } from '@coracle/etcd-client'
 import { askPassword } from '../../../base/terminal/password.ts'
 import { UsageError } from '../../../base/arguments/usage.ts'
-import { endpointOf } from '../../../member/config/discovery.ts'
+import { parseEndpoint } from '../../../member/config/discovery.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
 
 export interface AccessFlags {
@@ -27,18 +27,18 @@ export interface Access {
 type Side = 'from' | 'to'
 
 /** Null for a side without endpoints. Rejects with a UsageError or a CertificateError. */
-export async function accessOf(flags: AccessFlags): Promise<Record<Side, Access | null>> {
-  const user = await userOf(flags.user ?? process.env['ETCDCTL_USER'] ?? '')
-  const sideOf = async (side: Side): Promise<Access | null> => {
+export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Access | null>> {
+  const user = await resolveUser(flags.user ?? process.env['ETCDCTL_USER'] ?? '')
+  const loadSide = async (side: Side): Promise<Access | null> => {
     const endpoints = flags[side]?.split(',').map((url) => url.trim())
     if (endpoints === undefined) return null
-    for (const url of endpoints) endpointOf(url, false, side)
-    return { endpoints, tls: await tlsOf(flags, side), user }
+    for (const url of endpoints) parseEndpoint(url, false, side)
+    return { endpoints, tls: await loadTls(flags, side), user }
   }
-  return { from: await sideOf('from'), to: await sideOf('to') }
+  return { from: await loadSide('from'), to: await loadSide('to') }
 }
 
-async function tlsOf(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
+async function loadTls(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
   const [caFile, certFile, keyFile] =
     side === 'from'
       ? [flags.cacert, flags.cert, flags.key]
@@ -60,7 +60,7 @@ async function tlsOf(flags: AccessFlags, side: Side): Promise<ClientTls | undefi
   }
 }
 
-async function userOf(text: string): Promise<User | undefined> {
+async function resolveUser(text: string): Promise<User | undefined> {
   if (text === '') return undefined
   const at = text.indexOf(':')
   if (at === 0) throw new UsageError('--user must be name:password, or a name')
