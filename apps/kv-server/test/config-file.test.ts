@@ -83,11 +83,13 @@ watch-progress-notify-interval: 5s
       name: 'infra0',
       snapshotEntries: 20_000,
       heartbeatMs: 50,
-      strictReconfigCheck: false,
-      clientCertAuth: true,
       autoCompaction: { mode: 'periodic', retentionMs: 7_200_000 },
-      keepaliveTimeoutMs: 20_000,
-      watchProgressIntervalMs: 5_000,
+      api: {
+        cluster: { strictReconfigCheck: false },
+        auth: { clientCertificates: true },
+        keepaliveTimeoutMs: 20_000,
+        limits: { watchProgressIntervalMs: 5_000 },
+      },
       clientTls: {
         certFile: '/c.pem',
         requiresCertificate: true,
@@ -119,7 +121,7 @@ discovery-config:
 
   test('accepts nanoseconds under deprecated names', () => {
     const text = 'experimental-watch-progress-notify-interval: 5000000000'
-    expect(read(text).config.watchProgressIntervalMs).toBe(5_000)
+    expect(read(text).config.api.limits?.watchProgressIntervalMs).toBe(5_000)
   })
 
   test('replaces flags and variables, which are ignored with a warning', () => {
@@ -182,7 +184,7 @@ listen-client-urls: https://127.0.0.1:2379
     expect(config).toMatchObject({
       name: '007',
       clusterToken: '1e3',
-      strictReconfigCheck: false,
+      api: { cluster: { strictReconfigCheck: false } },
       preVote: false,
       heartbeatMs: 50,
       clientTls: { certFile: '/c.pem' },

@@ -37,7 +37,7 @@ describe('combinations of flags', () => {
       advertiseClientUrls: ['http://10.0.1.10:2379'],
       isNewCluster: true,
       fsync: true,
-      quotaBackendBytes: 2 * 1024 ** 3,
+      api: { limits: { quotaBackendBytes: 2 * 1024 ** 3 } },
     })
     expect(config.initialMembers.map(({ name }) => name)).toEqual(['infra0', 'infra1', 'infra2'])
     expect(config.member.name).toBe('infra0')
@@ -54,9 +54,7 @@ describe('combinations of flags', () => {
   test('HTTP is open to all, and has no port of its own, unless flags say so', () => {
     expect(configOf()).toMatchObject({
       listenMetrics: [],
-      jsonGateway: true,
-      corsOrigins: ['*'],
-      hostWhitelist: ['*'],
+      api: { jsonGateway: true, corsOrigins: ['*'], hostWhitelist: ['*'] },
     })
     const config = configOf(
       '--listen-metrics-urls=http://127.0.0.1:2381',
@@ -66,16 +64,17 @@ describe('combinations of flags', () => {
     )
     expect(config).toMatchObject({
       listenMetrics: [{ host: '127.0.0.1', port: 2381, isSecure: false }],
-      jsonGateway: false,
-      corsOrigins: ['https://a.example', 'https://b.example'],
-      hostWhitelist: ['localhost'],
+      api: {
+        jsonGateway: false,
+        corsOrigins: ['https://a.example', 'https://b.example'],
+        hostWhitelist: ['localhost'],
+      },
     })
   })
 
   test('an empty text names no origin and no host, and 0 entries leave snapshots to their size', () => {
     expect(configOf('--cors=', '--host-whitelist=', '--snapshot-count=0')).toMatchObject({
-      corsOrigins: [],
-      hostWhitelist: [],
+      api: { corsOrigins: [], hostWhitelist: [] },
       snapshotEntries: 0,
     })
   })
@@ -122,8 +121,8 @@ describe('combinations of flags', () => {
   })
 
   test('--metrics=extensive enables latency histograms', () => {
-    expect(configOf().metricsDetail).toBe('basic')
-    expect(configOf('--metrics=extensive').metricsDetail).toBe('extensive')
+    expect(configOf().api.metricsDetail).toBe('basic')
+    expect(configOf('--metrics=extensive').api.metricsDetail).toBe('extensive')
   })
 
   test('another token is another cluster, and other members', () => {
@@ -269,8 +268,7 @@ describe('--auth-token', () => {
   test('is simple unless it is jwt, with what etcd takes', () => {
     expect(configOf()).toMatchObject({
       authToken: { type: 'simple' },
-      authTokenTtlMs: 300_000,
-      bcryptCost: 10,
+      api: { auth: { tokenTtlMs: 300_000, bcryptCost: 10 } },
     })
     const jwt = 'jwt,pub-key=app.rsa.pub,priv-key=app.rsa,sign-method=RS512,ttl=10m'
     expect(configOf(`--auth-token=${jwt}`, '--auth-token-ttl=60', '--bcrypt-cost=4')).toMatchObject(
@@ -282,8 +280,7 @@ describe('--auth-token', () => {
           privateKeyFile: 'app.rsa',
           ttlMs: 600_000,
         },
-        authTokenTtlMs: 60_000,
-        bcryptCost: 4,
+        api: { auth: { tokenTtlMs: 60_000, bcryptCost: 4 } },
       },
     )
     expect(configOf('--auth-token=jwt,pub-key=k,sign-method=EdDSA').authToken).toMatchObject({

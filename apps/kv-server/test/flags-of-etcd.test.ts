@@ -136,7 +136,10 @@ describe('every flag of etcd', () => {
   test('is accepted, alone and with all others', () => {
     for (const [name, value] of given) expect(run([`--${name}=${value}`])).toBeDefined()
     const config = configOf(given.map(([name, value]) => `--${name}=${value}`))
-    expect(config).toMatchObject({ initialCorruptCheck: true, watchProgressIntervalMs: 600_000 })
+    expect(config).toMatchObject({
+      initialCorruptCheck: true,
+      api: { limits: { watchProgressIntervalMs: 600_000 } },
+    })
   })
 
   test('has an environment variable', () => {
@@ -168,7 +171,7 @@ describe('deprecated names of etcd 3.5 and earlier', () => {
     const args = ['--experimental-watch-progress-notify-interval=5s']
     const env = { ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: 'true' }
     expect(configOf(args, env)).toMatchObject({
-      watchProgressIntervalMs: 5_000,
+      api: { limits: { watchProgressIntervalMs: 5_000 } },
       initialCorruptCheck: true,
     })
     expect(run(args, env).warnings).toEqual([
@@ -179,7 +182,7 @@ describe('deprecated names of etcd 3.5 and earlier', () => {
 
   test('do not override present ones', () => {
     const config = configOf(['--max-learners=3', '--experimental-max-learners=2'])
-    expect(config.maxLearners).toBe(3)
+    expect(config.api.cluster.maxLearners).toBe(3)
   })
 })
 
@@ -238,9 +241,8 @@ describe('common configurations of etcd work unchanged', () => {
       listenPeers: [{ host: '10.0.0.5', port: 2380, isSecure: true }],
       clientTls: { requiresCertificate: true, trustedCaFile: '/etc/kubernetes/pki/etcd/ca.crt' },
       peerTls: { requiresCertificate: true, certFile: '/etc/kubernetes/pki/etcd/peer.crt' },
-      clientCertAuth: true,
       initialCorruptCheck: true,
-      watchProgressIntervalMs: 5_000,
+      api: { auth: { clientCertificates: true }, limits: { watchProgressIntervalMs: 5_000 } },
       snapshotEntries: 10_000,
       remarks: [],
     })
@@ -264,7 +266,7 @@ describe('common configurations of etcd work unchanged', () => {
     expect(configOf([], env)).toMatchObject({
       name: 'etcd-0',
       advertiseClientUrls: ['http://etcd-0.etcd:2379'],
-      quotaBackendBytes: 4_294_967_296,
+      api: { limits: { quotaBackendBytes: 4_294_967_296 } },
       autoCompaction: { mode: 'periodic', retentionMs: 3_600_000 },
     })
     expect(run([], env).warnings).toEqual([])

@@ -4,6 +4,7 @@ import type { Peer } from '@coracle/raft-core'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
+import { type ApiOptions, toApiOptions } from '../flags/serving.ts'
 import { type AuthToken, idleTokenOptions, parseAuthToken } from './auth-token.ts'
 import {
   checkOneSource,
@@ -27,7 +28,6 @@ export interface ServerConfig extends Beginning, Security {
   readonly advertiseClientUrls: readonly string[]
   /** For metrics and health checks only. */
   readonly listenMetrics: readonly Endpoint[]
-  readonly metricsDetail: 'basic' | 'extensive'
   readonly listenPeers: readonly Endpoint[]
   /** `--initial-advertise-peer-urls`: they identify this member among the initial members. */
   readonly advertisePeerUrls: readonly string[]
@@ -44,8 +44,6 @@ export interface ServerConfig extends Beginning, Security {
   readonly contacts: readonly Peer[]
   /** Restart as a one-member cluster from this member's data. */
   readonly forceNewCluster: boolean
-  readonly strictReconfigCheck: boolean
-  readonly maxLearners: number
   /** Interval of data corruption checks by the leader, in milliseconds. 0: disabled. */
   readonly corruptCheckMs: number
   /** Check for data corruption before serving clients. */
@@ -58,27 +56,12 @@ export interface ServerConfig extends Beginning, Security {
   readonly snapshotEntries: number
   readonly keepEntries: number
   readonly maxRequestBytes: number
-  readonly maxTxnOps: number
-  readonly maxConcurrentStreams: number
-  /** Clients that ping more often get GOAWAY. 0: disabled. */
-  readonly keepaliveMinTimeMs: number
-  /** Idle time before the server pings a client. */
-  readonly keepaliveIntervalMs: number
-  readonly keepaliveTimeoutMs: number
-  readonly watchProgressIntervalMs: number
-  readonly quotaBackendBytes: number
   /** Null: disabled. */
   readonly autoCompaction: AutoCompaction | null
   readonly authToken: AuthToken
-  readonly authTokenTtlMs: number
-  readonly bcryptCost: number
-  /** The common name of a client's certificate is a user's name. */
-  readonly clientCertAuth: boolean
-  readonly jsonGateway: boolean
-  readonly statistics: boolean
   readonly servesConsole: boolean
-  readonly corsOrigins: readonly string[]
-  readonly hostWhitelist: readonly string[]
+  /** What only the client API reads, as it takes it. */
+  readonly api: ApiOptions
   readonly peerTransport: 'tcp' | 'grpc'
   /** Of a new data directory. Existing ones keep theirs. */
   readonly storage: 'file' | 'level'
@@ -87,7 +70,6 @@ export interface ServerConfig extends Beginning, Security {
   readonly remarks: readonly string[]
 }
 
-const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
 /** Same limit as in etcd: a longer timeout delays failover too much. */
 const MAX_ELECTION_MS = 50_000
 
@@ -133,7 +115,6 @@ export function resolveConfig(
     advertiseClientUrls: advertisedClientUrls(settings),
     listenHttp,
     listenMetrics,
-    metricsDetail: settings.metrics,
     listenPeers,
     ...resolveSecurity(settings, listening),
     ...(isInitialized ? beginningIfAny(initial) : resolveBeginning(initial)),
@@ -143,8 +124,6 @@ export function resolveConfig(
     discovery,
     contacts: [],
     forceNewCluster: settings['force-new-cluster'],
-    strictReconfigCheck: settings['strict-reconfig-check'],
-    maxLearners: settings['max-learners'],
     corruptCheckMs: settings['corrupt-check-time'],
     initialCorruptCheck:
       settings['initial-corrupt-check'] || settings['feature-gates'].get(CORRUPT_CHECK) === true,
@@ -156,24 +135,11 @@ export function resolveConfig(
     snapshotEntries: settings['snapshot-count'],
     keepEntries: settings['snapshot-catchup-entries'],
     maxRequestBytes: settings['max-request-bytes'],
-    maxTxnOps: settings['max-txn-ops'],
-    maxConcurrentStreams: settings['max-concurrent-streams'],
-    keepaliveMinTimeMs: Math.ceil(settings['grpc-keepalive-min-time']),
-    keepaliveIntervalMs: Math.ceil(settings['grpc-keepalive-interval']) || NEVER_MS,
-    keepaliveTimeoutMs: Math.max(1, Math.ceil(settings['grpc-keepalive-timeout'])),
-    watchProgressIntervalMs: Math.ceil(settings['watch-progress-notify-interval']),
-    quotaBackendBytes: resolveQuota(settings['quota-backend-bytes']),
     autoCompaction: parseAutoCompaction(settings),
     authToken: parseAuthToken(settings['auth-token']),
-    authTokenTtlMs: settings['auth-token-ttl'] * 1_000,
-    bcryptCost: settings['bcrypt-cost'],
-    clientCertAuth: settings['client-cert-auth'],
-    jsonGateway: settings['enable-grpc-gateway'],
-    statistics: settings['enable-console'],
     // Who has turned off the gateway wants no access to keys over HTTP.
     servesConsole: settings['enable-console'] && settings['enable-grpc-gateway'],
-    corsOrigins: list(settings.cors),
-    hostWhitelist: list(settings['host-whitelist']),
+    api: toApiOptions(settings),
     peerTransport: settings['peer-transport'],
     storage: settings.storage,
     fsync: !settings['unsafe-no-fsync'],
@@ -185,17 +151,9 @@ export function resolveConfig(
   }
 }
 
-/** Longer than any process runs. */
-const NEVER_MS = Number.MAX_SAFE_INTEGER
-
 /** Default: `<name>.coracle`. */
 export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']
-}
-
-/** As in etcd, 0 is the default quota, and a negative number disables it. The result is 0 if disabled. */
-function resolveQuota(bytes: number): number {
-  return bytes < 0 ? 0 : bytes || DEFAULT_QUOTA_BYTES
 }
 
 const HOUR_MS = 3_600_000
@@ -234,12 +192,4 @@ function checkTimes(settings: Settings): void {
     throw new UsageError(
       `--election-timeout[${election}ms] is too long, and should be set less than ${MAX_ELECTION_MS}ms`,
     )
-}
-
-/** An empty text is an empty list. An empty item would match no name, and so reject every client. */
-function list(text: string): readonly string[] {
-  return text
-    .split(',')
-    .map((item) => item.trim())
-    .filter((item) => item !== '')
 }

@@ -21,18 +21,16 @@ export function text(value: string, initial: string, help: string): Flag<string>
   return { value, default: initial, parse: (given) => given, help }
 }
 
-/** Comma-separated values. An empty text is an empty list. */
 export function list(value: string, help: string): Flag<readonly string[]> {
-  return {
-    value,
-    default: '',
-    parse: (given) =>
-      given
-        .split(',')
-        .map((item) => item.trim())
-        .filter((item) => item !== ''),
-    help,
-  }
+  return { value, default: '', parse: splitList, help }
+}
+
+/** Comma-separated values. Empty ones are dropped, so an empty text is an empty list. */
+export function splitList(given: string): readonly string[] {
+  return given
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '')
 }
 
 /** Go's syntax: `1000`, `0x3e8` and `1_000` are equal. Null if invalid. */

@@ -1,5 +1,9 @@
-/** Flags of the client API: URLs, limits, keepalive, authentication, HTTP. */
-import { duration, type FlagsFor, onOff, oneOf, text, whole } from './kinds.ts'
+/** Flags of the client API (URLs, limits, keepalive, authentication, HTTP), and the options that they set. */
+import type { EtcdServerOptions } from '@coracle/etcd-api'
+import type { ClusterSettings } from './clustering.ts'
+import { duration, type FlagsFor, onOff, oneOf, splitList, text, whole } from './kinds.ts'
+import type { SecuritySettings } from './security.ts'
+import type { StorageSettings } from './storage.ts'
 
 export interface ServingSettings {
   readonly 'listen-client-urls': string
@@ -90,4 +94,50 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
   'enable-console': onOff(true, 'keep statistics, and serve /console beside the JSON gateway'),
   cors: text('origins', '*', 'allowed CORS origins'),
   'host-whitelist': text('names', '*', 'allowed host names of HTTP requests without TLS'),
+}
+
+/** The options of `etcdServer` that follow from flags alone. A running member adds its parts and its IDs. */
+export interface ApiOptions extends Partial<Omit<EtcdServerOptions, 'cluster'>> {
+  readonly cluster: Omit<EtcdServerOptions['cluster'], 'id'>
+}
+
+/** Longer than any process runs. */
+const NEVER_MS = Number.MAX_SAFE_INTEGER
+const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
+
+/** The result reaches `etcdServer` as a whole, so a new option needs a line here and nowhere else. */
+export function toApiOptions(
+  settings: ServingSettings & ClusterSettings & SecuritySettings & StorageSettings,
+): ApiOptions {
+  return {
+    cluster: {
+      strictReconfigCheck: settings['strict-reconfig-check'],
+      maxLearners: settings['max-learners'],
+    },
+    limits: {
+      maxRequestBytes: settings['max-request-bytes'],
+      maxTxnOps: settings['max-txn-ops'],
+      quotaBackendBytes: resolveQuota(settings['quota-backend-bytes']),
+      watchProgressIntervalMs: Math.ceil(settings['watch-progress-notify-interval']),
+    },
+    auth: {
+      tokenTtlMs: settings['auth-token-ttl'] * 1_000,
+      bcryptCost: settings['bcrypt-cost'],
+      clientCertificates: settings['client-cert-auth'],
+    },
+    metricsDetail: settings.metrics,
+    statistics: settings['enable-console'],
+    jsonGateway: settings['enable-grpc-gateway'],
+    corsOrigins: splitList(settings.cors),
+    hostWhitelist: splitList(settings['host-whitelist']),
+    maxConcurrentStreams: settings['max-concurrent-streams'],
+    keepaliveMinTimeMs: Math.ceil(settings['grpc-keepalive-min-time']),
+    keepaliveIntervalMs: Math.ceil(settings['grpc-keepalive-interval']) || NEVER_MS,
+    keepaliveTimeoutMs: Math.max(1, Math.ceil(settings['grpc-keepalive-timeout'])),
+  }
+}
+
+/** As in etcd, 0 is the default quota, and a negative number disables it. The result is 0 if disabled. */
+function resolveQuota(bytes: number): number {
+  return bytes < 0 ? 0 : bytes || DEFAULT_QUOTA_BYTES
 }

@@ -38,16 +38,16 @@ export async function serveClients(
   parts: ClientApiParts,
 ): Promise<RunningEtcdServer> {
   const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
+  const { api } = config
   const server: ReturnType<typeof etcdServer> = etcdServer({
+    ...api,
     node,
     stateMachine,
     metrics,
-    metricsDetail: config.metricsDetail,
     cluster: {
+      ...api.cluster,
       id: config.clusterId,
       peerUrls: ({ address }) => splitPeerUrls(address),
-      strictReconfigCheck: config.strictReconfigCheck,
-      maxLearners: config.maxLearners,
     },
     member: { id: config.member.id },
     forward: (call) =>
@@ -68,36 +68,17 @@ export async function serveClients(
     ...(admit === undefined ? {} : { admit }),
     electionTimeoutMs: config.electionMs,
     tickMs: config.heartbeatMs,
-    limits: {
-      maxRequestBytes: config.maxRequestBytes,
-      maxTxnOps: config.maxTxnOps,
-      quotaBackendBytes: config.quotaBackendBytes,
-      requestTimeoutMs: requestTimeoutMs(config),
-      watchProgressIntervalMs: config.watchProgressIntervalMs,
-    },
-    auth: {
-      tokens: await loadAuthToken(config.authToken),
-      tokenTtlMs: config.authTokenTtlMs,
-      bcryptCost: config.bcryptCost,
-      clientCertificates: config.clientCertAuth,
-    },
+    limits: { ...api.limits, requestTimeoutMs: requestTimeoutMs(config) },
+    auth: { ...api.auth, tokens: await loadAuthToken(config.authToken) },
     ...(config.autoCompaction === null ? {} : { autoCompaction: config.autoCompaction }),
     ...security?.forClients,
     listen: config.listenClients.map(formatUrl),
     listenHttp: config.listenHttp.map(formatUrl),
     listenMetrics: config.listenMetrics.map(formatUrl),
-    jsonGateway: config.jsonGateway,
-    statistics: config.statistics,
     serverVersion: manifest.version,
     ...(config.servesConsole
       ? { onHttp: memberConsole(() => server, config.maxRequestBytes) }
       : {}),
-    corsOrigins: config.corsOrigins,
-    hostWhitelist: config.hostWhitelist,
-    maxConcurrentStreams: config.maxConcurrentStreams,
-    keepaliveMinTimeMs: config.keepaliveMinTimeMs,
-    keepaliveIntervalMs: config.keepaliveIntervalMs,
-    keepaliveTimeoutMs: config.keepaliveTimeoutMs,
     shutdownTimeoutMs: SHUTDOWN_MS,
   })
   return server
