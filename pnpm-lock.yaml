@@ -30,6 +30,9 @@ catalogs:
     '@types/d3-hierarchy':
       specifier: ^3.1.7
       version: 3.1.7
+    '@types/damerau-levenshtein':
+      specifier: ^1.0.2
+      version: 1.0.2
     '@types/node':
       specifier: ^20.19.0
       version: 20.19.43
@@ -63,6 +66,9 @@ catalogs:
     d3-hierarchy:
       specifier: ^3.1.3
       version: 3.1.3
+    damerau-levenshtein:
+      specifier: ^1.0.8
+      version: 1.0.8
     diff:
       specifier: ^10.0.1
       version: 10.0.1
@@ -99,6 +105,9 @@ catalogs:
     oxlint-tsgolint:
       specifier: 7.0.2007
       version: 7.0.2007
+    p-map:
+      specifier: ^7.0.3
+      version: 7.1.2
     picocolors:
       specifier: ^1.1.1
       version: 1.1.1
@@ -477,6 +486,9 @@ importers:
       '@peculiar/asn1-x509':
         specifier: 'catalog:'
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      '@types/damerau-levenshtein':
+        specifier: 'catalog:'
+        version: 1.0.2
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2
@@ -489,6 +501,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 14.0.3
+      damerau-levenshtein:
+        specifier: 'catalog:'
+        version: 1.0.8
       dockerfile-ast:
         specifier: 'catalog:'
         version: 0.7.1
@@ -498,6 +513,9 @@ importers:
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
+      p-map:
+        specifier: 'catalog:'
+        version: 7.1.2
       picocolors:
         specifier: 'catalog:'
         version: 1.1.1
@@ -2356,6 +2374,9 @@ packages:
   '@types/d3-hierarchy@3.1.7':
     resolution: {integrity: sha512-tJFtNoYBtRtkNysX1Xq4sxtjK8YgoWUNpIiUee0/jHGRwqvzYxkq0hGVbbOGSz+JgFxxRu4K8nb3YpG3CMARtg==}
 
+  '@types/damerau-levenshtein@1.0.2':
+    resolution: {integrity: sha512-2IcR1RKFITuOO24yzurWAS3/2Lo7ptVDTCL+YkCa4Ir1ZjjEfqsJa3nRMhqf4hb+4AkE5nd6cRzqp9qpVvWSfw==}
+
   '@types/deep-eql@4.0.2':
     resolution: {integrity: sha512-c9h9dVVMigMPc4bwTvC5dxqtqJZwQPePsWjPlpSOnojbor6pGqdk541lfA7AqFQr5pB1BRdq0juY9db81BwyFw==}
 
@@ -2780,6 +2801,9 @@ packages:
   d3-hierarchy@3.1.3:
     resolution: {integrity: sha512-GRajN5ZcnEwYFWqqdzhG1qJ3+fDg6WWzk47TJg7ePY7yvYAgRfD2r1mUx+wviBOWuCwamCUzjwMSdato43jbGA==}
     engines: {node: '>=12'}
+
+  damerau-levenshtein@1.0.8:
+    resolution: {integrity: sha512-sdQSFB7+llfUcQHUQO3+B8ERRj0Oa4w9POWMI/puGtuf7gFywGmkaLCElnudfTiKZV+NvHqL0ifzdrI8Ro7ESA==}
 
   debug@4.4.3:
     resolution: {integrity: sha512-RGwwWnwQvkVfavKVt22FGLw+xYSdzARwm0ru6DhTVA3umU5hZc28V3kO4stgYryrTlLpuvgI9GiijltAjNbcqA==}
@@ -3419,6 +3443,10 @@ packages:
   p-map@2.1.0:
     resolution: {integrity: sha512-y3b8Kpd8OAN444hxfBbFfj1FY/RjtTd8tzYwhUqNYXx0fXx2iX4maP4Qr6qhIKbQXI02wTLAda4fYUbDagTUFw==}
     engines: {node: '>=6'}
+
+  p-map@7.1.2:
+    resolution: {integrity: sha512-pwkZBFsy3HUZPeQjWLqYeSxW7tZS+3sCitdRIaEgnib19IJOsZIlNfsKr7yHr9pYpJQTbTkzboRLvngjgjv7ag==}
+    engines: {node: '>=18'}
 
   p-try@2.2.0:
     resolution: {integrity: sha512-R4nPAVTAU0B9D35/Gk3uJf/7XYbQcyohSKdvAxIRSNghFl4e71hVoGnBNQz9cWaXxO2I10KTC+3jMdvvoKw6dQ==}
@@ -5080,6 +5108,8 @@ snapshots:
 
   '@types/d3-hierarchy@3.1.7': {}
 
+  '@types/damerau-levenshtein@1.0.2': {}
+
   '@types/deep-eql@4.0.2': {}
 
   '@types/estree@1.0.10': {}
@@ -5422,6 +5452,8 @@ snapshots:
       which: 2.0.2
 
   d3-hierarchy@3.1.3: {}
+
+  damerau-levenshtein@1.0.8: {}
 
   debug@4.4.3(supports-color@8.1.1):
     dependencies:
@@ -6133,6 +6165,8 @@ snapshots:
       p-limit: 2.3.0
 
   p-map@2.1.0: {}
+
+  p-map@7.1.2: {}
 
   p-try@2.2.0: {}
 

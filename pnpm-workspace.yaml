@@ -15,6 +15,7 @@ catalog:
   '@peculiar/asn1-x509': ^3.1.0
   '@preact/signals': ^2.12.0
   '@types/d3-hierarchy': ^3.1.7
+  '@types/damerau-levenshtein': ^1.0.2
   '@types/node': ^20.19.0
   '@types/ws': ^8.18.1
   '@types/yauzl': ^2.10.3
@@ -27,6 +28,7 @@ catalog:
   commander: ^14.0.3
   croner: ^11.2.0
   d3-hierarchy: ^3.1.3
+  damerau-levenshtein: ^1.0.8
   diff: ^10.0.1
   dockerfile-ast: ^0.7.1
   esbuild: ^0.27.7
@@ -39,6 +41,7 @@ catalog:
   oxfmt: ^0.78.0
   oxlint: ^1.94.0
   oxlint-tsgolint: 7.0.2007
+  p-map: ^7.0.3
   picocolors: ^1.1.1
   pino: ^10.4.0
   playwright-core: ^1.66.1

@@ -1,4 +1,5 @@
 /** "Did you mean" for unknown flags, variables, keys and commands. */
+import editDistance from 'damerau-levenshtein'
 
 /** More edits than this are another name, not a typing error. */
 const MAX_EDITS = 3
@@ -19,7 +20,7 @@ export function didYouMean(
 function nearest(given: string, known: readonly string[]): readonly string[] {
   // The difference in length is a lower bound of the edit distance.
   const isNear = (name: string): boolean => Math.abs(name.length - given.length) <= MAX_EDITS
-  const distances = known.map((name) => (isNear(name) ? editsBetween(given, name) : Infinity))
+  const distances = known.map((name) => (isNear(name) ? editDistance(given, name).steps : Infinity))
   const least = Math.min(...distances)
   if (least <= Math.min(MAX_EDITS, Math.ceil(given.length / 4)))
     return known.filter((_, i) => distances[i] === least).slice(0, MAX_NAMES)
@@ -32,23 +33,4 @@ function nearest(given: string, known: readonly string[]): readonly string[] {
 function containsWords(name: string, part: string): boolean {
   const words = name.split('-')
   return part.split('-').every((word) => words.includes(word))
-}
-
-/** The edit distance with transpositions of neighbours (optimal string alignment). */
-function editsBetween(a: string, b: string): number {
-  let beforeLast: readonly number[] = []
-  let last: readonly number[] = Array.from({ length: b.length + 1 }, (_, j) => j)
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const at = (edits: readonly number[], column: number): number => edits[column] ?? 0
-      const change = at(last, j - 1) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const isSwap = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-      const swap = isSwap ? at(beforeLast, j - 2) + 1 : change
-      row.push(Math.min(change, swap, at(last, j) + 1, at(row, j - 1) + 1))
-    }
-    beforeLast = last
-    last = row
-  }
-  return last[b.length] ?? 0
 }

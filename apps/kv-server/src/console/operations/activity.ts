@@ -123,12 +123,12 @@ function toLoadKey({ client, prefix }: Load): string {
 }
 
 /** The busiest group first. Each has the names of its first load. */
-function summed(loads: readonly Load[], groupOf: (load: Load) => string): Load[] {
+function summed(loads: readonly Load[], toGroup: (load: Load) => string): Load[] {
   const groups = new Map<string, Load>()
   for (const load of loads) {
-    const sum = groups.get(groupOf(load))
+    const sum = groups.get(toGroup(load))
     groups.set(
-      groupOf(load),
+      toGroup(load),
       sum
         ? {
             ...sum,

@@ -1,5 +1,6 @@
 /** Concurrency for a move. */
 import { setTimeout } from 'node:timers/promises'
+import pMap from 'p-map'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 import { MigrationError } from '../operator/error.ts'
@@ -66,13 +67,7 @@ export async function inParallel<Item>(
   items: Iterable<Item>,
   work: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  const rest = [...items].reverse()
-  const worker = async (): Promise<void> => {
-    while (rest.length > 0) await work(rest.pop() as Item)
-  }
-  await Promise.all(Array.from({ length: Math.min(AT_ONCE, rest.length) }, worker)).finally(() => {
-    rest.length = 0
-  })
+  await pMap([...items], (item) => work(item), { concurrency: AT_ONCE })
 }
 
 export function* chunksOf<Item>(
