@@ -58,7 +58,7 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   'raft-write-timeout': value(PEER_IO),
   'set-member-localaddr': alone('the operating system chooses the local address'),
   'socket-reuse-address': alone('always enabled'),
-  'socket-reuse-port': alone('Node supports it only from version 23 on'),
+  'socket-reuse-port': alone('a member never shares its ports with another process'),
   'client-cert-file': value(GATEWAY_INSIDE),
   'client-key-file': value(GATEWAY_INSIDE),
   'enable-pprof': alone('use the profiler of Node'),
