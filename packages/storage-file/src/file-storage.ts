@@ -13,7 +13,7 @@ import { type Directory, type DirectoryOptions, openDirectory } from './director
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt, corruption } from './errors.ts'
 import { LogState } from './log-state.ts'
-import type { EntryPlace, Place } from './places.ts'
+import type { EntryPlace, Place } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
 import { SnapshotFiles } from './snapshots.ts'
 import { type LogParts, type SegmentSizes, WriteAheadLog } from './write-ahead-log.ts'

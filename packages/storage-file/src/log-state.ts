@@ -5,7 +5,7 @@ import {
   type Owner,
   type Stored,
 } from '@coracle/raft-core'
-import { type Place, Places } from './places.ts'
+import { type Place, Places } from './entry-index.ts'
 import type { Checkpoint, LogRecord } from './records.ts'
 
 /** The state after the records of the log, both during writes and during the replay at a start. */

@@ -13,7 +13,7 @@ import {
   whenThereIsSpace,
 } from './full-disk.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
-import type { Place } from './places.ts'
+import type { Place } from './entry-index.ts'
 import {
   type Checkpoint,
   decodeRecord,
