@@ -1,15 +1,16 @@
 import type { Entry, LogIndex } from '@coracle/raft-core'
 
-/** The place of a record. */
-export interface Place {
+/** The bytes that a record occupies in the log. */
+export interface RecordExtent {
   /** The number of its segment. */
   readonly segment: number
+  /** Its offset in the segment, in bytes. */
   readonly at: number
   readonly length: number
 }
 
-/** The place of a record that contains the entries of [from, to), and perhaps others. */
-export interface EntryPlace extends Place {
+/** The extent of a record that contains the entries of [from, to), and perhaps others. */
+export interface EntriesExtent extends RecordExtent {
   readonly from: LogIndex
   readonly to: LogIndex
 }
@@ -17,11 +18,14 @@ export interface EntryPlace extends Place {
 const FIRST_CAPACITY = 1_024
 
 /**
- * An index from entries to records: the first entry and the place of each record, in typed arrays,
- * because a log may have hundreds of thousands of records. Entries from the first one of the next record
- * on have been replaced.
+ * Finds the record that contains an entry. For each record it keeps the index of the first entry
+ * and the extent, in typed arrays, because a log may have hundreds of thousands of records.
+ *
+ * The first indexes strictly increase. A record provides the entries from its own first one up to
+ * the first one of the next record. It may contain further entries, but those have been replaced:
+ * the log on disk is never truncated.
  */
-export class Places {
+export class EntryIndex {
   /** The records in use are [start, end). */
   #start = 0
   #end = 0
@@ -32,7 +36,7 @@ export class Places {
   /** A lower bound of the size of the entries' data. */
   #dataBytes: Uint32Array = new Uint32Array(FIRST_CAPACITY)
 
-  /** The index of the first entry that has a place, or of one before it; null if there is none. */
+  /** The index of the first entry that has an extent, or of one before it; null if there is none. */
   get first(): LogIndex | null {
     return this.#start === this.#end ? null : this.#firstAt(this.#start)
   }
@@ -48,12 +52,14 @@ export class Places {
    */
   add(
     entries: readonly Entry[],
-    { segment, at, length }: Place,
+    { segment, at, length }: RecordExtent,
     { lastIndex }: { readonly lastIndex: LogIndex },
   ): void {
     const first = entries[0]?.index ?? 0
+    // Records whose entries are all replaced leave the index, which keeps it sorted.
     while (this.#end > this.#start && this.#firstAt(this.#end - 1) >= first) this.#end -= 1
-    // Some entries of the previous record were replaced.
+    // If the previous record loses some of its entries, the size of the others is not known. Zero
+    // is safe: it can only make `between` return more extents than are needed.
     if (first <= lastIndex && this.#end > this.#start) this.#dataBytes[this.#end - 1] = 0
     if (this.#end === this.#firsts.length) this.#makeRoom()
     this.#firsts[this.#end] = first
@@ -75,11 +81,11 @@ export class Places {
   }
 
   /**
-   * The places of the entries of [from, to) in ascending order, as far as needed for `maxBytes` of
+   * The extents of the entries of [from, to) in ascending order, as far as needed for `maxBytes` of
    * data. Later changes do not affect the result.
    */
-  between(from: LogIndex, to: LogIndex, maxBytes: number): readonly EntryPlace[] {
-    const found: EntryPlace[] = []
+  between(from: LogIndex, to: LogIndex, maxBytes: number): readonly EntriesExtent[] {
+    const found: EntriesExtent[] = []
     let bytes = 0
     for (let i = this.#lastUpTo(from); i < this.#end && bytes <= maxBytes; i++) {
       const first = this.#firstAt(i)

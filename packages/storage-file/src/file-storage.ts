@@ -13,7 +13,7 @@ import { type Directory, type DirectoryOptions, openDirectory } from './director
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt, corruption } from './errors.ts'
 import { LogState } from './log-state.ts'
-import type { EntryPlace, Place } from './entry-index.ts'
+import type { EntriesExtent, RecordExtent } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
 import { SnapshotFiles } from './snapshots.ts'
 import { type LogParts, type SegmentSizes, WriteAheadLog } from './write-ahead-log.ts'
@@ -80,11 +80,11 @@ export class FileStorage implements Storage {
   ): Promise<readonly Entry[]> {
     const { log, state } = this.#open()
     state.outline.checkRange(from, to)
-    const places = state.places.between(from, to, maxBytes)
+    const extents = state.entryIndex.between(from, to, maxBytes)
     try {
-      return await attempt(this.#location, () => readEntries(log, places, maxBytes))
+      return await attempt(this.#location, () => readEntries(log, extents, maxBytes))
     } catch (error) {
-      if (places.every(({ segment }) => log.holds(segment))) throw error
+      if (extents.every(({ segment }) => log.holds(segment))) throw error
       // A concurrent compaction or reset freed a segment: return the result after it.
       return await this.entries(from, to, { maxBytes })
     }
@@ -148,11 +148,16 @@ export class FileStorage implements Storage {
 
   #write(record: LogRecord): Promise<void> | undefined {
     const { log, state } = this.#open()
+    // A batch is checked before it is written: once on disk, it would fail every replay.
     state.outline.checkBatch(record)
-    const follow = (place: Place): void => {
-      state.apply(record, place)
-      // Only a reset or a compaction frees segments.
-      if (record.reset !== null || record.compacted !== null) log.release(state.places.firstSegment)
+    // The state changes only when the record is durable, so a reader never sees an entry that a
+    // crash could undo.
+    const follow = (extent: RecordExtent): void => {
+      state.apply(record, extent)
+      // Segments go only after the record that makes them unnecessary, or a crash between the two
+      // would leave a log that lacks entries.
+      if (record.reset !== null || record.compacted !== null)
+        log.release(state.entryIndex.firstSegment)
     }
     const written = log.write(record)
     if (written instanceof Promise) return written.then(follow)
@@ -179,7 +184,7 @@ export class FileStorage implements Storage {
       sizes,
       waitForSpace,
       onError,
-      checkpoint: () => state.checkpoint(),
+      summary: () => state.summary(),
     }
     const snapshots = await SnapshotFiles.open(parts)
     const log = await openLog(parts, state)
@@ -190,30 +195,31 @@ export class FileStorage implements Storage {
 async function openLog(parts: LogParts, state: LogState): Promise<WriteAheadLog> {
   if (parts.manifest.content.segments.length === 0) return await WriteAheadLog.create(parts)
   let isFirst = true
-  const log = await WriteAheadLog.open(parts, (record, place) => {
-    // Later checkpoints repeat the state after the records before them.
-    if (isFirst && record.checkpoint !== null) state.restore(record.checkpoint)
+  const log = await WriteAheadLog.open(parts, (record, extent) => {
+    // The first summary stands for the segments that were released. Later ones only repeat what
+    // the replay has seen.
+    if (isFirst && record.summary !== null) state.restore(record.summary)
     isFirst = false
-    state.apply(record, place)
+    state.apply(record, extent)
   })
-  const missing = state.missing()
+  const missing = state.findMissingEntry()
   if (missing === null) return log
   await log.close()
   throw corruption(parts.location, `entry ${missing} is missing`)
 }
 
-/** The entries at these places, as many as fit in `maxBytes` of data, but at least one. */
+/** The entries at these extents, as many as fit in `maxBytes` of data, but at least one. */
 async function readEntries(
   log: WriteAheadLog,
-  places: readonly EntryPlace[],
+  extents: readonly EntriesExtent[],
   maxBytes: number,
 ): Promise<readonly Entry[]> {
   const entries: Entry[] = []
   let bytes = 0
-  for (let at = 0; at < places.length;) {
-    const { segment } = places[at] as EntryPlace
-    const other = places.findIndex((place, i) => i > at && place.segment !== segment)
-    const group = places.slice(at, other === -1 ? places.length : other)
+  for (let at = 0; at < extents.length;) {
+    const { segment } = extents[at] as EntriesExtent
+    const other = extents.findIndex((extent, i) => i > at && extent.segment !== segment)
+    const group = extents.slice(at, other === -1 ? extents.length : other)
     const records = await log.read(group)
     for (const [i, { from, to }] of group.entries())
       for (const entry of records[i]?.entries ?? []) {

@@ -89,6 +89,8 @@ export async function replaceFile(
   } finally {
     await file.close()
   }
+  // The content is durable before it gets the name, or a power loss could leave the name on an
+  // empty file. The rename itself is durable only with the directory.
   await rename(temporary, path)
   if (isSynced) await syncDirectory(dirname(path))
 }

@@ -5,55 +5,59 @@ import {
   type Owner,
   type Stored,
 } from '@coracle/raft-core'
-import { type Place, Places } from './entry-index.ts'
-import type { Checkpoint, LogRecord } from './records.ts'
+import { type RecordExtent, EntryIndex } from './entry-index.ts'
+import type { Summary, LogRecord } from './records.ts'
 
-/** The state after the records of the log, both during writes and during the replay at a start. */
+/**
+ * What the records of the log amount to. A write and the replay at a start both go through {@link
+ * apply}, so a restarted storage cannot disagree with the one that wrote the records.
+ */
 export class LogState {
   #hardState: HardState = INITIAL_HARD_STATE
   #owner: Owner | null = null
   #outline: LogOutline = new LogOutline()
-  readonly places: Places = new Places()
+  readonly entryIndex: EntryIndex = new EntryIndex()
 
   get outline(): LogOutline {
     return this.#outline
   }
 
-  checkpoint(): Checkpoint {
+  summary(): Summary {
     return { hardState: this.#hardState, owner: this.#owner, ...this.#outline.stored() }
   }
 
   stored(): Omit<Stored, 'snapshot'> {
-    return this.checkpoint()
+    return this.summary()
   }
 
   /** Starts with the state after the records that are no longer in the log. */
-  restore({ hardState, owner, ...log }: Checkpoint): void {
+  restore({ hardState, owner, ...log }: Summary): void {
     this.#hardState = hardState
     this.#owner = owner
     this.#outline = new LogOutline(log)
   }
 
   /** Applies a durable record. */
-  apply(record: LogRecord, place: Place): void {
+  apply(record: LogRecord, extent: RecordExtent): void {
     const { reset, entries, hardState, owner, compacted } = record
     const { lastIndex: lastBefore } = this.#outline
     this.#outline.append(record)
     if (hardState !== null) this.#hardState = hardState
     if (owner !== undefined) this.#owner = owner
-    if (reset !== null) this.places.clear()
-    if (entries.length > 0) this.places.add(entries, place, { lastIndex: lastBefore })
+    if (reset !== null) this.entryIndex.clear()
+    if (entries.length > 0) this.entryIndex.add(entries, extent, { lastIndex: lastBefore })
     if (compacted !== null) this.#outline.compact(compacted)
     const { compacted: before, lastIndex } = this.#outline
-    if (before.index === lastIndex) this.places.clear()
-    else if (compacted !== null) this.places.forgetBefore(before.index + 1)
+    // An empty log needs no record at all, which lets every segment but the active one go.
+    if (before.index === lastIndex) this.entryIndex.clear()
+    else if (compacted !== null) this.entryIndex.forgetBefore(before.index + 1)
   }
 
-  /** The first entry without a place, or null. */
-  missing(): number | null {
+  /** The first entry that should be in the log but is in no record, or null if all are there. */
+  findMissingEntry(): number | null {
     const { compacted, lastIndex } = this.#outline
     const first = compacted.index + 1
     if (first > lastIndex) return null
-    return this.places.first === null || this.places.first > first ? first : null
+    return this.entryIndex.first === null || this.entryIndex.first > first ? first : null
   }
 }

@@ -76,6 +76,8 @@ export class Manifest {
   }
 
   async #replace(change: Partial<Content>): Promise<void> {
+    // The log and the snapshots change different fields at the same time. A change is merged only
+    // when its turn has come, so that it cannot undo the one before it.
     const content = { ...this.#content, ...change }
     const path = join(this.#location, MANIFEST_FILE)
     await replaceFile(path, encode(content), { fsync: this.#fsync })

@@ -38,8 +38,8 @@ const CHECKED_AT = CHECKSUM_AT + 4
 const LENGTH_AT = CHECKED_AT
 const HEADER_BYTES = LENGTH_AT + 4 + 8
 
-/** The state after all previous records, without the entries themselves. */
-export interface Checkpoint extends StoredLog {
+/** All that the earlier records amount to, apart from the data of their entries. */
+export interface Summary extends StoredLog {
   readonly hardState: HardState
   readonly owner: Owner | null
 }
@@ -51,8 +51,8 @@ export interface LogRecord extends AppendBatch {
 }
 
 export interface StoredRecord extends LogRecord {
-  /** In the first record of a segment, so that older segments can be freed. */
-  readonly checkpoint: Checkpoint | null
+  /** The first record of a segment has one, so that a replay can begin at any segment. */
+  readonly summary: Summary | null
 }
 
 /** A record in the bytes of a segment. */
@@ -74,15 +74,16 @@ export function prepareRecord(
   record: StoredRecord,
   { marker, number }: { readonly marker: Uint8Array; readonly number: number },
 ): PreparedRecord {
-  const { checkpoint, reset, hardState, owner, compacted, entries } = record
+  const { summary, reset, hardState, owner, compacted, entries } = record
   const head = new Writer(160)
   head.raw(marker)
+  // The checksum and the length are filled in when the entries have been copied.
   head.u32(0)
   head.u32(0)
   head.u64(number)
-  const parts = [checkpoint, reset, hardState, owner ?? null, compacted]
+  const parts = [summary, reset, hardState, owner ?? null, compacted]
   head.u8(parts.reduce<number>((flags, part, i) => (part === null ? flags : flags | (1 << i)), 0))
-  if (checkpoint !== null) writeCheckpoint(head, checkpoint)
+  if (summary !== null) writeSummary(head, summary)
   if (reset !== null) writePosition(head, reset)
   if (hardState !== null) writeHardState(head, hardState)
   if (owner !== undefined) writeOwner(head, owner)
@@ -105,6 +106,7 @@ export function prepareRecord(
 function fill(bytes: Buffer, head: Writer, entries: readonly Entry[]): Uint8Array {
   bytes.set(head.finish())
   writeEntryRun(bytes, head.length, entries, before(entries[0]?.index ?? 1))
+  // The length is written first, because the checksum covers it.
   bytes.writeUInt32LE(bytes.byteLength - HEADER_BYTES, LENGTH_AT)
   bytes.writeUInt32LE(crc32(bytes.subarray(CHECKED_AT)), CHECKSUM_AT)
   return bytes
@@ -126,6 +128,8 @@ export function* recordsIn(bytes: Buffer, marker: Uint8Array): Generator<FoundRe
   for (let at = 0; at !== -1;) {
     const found = findRecord(bytes, at, marker)
     if (found !== null) yield found
+    // The length of an unreadable record cannot be trusted, so only the marker leads to the next
+    // one.
     at = found?.end ?? bytes.indexOf(marker, at + 1)
   }
 }
@@ -137,7 +141,7 @@ export function decodeRecord(bytes: Buffer, { at, end }: FoundRecord): StoredRec
   const flags = reader.u8()
   const part = <T>(bit: number, read: (from: Reader) => T): T | null =>
     flags & (1 << bit) ? read(reader) : null
-  const checkpoint = part(0, readCheckpoint)
+  const summary = part(0, readSummary)
   const reset = part(1, readPosition)
   const hardState = part(2, readHardState)
   const owner = part(3, readOwner)
@@ -147,7 +151,7 @@ export function decodeRecord(bytes: Buffer, { at, end }: FoundRecord): StoredRec
   const first = count === 0 ? 1 : new Reader(run).u64()
   const { entries } = readEntryRun(run, count, before(first))
   const batch = { reset, hardState, entries, ...(owner === null ? {} : { owner }) }
-  return { checkpoint, compacted, ...batch }
+  return { summary, compacted, ...batch }
 }
 
 /** The position before a record's first entry. Its term does not matter here. */
@@ -155,8 +159,8 @@ function before(first: number): Position {
   return { index: first - 1, term: 0 }
 }
 
-function writeCheckpoint(writer: Writer, checkpoint: Checkpoint): void {
-  const { hardState, owner, compacted, lastIndex, termRuns, memberships } = checkpoint
+function writeSummary(writer: Writer, summary: Summary): void {
+  const { hardState, owner, compacted, lastIndex, termRuns, memberships } = summary
   writeHardState(writer, hardState)
   writer.boolean(owner !== null)
   if (owner !== null) writeOwner(writer, owner)
@@ -167,7 +171,7 @@ function writeCheckpoint(writer: Writer, checkpoint: Checkpoint): void {
   for (const entry of memberships) writer.bytes(encodeEntry(entry))
 }
 
-function readCheckpoint(reader: Reader): Checkpoint {
+function readSummary(reader: Reader): Summary {
   return {
     hardState: readHardState(reader),
     owner: reader.boolean() ? readOwner(reader) : null,

@@ -14,9 +14,9 @@ const directory = testDirectory()
 async function writeLog(location: string, number: number): Promise<void> {
   const marker = new Uint8Array(MARKER_BYTES).fill(7)
   const segment = Buffer.alloc(4_096)
-  const checkpoint = new LogState().checkpoint()
+  const summary = new LogState().summary()
   prepareRecord(
-    { ...batchOf(1, 2, 1, 3_000), compacted: null, checkpoint },
+    { ...batchOf(1, 2, 1, 3_000), compacted: null, summary },
     { marker, number },
   ).encode(segment)
   await mkdir(location)
