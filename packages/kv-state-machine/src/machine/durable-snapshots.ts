@@ -66,6 +66,7 @@ export class DurableSnapshots {
     const { newest } = this.#checkpoints
     if (newest === null) return null
     const base = encoded === undefined ? null : decodeBase(encoded)
+    // A transfer can outlast several checkpoints, each of which would remove files that it reads.
     const unpin = this.#checkpoints.pin(newest)
     try {
       const snapshot = await (base === null

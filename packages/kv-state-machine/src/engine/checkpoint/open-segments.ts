@@ -30,7 +30,11 @@ export async function openSegments(
       throw new CodecError('a checkpoint names a segment that does not exist')
     const { offset } = stored
     const next = segments.at(-1)
+    // The file may have more records than the checkpoint counts. They are ignored, because the Raft
+    // log makes them again.
     let columns = stored.columns(count)
+    // Only a segment that spans so many revisions can have overflowed (see wrapped-revisions.ts),
+    // so a start normally reads no record.
     if ((next?.main(0) ?? revision) - columns.firstRevision >= MAX_DISTANCE) {
       const records = await file.read(offset, stored.end - offset)
       const lastRevision = next === undefined ? revision : await revisionBeforeSegment(next)
@@ -44,6 +48,6 @@ export async function openSegments(
 }
 
 async function revisionBeforeSegment(segment: Segment): Promise<number> {
-  const { file, offset } = segment.records.place
+  const { file, offset } = segment.records.extent
   return revisionBefore(await file.read(offset, segment.recordBytes(0)), segment.main(0))
 }

@@ -2,7 +2,7 @@
 import { filtered, forEach, type Task } from '../../tasks/task.ts'
 import type { LogView } from '../log/change-log.ts'
 import type { Segment } from '../log/segment.ts'
-import { recordBytesOf } from '../files/state-directory.ts'
+import { countRecordBytes } from '../files/state-directory.ts'
 import type { StoredFile } from '../files/stored-file.ts'
 
 interface Usage {
@@ -16,11 +16,13 @@ interface Usage {
  * with the lowest share of live bytes come first: they free the most for what is written.
  */
 export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segment[]> {
+  // Space returns only when a whole file is removed, so files are chosen and not segments.
   const byFile = new Map<StoredFile, Usage>()
   yield* forEach(log.segments, (segment) => {
-    const file = segment.records.placeOf()?.file
+    const file = segment.records.findExtent()?.file
     if (file === undefined) return
-    const usage = byFile.get(file) ?? { file, bytes: recordBytesOf(file), liveBytes: 0 }
+    // The size comes from the file, because it may hold segments that the log has dropped.
+    const usage = byFile.get(file) ?? { file, bytes: countRecordBytes(file), liveBytes: 0 }
     byFile.set(file, usage)
     usage.liveBytes += segment.liveBytes
   })
@@ -34,5 +36,5 @@ export function* segmentsToClean(log: LogView, maxDeadShare: number): Task<Segme
     deadBytes -= usage.bytes - usage.liveBytes
   }
   // In the order of the log: neighbours are merged if they are rewritten one after another.
-  return yield* filtered(log.segments, ({ records }) => chosen.has(records.placeOf()?.file))
+  return yield* filtered(log.segments, ({ records }) => chosen.has(records.findExtent()?.file))
 }

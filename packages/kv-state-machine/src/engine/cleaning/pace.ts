@@ -18,14 +18,16 @@ export class Pace {
     this.#counts = counts
     this.#throttle = throttle
     this.#putBytesAtStart = counts.putBytes
-    this.#operations = operationsOf(counts)
+    this.#operations = countOperations(counts)
   }
 
   /** Call after each step, with its size. Returns what to wait for before the next one. */
   after(bytes: number): Promise<void> | undefined {
     const before = this.#operations
-    this.#operations = operationsOf(this.#counts)
+    this.#operations = countOperations(this.#counts)
     this.#bytes += bytes
+    // Resting is of use only if a client has done something since the last step, and is safe only
+    // while the work gains on what clients add to it.
     const isAhead = this.#bytes >= MIN_LEAD * (this.#counts.putBytes - this.#putBytesAtStart)
     return isAhead && this.#operations > before ? this.#throttle() : undefined
   }
@@ -39,6 +41,6 @@ export class Pace {
   }
 }
 
-function operationsOf({ puts, deletes, ranges }: KvCounts): number {
+function countOperations({ puts, deletes, ranges }: KvCounts): number {
   return puts + deletes + ranges
 }

@@ -29,6 +29,8 @@ export class StateDirectory {
       const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
       const { number } = file
       if (name.startsWith('checkpoint-') && number > (newest?.number ?? 0)) newest = file
+      // Files that no checkpoint names count too, so that a new file never gets the name of one
+      // that is still there.
       this.#lastNumber = Math.max(this.#lastNumber, number)
     }
     return newest
@@ -44,7 +46,7 @@ export class StateDirectory {
   /** The size of the records in all files. */
   get recordBytes(): number {
     let bytes = 0
-    for (const file of this.#existing.values()) bytes += recordBytesOf(file)
+    for (const file of this.#existing.values()) bytes += countRecordBytes(file)
     return bytes
   }
 
@@ -93,14 +95,17 @@ export class StateDirectory {
   /** One at a time: thousands at once would take the disk from the log. */
   #remove(file: StoredFile): Promise<void> {
     return this.#removals.run(async () => {
+      // A reader may have pinned the file while this call was queued. The check and the removal
+      // from `obsolete` happen in one turn, so no pin can come between them.
       if (this.#isClosed || file.isPinned || !this.obsolete.delete(file)) return
+      // A file whose removal fails stays known, and becomes obsolete again at the next checkpoint.
       if (await file.remove()) this.#existing.delete(file.name)
     })
   }
 }
 
 /** The size of the records of all segments in a file. */
-export function recordBytesOf({ blocksAt }: FileInfo): number {
+export function countRecordBytes({ blocksAt }: FileInfo): number {
   return blocksAt - FILE_HEADER.byteLength
 }
 

@@ -1,4 +1,4 @@
-import { StorageError } from '@coracle/raft-core'
+import { assert, StorageError } from '@coracle/raft-core'
 import type { Sequence } from '../ref.ts'
 import type { DiskFault } from './disk-health.ts'
 import type { Disk } from './disk.ts'
@@ -85,6 +85,7 @@ export class StoredFile implements FileInfo {
   }
 
   unpin(): void {
+    assert(this.#pins > 0, 'a file is unpinned once for each pin')
     this.#pins -= 1
     if (this.#pins === 0 && !this.#isRemoved) this.#onUnpinned?.()
   }

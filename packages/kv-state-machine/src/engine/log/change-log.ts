@@ -315,7 +315,7 @@ export class ChangeLog implements LogView {
 
 /** Segments in files are left to the cleaner: only the removal of a whole file frees disk space. */
 function needsNoFile({ records, liveCount }: Segment): boolean {
-  return records.placeOf() === null || liveCount === 0
+  return records.findExtent() === null || liveCount === 0
 }
 
 /** Whether rewriting a segment would free no memory. */

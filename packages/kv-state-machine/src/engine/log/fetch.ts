@@ -41,7 +41,7 @@ export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8
   const records: Uint8Array[] = []
   const stored = takeFromMemory(list, records)
   if (stored.length === 0) return records
-  const extents = extentsOf(stored)
+  const extents = mergeIntoExtents(stored)
   for (const { file } of extents) file.pin()
   try {
     for (let from = 0; from < extents.length; from += READS_PER_BATCH) {
@@ -65,9 +65,9 @@ function takeFromMemory(list: RecordList, records: Uint8Array[]): Stored[] {
     const bytes = segment.recordBytes(slot)
     if (segment.records.isInMemory) records.push(segment.record(slot))
     else {
-      const { place } = segment.records
-      const offset = place.offset + segment.columns.offset(slot)
-      stored.push({ at, file: place.file, offset, end: offset + bytes, position })
+      const { extent } = segment.records
+      const offset = extent.offset + segment.columns.offset(slot)
+      stored.push({ at, file: extent.file, offset, end: offset + bytes, position })
       records.push(NOT_FETCHED)
     }
     position += bytes
@@ -75,7 +75,7 @@ function takeFromMemory(list: RecordList, records: Uint8Array[]): Stored[] {
   return stored
 }
 
-function extentsOf(stored: Stored[]): Extent[] {
+function mergeIntoExtents(stored: Stored[]): Extent[] {
   if (stored.length > 1) stored.sort((a, b) => a.file.number - b.file.number || a.offset - b.offset)
   const extents: Extent[] = []
   let last: Extent | undefined

@@ -54,7 +54,7 @@ export class Pins {
 
   #pinFiles(pin: Pin): Task<void> {
     return forEach(pin.segments, ({ records }) => {
-      const file = records.placeOf(0)?.file
+      const file = records.findExtent(0)?.file
       if (file === undefined || !this.#obsolete.has(file)) return
       if (pin.files.has(file) || !this.#pins.has(pin)) return
       pin.files.add(file)

@@ -3,7 +3,7 @@ import type { StoredFile } from '../files/stored-file.ts'
 import { view } from './record.ts'
 
 /** Where the records of a segment are in a file. */
-export interface Place {
+export interface FileExtent {
   readonly file: StoredFile
   /** The index of the segment in the file. */
   readonly at: number
@@ -26,7 +26,7 @@ export class RecordBytes {
   sealedBytes = 0
   /** Null if the records are only in a file. */
   #memory: Uint8Array | null
-  #place: Place | null = null
+  #extent: FileExtent | null = null
 
   /** The size that counts for the store, the same wherever the records are. */
   allocatedBytes: number
@@ -48,11 +48,11 @@ export class RecordBytes {
     return records
   }
 
-  static at(place: Place): RecordBytes {
-    const records = new RecordBytes(null, place.length)
-    records.length = place.length
-    records.sealedBytes = place.length
-    records.#place = place
+  static at(extent: FileExtent): RecordBytes {
+    const records = new RecordBytes(null, extent.length)
+    records.length = extent.length
+    records.sealedBytes = extent.length
+    records.#extent = extent
     return records
   }
 
@@ -61,8 +61,8 @@ export class RecordBytes {
   }
 
   /** Where the records up to `end` are in a file, or null. */
-  placeOf(end: number = this.length): Place | null {
-    return this.#place !== null && this.#place.length >= end ? this.#place : null
+  findExtent(end: number = this.length): FileExtent | null {
+    return this.#extent !== null && this.#extent.length >= end ? this.#extent : null
   }
 
   /** The buffer, large enough for records up to `end`. Only records in memory can grow. */
@@ -87,18 +87,22 @@ export class RecordBytes {
     this.#memory ??= bytes
   }
 
-  storedAt(place: Place): void {
-    this.#place = place
+  /**
+   * Notes that the first `extent.length` bytes are durable in a file. An earlier file is forgotten.
+   */
+  storedAt(extent: FileExtent): void {
+    assert(extent.length <= this.length, 'a file has no more records than its segment')
+    this.#extent = extent
   }
 
   /** Releases the memory if all records are in a file. */
   evict(): void {
-    if (this.placeOf() !== null) this.#memory = null
+    if (this.findExtent() !== null) this.#memory = null
   }
 
-  /** The place of records that are not in memory. */
-  get place(): Place {
-    assert(this.#place !== null, 'records are in memory or in a file')
-    return this.#place
+  /** The extent of records that are not in memory. */
+  get extent(): FileExtent {
+    assert(this.#extent !== null, 'records are in memory or in a file')
+    return this.#extent
   }
 }

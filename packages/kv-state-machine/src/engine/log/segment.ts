@@ -213,7 +213,7 @@ export class Segment {
 
   async #readVerified(count: number): Promise<Uint8Array> {
     const { columns } = this
-    const { file, offset } = this.records.place
+    const { file, offset } = this.records.extent
     const bytes = await file.read(offset, columns.offset(count))
     if (bytes.length < columns.offset(count)) throw file.corruptedAt(offset + bytes.length)
     for (let slot = 0; slot < count; slot++) {

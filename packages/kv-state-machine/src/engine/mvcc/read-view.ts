@@ -169,7 +169,7 @@ class ViewOfRecords extends View<Selection> {
   /** Without a pin, cleaning may have moved records and removed their file. */
   #relocated(list: RecordList): RecordList {
     const isGone = ({ records }: Segment): boolean =>
-      !records.isInMemory && records.place.file.isRemoved
+      !records.isInMemory && records.extent.file.isRemoved
     if (!list.segments.some(isGone)) return list
     const moved = new RecordList()
     for (const [at, segment] of list.segments.entries()) {

@@ -5,7 +5,7 @@ import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { pause, type Task } from '../../tasks/task.ts'
 import { writeDead, writeKeysInfo } from '../checkpoint/checkpoint-file.ts'
 import type { StoredCheckpoint } from '../checkpoint/checkpoints.ts'
-import { bytesOf, partsOf } from '../checkpoint/flusher.ts'
+import { countBytes, listParts } from '../checkpoint/flusher.ts'
 import { indexBlocks } from '../index/index-file.ts'
 import { encodeColumns } from '../log/columns-codec.ts'
 import type { Part } from '../log/segment-file.ts'
@@ -20,7 +20,7 @@ export async function sendCheckpoint(
 ): Promise<StoredSnapshot> {
   const shared = sharedEnd(view, base)
   const isShared = ({ segment }: Part): boolean => segment.first < shared
-  const parts = await scheduler.run(partsOf(view.log))
+  const parts = await scheduler.run(listParts(view.log))
   const state = frame(FRAME.state, (writer) => {
     writeKeysInfo(writer, view)
     writer.u64(shared)
@@ -33,7 +33,7 @@ export async function sendCheckpoint(
     for (const part of parts) {
       bytes += isShared(part)
         ? survivorsFrame(part).length
-        : segmentFrame(part).length + bytesOf(part)
+        : segmentFrame(part).length + countBytes(part)
       yield
     }
     return bytes
@@ -83,6 +83,6 @@ function segmentFrame(part: Part): Uint8Array {
       writer.bytes(encodeColumns(columns, part.count))
       writeDead(writer, dead)
     },
-    bytesOf(part),
+    countBytes(part),
   )
 }

@@ -3,7 +3,7 @@ import { VarintReader } from '../../bytes/varint.ts'
 import type { Task } from '../../tasks/task.ts'
 import { decodeColumns, encodeColumns } from '../log/columns-codec.ts'
 import type { Part } from '../log/segment-file.ts'
-import { bytesOf, partsOf, placeOf } from '../checkpoint/flusher.ts'
+import { countBytes, listParts, findExtent } from '../checkpoint/flusher.ts'
 import { locate, type LogView } from '../log/change-log.ts'
 import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
@@ -35,10 +35,10 @@ export class SharedHistory {
 
   /** New segments over the same files, in which all other changes are compacted. */
   *segments(): Task<Segment[]> {
-    const parts = yield* partsOf(this.#log)
+    const parts = yield* listParts(this.#log)
     const segments: Segment[] = []
     for (const part of parts) {
-      const copy = copyOf(part, { mayGrow: part === parts.at(-1) })
+      const copy = copySegment(part, { mayGrow: part === parts.at(-1) })
       for (let slot = 0; slot < part.count; slot++)
         if (!this.#survivors.has(part.segment, slot)) copy.markDead(slot)
       if (copy.liveCount > 0) segments.push(copy)
@@ -48,19 +48,19 @@ export class SharedHistory {
   }
 }
 
-function copyOf(part: Part, { mayGrow }: { readonly mayGrow: boolean }): Segment {
+function copySegment(part: Part, { mayGrow }: { readonly mayGrow: boolean }): Segment {
   const {
     count,
     segment: { columns },
   } = part
   const { first, firstRevision } = columns
-  const place = placeOf(part)
-  assert(place !== null, 'the segments of a checkpoint are in files')
+  const extent = findExtent(part)
+  assert(extent !== null, 'the segments of a checkpoint are in files')
   return Segment.stored(
     mayGrow
       ? decodeColumns(encodeColumns(columns, count), { first, firstRevision, count })
       : columns,
-    RecordBytes.at({ ...place, length: bytesOf(part) }),
+    RecordBytes.at({ ...extent, length: countBytes(part) }),
     null,
   )
 }
