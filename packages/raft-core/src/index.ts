@@ -31,6 +31,14 @@ export type {
   StoredSnapshot,
 } from './contracts/storage.ts'
 export { StorageError, type StorageErrorCode } from './contracts/storage-error.ts'
+export { StorageLifecycle } from './contracts/storage-lifecycle.ts'
+export {
+  corruptionError,
+  foreignFileError,
+  isFileOfVolume,
+  lostDataError,
+  newerFormatError,
+} from './contracts/data-directory.ts'
 export type {
   HeldSnapshot,
   OpenSnapshot,

@@ -1,16 +1,19 @@
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { StorageError } from '@coracle/raft-core'
+import {
+  corruptionError,
+  foreignFileError,
+  isFileOfVolume,
+  lostDataError,
+} from '@coracle/raft-core'
 import { checkLocation } from './arguments.ts'
-import { attempt, corruption } from './errors.ts'
+import { attempt } from './errors.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { type Content, EMPTY, Manifest, MANIFEST_FILE, readManifest } from './manifest.ts'
 import { syncPath } from './sync-directory.ts'
 
 /** Files of the storage; those with a number are in use only if they are in the manifest. */
 const OWN_FILE = /^(?:manifest(?:\.new)?|(?:log|snapshot)-\d+)$/
-/** Files that may exist at the root of a mounted volume. */
-const IGNORED_FILE = /^(?:\.|lost\+found$)/
 
 export interface DirectoryOptions {
   readonly fsync: boolean
@@ -25,7 +28,7 @@ export interface Directory {
 
 /**
  * Opens or creates a data directory, locks it and reads its manifest, which is empty if the directory is
- * new. Rejects with a {@link StorageError}, changing nothing, if the directory contains other files or
+ * new. Rejects with a `StorageError`, changing nothing, if the directory contains other files or
  * if earlier data was lost: a node that lost its votes could vote twice (§5.2).
  */
 export async function openDirectory(
@@ -34,13 +37,8 @@ export async function openDirectory(
 ): Promise<Directory> {
   const names = await attempt(location, () => namesIn(location))
   const foreign = names.find((name) => !OWN_FILE.test(name) && !LOCK_FILE.test(name))
-  if (foreign !== undefined)
-    throw new StorageError(
-      'NOT_A_STORAGE',
-      `contains a file that is not part of a storage: ${foreign}`,
-      { location },
-    )
-  if (!createIfMissing && !names.some((name) => OWN_FILE.test(name))) throw lost(location)
+  if (foreign !== undefined) throw foreignFileError(location, foreign)
+  if (!createIfMissing && !names.some((name) => OWN_FILE.test(name))) throw lostDataError(location)
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const lock = await lockDirectory(location)
   try {
@@ -69,7 +67,7 @@ async function namesIn(location: string): Promise<readonly string[]> {
     if (error.code === 'ENOENT') return []
     throw error
   })
-  return names.filter((name) => !IGNORED_FILE.test(name))
+  return names.filter((name) => !isFileOfVolume(name))
 }
 
 /**
@@ -84,9 +82,9 @@ async function checkNew(
   for (const name of names) {
     if (!/^(?:log|snapshot)-/.test(name)) continue
     const isEmpty = name === 'log-1' && !(await readFile(join(location, name))).some(Boolean)
-    if (!isEmpty) throw corruption(location, `the file ${MANIFEST_FILE} is missing`)
+    if (!isEmpty) throw corruptionError(location, `the file ${MANIFEST_FILE} is missing`)
   }
-  if (!createIfMissing) throw lost(location)
+  if (!createIfMissing) throw lostDataError(location)
 }
 
 /** Removes files that are not in the manifest: a crash interrupted their creation or removal. */
@@ -98,8 +96,4 @@ async function removeLeftovers(location: string, content: Content): Promise<void
   ])
   for (const name of await namesIn(location))
     if (OWN_FILE.test(name) && !inUse.has(name)) await rm(join(location, name))
-}
-
-function lost(location: string): StorageError {
-  return corruption(location, 'all its data is missing (is the disk mounted?)')
 }

@@ -1,11 +1,5 @@
 import { StorageError } from '@coracle/raft-core'
 
-/** Votes and acknowledged entries may be lost, so the node must not rejoin with this data. */
-export function corruption(location: string, what: string, cause?: unknown): StorageError {
-  const message = `is corrupted: ${what}; replace this member of the cluster by a new one`
-  return new StorageError('CORRUPT', message, { location, cause })
-}
-
 /**
  * Wraps errors of the file system in a {@link StorageError} that names the directory, and
  * `file` in it: the system's error for a descriptor has no path.

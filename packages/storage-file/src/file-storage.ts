@@ -1,17 +1,18 @@
 import {
   type AppendBatch,
+  corruptionError,
   type Entry,
   type LogIndex,
   type Position,
-  RaftError,
   type SnapshotMeta,
   type Storage,
+  StorageLifecycle,
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
-import { attempt, corruption } from './errors.ts'
+import { attempt } from './errors.ts'
 import { LogState } from './log-state.ts'
 import type { EntriesExtent, RecordExtent } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
@@ -36,9 +37,10 @@ export interface FileStorageParts
 export class FileStorage implements Storage {
   readonly #location: string
   readonly #options: FileStorageParts
-  #loading: Promise<unknown> | null = null
-  #opened: Opened | null = null
-  #disposal: Promise<void> | null = null
+  readonly #lifecycle = new StorageLifecycle<Opened>({
+    release: (opened) => this.#release(opened),
+    mayRetryLoad: false,
+  })
 
   constructor(location: string, options: FileStorageParts) {
     this.#location = location
@@ -46,23 +48,8 @@ export class FileStorage implements Storage {
   }
 
   async load(): Promise<Stored> {
-    if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
-    if (this.#loading !== null) throw new TypeError('a storage is loaded only once')
-    const loading = this.#load()
-    this.#loading = Promise.allSettled([loading])
-    return await loading
-  }
-
-  async #load(): Promise<Stored> {
-    const directory = await openDirectory(this.#location, this.#options)
-    try {
-      this.#opened = await attempt(this.#location, () => this.#openFiles(directory))
-    } catch (error) {
-      await directory.lock[Symbol.asyncDispose]()
-      throw error
-    }
-    const { snapshot } = directory.manifest.content
-    return { ...this.#opened.state.stored(), snapshot: snapshot?.meta ?? null }
+    const { directory, state } = await this.#lifecycle.load(() => this.#acquire())
+    return { ...state.stored(), snapshot: directory.manifest.content.snapshot?.meta ?? null }
   }
 
   append(batch: AppendBatch): Promise<void> | undefined {
@@ -78,7 +65,7 @@ export class FileStorage implements Storage {
     to: LogIndex,
     { maxBytes }: { readonly maxBytes: number },
   ): Promise<readonly Entry[]> {
-    const { log, state } = this.#open()
+    const { log, state } = this.#lifecycle.opened
     state.outline.checkRange(from, to)
     const extents = state.entryIndex.between(from, to, maxBytes)
     try {
@@ -91,7 +78,7 @@ export class FileStorage implements Storage {
   }
 
   async compact(position: Position): Promise<void> {
-    const { outline } = this.#open().state
+    const { outline } = this.#lifecycle.opened.state
     outline.checkCompaction(position)
     if (position.index <= outline.compacted.index) return
     await this.#write({ reset: null, entries: [], hardState: null, compacted: position })
@@ -102,19 +89,19 @@ export class FileStorage implements Storage {
     chunks: AsyncIterable<Uint8Array>,
     { after = 0 }: { readonly after?: number } = {},
   ): Promise<void> {
-    await this.#open().snapshots.write(meta, chunks, { after })
+    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after })
   }
 
   async dropUnfinished(): Promise<void> {
-    await this.#open().snapshots.dropUnfinished()
+    await this.#lifecycle.opened.snapshots.dropUnfinished()
   }
 
   async readSnapshot(): Promise<StoredSnapshot | null> {
-    return this.#open().snapshots.read()
+    return this.#lifecycle.opened.snapshots.read()
   }
 
   async defragment(): Promise<void> {
-    const { log } = this.#open()
+    const { log } = this.#lifecycle.opened
     await attempt(this.#location, () => log.trim())
   }
 
@@ -122,16 +109,21 @@ export class FileStorage implements Storage {
     return this.close()
   }
 
-  async close(): Promise<void> {
-    this.#disposal ??= this.#dispose()
-    await this.#disposal
+  close(): Promise<void> {
+    return this.#lifecycle.close()
   }
 
-  async #dispose(): Promise<void> {
-    // A load in progress takes the lock.
-    await this.#loading
-    if (this.#opened === null) return
-    const { directory, log, snapshots } = this.#opened
+  async #acquire(): Promise<Opened> {
+    const directory = await openDirectory(this.#location, this.#options)
+    try {
+      return await attempt(this.#location, () => this.#openFiles(directory))
+    } catch (error) {
+      await directory.lock[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  async #release({ directory, log, snapshots }: Opened): Promise<void> {
     try {
       await attempt(this.#location, () => snapshots.dropUnfinished())
       await log.close()
@@ -140,14 +132,8 @@ export class FileStorage implements Storage {
     }
   }
 
-  #open(): Opened {
-    if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
-    if (this.#opened === null) throw new TypeError('a storage is loaded before anything else')
-    return this.#opened
-  }
-
   #write(record: LogRecord): Promise<void> | undefined {
-    const { log, state } = this.#open()
+    const { log, state } = this.#lifecycle.opened
     // A batch is checked before it is written: once on disk, it would fail every replay.
     state.outline.checkBatch(record)
     // The state changes only when the record is durable, so a reader never sees an entry that a
@@ -205,7 +191,7 @@ async function openLog(parts: LogParts, state: LogState): Promise<WriteAheadLog>
   const missing = state.findMissingEntry()
   if (missing === null) return log
   await log.close()
-  throw corruption(parts.location, `entry ${missing} is missing`)
+  throw corruptionError(parts.location, `entry ${missing} is missing`)
 }
 
 /** The entries at these extents, as many as fit in `maxBytes` of data, but at least one. */

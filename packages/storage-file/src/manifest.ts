@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { type SnapshotMeta, StorageError } from '@coracle/raft-core'
+import { corruptionError, newerFormatError, type SnapshotMeta } from '@coracle/raft-core'
 import {
   CodecError,
   Reader,
@@ -9,7 +9,7 @@ import {
   Writer,
   writeSnapshotMeta,
 } from '@coracle/raft-core/codec'
-import { attempt, corruption } from './errors.ts'
+import { attempt } from './errors.ts'
 import { replaceFile } from './files.ts'
 
 export const MANIFEST_FILE = 'manifest'
@@ -96,7 +96,7 @@ export async function readManifest(location: string): Promise<Content | null> {
     return decode(bytes, location)
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
-    throw corruption(location, `the file ${MANIFEST_FILE} cannot be read`, cause)
+    throw corruptionError(location, `the file ${MANIFEST_FILE} cannot be read`, cause)
   }
 }
 
@@ -125,10 +125,8 @@ function decode(bytes: Buffer, location: string): Content {
   const reader = new Reader(bytes)
   if (reader.u32() !== crc32(bytes.subarray(4))) throw new CodecError('the checksum does not match')
   const version = reader.u32()
-  if (version !== FORMAT_VERSION) {
-    const message = `has format ${version}, but this program supports only ${FORMAT_VERSION}; run the newer version`
-    throw new StorageError('NEWER_FORMAT', message, { location })
-  }
+  if (version !== FORMAT_VERSION)
+    throw newerFormatError(location, { found: version, supported: FORMAT_VERSION })
   const lastRecord = reader.u64()
   const segments = Array.from({ length: reader.count(16 + MARKER_BYTES) }, () => ({
     file: reader.u64(),

@@ -1,9 +1,14 @@
 import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
+import {
+  corruptionError,
+  type SnapshotMeta,
+  type StorageError,
+  type StoredSnapshot,
+} from '@coracle/raft-core'
 import { checkBytes } from '@coracle/raft-core/checks'
-import { attempt, corruption, type OnError } from './errors.ts'
+import { attempt, type OnError } from './errors.ts'
 import { BackgroundSync, readFully, writeFully } from './files.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -47,11 +52,13 @@ export class SnapshotFiles {
     if (snapshot !== null) {
       const name = snapshotName(snapshot.file)
       const found = await stat(join(location, name)).catch((error: NodeJS.ErrnoException) => {
-        throw error.code === 'ENOENT' ? corruption(location, `${name} is missing`, error) : error
+        throw error.code === 'ENOENT'
+          ? corruptionError(location, `${name} is missing`, error)
+          : error
       })
       const pieces = Math.ceil(snapshot.bytes / PIECE_BYTES)
       if (found.size !== snapshot.bytes + pieces * CHECKSUM_BYTES)
-        throw corruption(location, `${name} has ${found.size} bytes, not the expected size`)
+        throw corruptionError(location, `${name} has ${found.size} bytes, not the expected size`)
     }
     return new SnapshotFiles(parts)
   }
@@ -129,7 +136,7 @@ export class SnapshotFiles {
           const piece = stored.subarray(CHECKSUM_BYTES)
           checksum = crc32(piece, checksum)
           if (stored.byteLength < length || stored.readUInt32LE(0) !== checksum)
-            throw corruption(location, `byte ${position} of ${name} cannot be read`)
+            throw corruptionError(location, `byte ${position} of ${name} cannot be read`)
           read += piece.byteLength
           position += length
           yield new Uint8Array(piece.buffer, piece.byteOffset, piece.byteLength)

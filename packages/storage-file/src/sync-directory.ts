@@ -34,13 +34,13 @@ export async function syncDirectory(path: string): Promise<void> {
  */
 export async function syncPath(location: string): Promise<void> {
   await syncDirectory(location)
-  for (const parent of new Set([resolve(location), await realpath(location)].flatMap(parentsOf)))
+  for (const parent of new Set([resolve(location), await realpath(location)].flatMap(listParents)))
     await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
       if (!OF_OTHERS.includes(error.code)) throw error
     })
 }
 
-function parentsOf(path: string): readonly string[] {
+function listParents(path: string): readonly string[] {
   const parent = dirname(path)
-  return parent === path ? [] : [parent, ...parentsOf(parent)]
+  return parent === path ? [] : [parent, ...listParents(parent)]
 }

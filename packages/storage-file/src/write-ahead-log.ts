@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { assert, RaftError, type StorageError } from '@coracle/raft-core'
+import { assert, corruptionError, RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
-import { attempt, corruption, ioFailed, type OnError } from './errors.ts'
+import { attempt, ioFailed, type OnError } from './errors.ts'
 import { readFully, syncFile } from './files.ts'
 import {
   hasAmpleSpace,
@@ -178,7 +178,7 @@ export class WriteAheadLog {
     assert(first.segment === last.segment && first.at <= last.at, 'a read stays in one segment')
     const { location } = this.#parts
     const segment = this.#segments.find(({ number }) => number === first.segment)
-    if (segment === undefined) throw corruption(location, 'a segment of its log is missing')
+    if (segment === undefined) throw corruptionError(location, 'a segment of its log is missing')
     // A read holds no lock, so the segment may be released and its file reused meanwhile. The
     // marker then no longer matches, and the read fails instead of returning other records. The
     // caller tells this from corruption by `holds`.
@@ -192,7 +192,7 @@ export class WriteAheadLog {
     return extents.map(({ at }) => {
       const found = findRecord(bytes, at - first.at, marker)
       if (found === null)
-        throw corruption(location, `byte ${at} of ${formatFileName(file)} cannot be read`)
+        throw corruptionError(location, `byte ${at} of ${formatFileName(file)} cannot be read`)
       return decodeRecord(bytes, found)
     })
   }
@@ -424,7 +424,7 @@ export class WriteAheadLog {
     const { location } = this.#parts
     const name = formatFileName({ number })
     const handle = await open(join(location, name), 'r+').catch((cause: NodeJS.ErrnoException) => {
-      throw cause.code === 'ENOENT' ? corruption(location, `${name} is missing`, cause) : cause
+      throw cause.code === 'ENOENT' ? corruptionError(location, `${name} is missing`, cause) : cause
     })
     const file = { number, bytes, handle }
     this.#segments.push({ number: this.#nextSegment++, file, marker, end: 0 })
@@ -448,7 +448,7 @@ export class WriteAheadLog {
         formatFileName(file),
       )
       if (bytes.byteLength < file.bytes)
-        throw corruption(location, `${formatFileName(file)} is truncated`)
+        throw corruptionError(location, `${formatFileName(file)} is truncated`)
       for (const found of recordsIn(bytes, marker)) {
         const { number, at, end } = found
         // The records before this one were released, so it may have any number.
@@ -474,7 +474,7 @@ export class WriteAheadLog {
   /** The record after the last readable one is corrupted. */
   #unreadable(): StorageError {
     const { file, end } = this.#active ?? { file: { number: 1 }, end: 0 }
-    return corruption(
+    return corruptionError(
       this.#parts.location,
       `its log cannot be read from byte ${end} of ${formatFileName(file)} on`,
     )

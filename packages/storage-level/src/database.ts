@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
+import { corruptionError, StorageError } from '@coracle/raft-core'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { ClassicLevel } from 'classic-level'
-import { REPLACE, StorageError } from './errors.ts'
 import { type KeyRange, keyName } from './keys.ts'
 
 /** LevelDB with Uint8Array keys and values. */
@@ -108,10 +108,7 @@ export class Database {
 
   /** An error for corrupted data in this directory. */
   corruption(what: string, cause?: unknown): StorageError {
-    return new StorageError('CORRUPT', `is corrupted: ${what}; ${REPLACE}`, {
-      location: this.location,
-      cause,
-    })
+    return corruptionError(this.location, what, cause)
   }
 
   /** Verifies the checksum of a value and decodes it. */

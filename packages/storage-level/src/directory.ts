@@ -1,7 +1,14 @@
 import { mkdir, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import {
+  corruptionError,
+  foreignFileError,
+  isFileOfVolume,
+  lostDataError,
+  newerFormatError,
+  StorageError,
+} from '@coracle/raft-core'
 import { Database, type Engine } from './database.ts'
-import { REPLACE, StorageError } from './errors.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION } from './keys.ts'
 import { WriteSequence } from './write-sequence.ts'
@@ -9,8 +16,6 @@ import { syncPath } from './sync-directory.ts'
 
 /** The names of LevelDB's files. */
 const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/
-/** Files that may exist at the root of a mounted volume. */
-const IGNORED_FILE = /^(?:\.|lost\+found$)/
 /**
  * Files with data. They are empty or missing if a crash interrupted the creation of the directory.
  */
@@ -37,7 +42,7 @@ export async function openDirectory(
   // Another process may be opening the directory and changing it, so only a repeated failure is
   // corruption.
   const before = await attempt(location, () => inspect(location).catch(() => inspect(location)))
-  if (!options.createIfMissing && !before.hasEngine) throw dataLost(location)
+  if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const engine = options.createEngine(location)
   await attempt(location, () => engine.open())
@@ -66,26 +71,21 @@ interface Inspection {
  */
 async function inspect(location: string): Promise<Inspection> {
   const found = (await readdir(location).catch(ignoreMissing)) ?? []
-  const names = found.filter((name) => !IGNORED_FILE.test(name))
+  const names = found.filter((name) => !isFileOfVolume(name))
   const foreign = names.find((name) => !ENGINE_FILE.test(name))
-  if (foreign !== undefined)
-    throw new StorageError(
-      'NOT_A_STORAGE',
-      `contains a file that is not part of a storage: ${foreign}`,
-      { location },
-    )
+  if (foreign !== undefined) throw foreignFileError(location, foreign)
   const paths = names.filter((name) => DATA_FILE.test(name)).map((name) => join(location, name))
-  const hasData = (await Promise.all(paths.map(sizeOf))).some((size) => size > 0)
+  const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > 0)
   const hasEngine = names.includes('CURRENT')
   const corruption =
     !hasEngine && names.some((name) => LATER_FILE.test(name))
       ? 'the file CURRENT is missing'
       : await findCorruption(location, names)
   if (corruption === null) return { hasEngine, hasData }
-  throw new StorageError('CORRUPT', `is corrupted: ${corruption}; ${REPLACE}`, { location })
+  throw corruptionError(location, corruption)
 }
 
-async function sizeOf(path: string): Promise<number> {
+async function readSize(path: string): Promise<number> {
   return (await stat(path).catch(ignoreMissing))?.size ?? 0
 }
 
@@ -98,31 +98,17 @@ async function checkFormat(
   const version = await database.read(FORMAT_KEY, (reader) => reader.u32())
   if (version === FORMAT_VERSION) return
   if (version !== undefined)
-    throw new StorageError(
-      'NEWER_FORMAT',
-      `has format ${version}, but this program supports only ${FORMAT_VERSION}; run the newer version`,
-      { location },
-    )
+    throw newerFormatError(location, { found: version, supported: FORMAT_VERSION })
   const all = { gte: new Uint8Array(), lt: Uint8Array.of(0xff, 0xff) }
   if ((await database.keys(all, { limit: 1 })).length > 0)
     throw new StorageError('NOT_A_STORAGE', 'contains a LevelDB database of another program', {
       location,
     })
-  if (before.hasData || !createIfMissing) throw dataLost(location)
+  if (before.hasData || !createIfMissing) throw lostDataError(location)
   await database.write((batch) => {
     batch.put(FORMAT_KEY, (writer) => writer.u32(FORMAT_VERSION))
     WriteSequence.create(batch)
   })
-}
-
-function dataLost(location: string): StorageError {
-  return new StorageError(
-    'CORRUPT',
-    `is corrupted: all its data is missing (is the disk mounted?); ${REPLACE}`,
-    {
-      location,
-    },
-  )
 }
 
 async function attempt<Result>(location: string, work: () => Promise<Result>): Promise<Result> {
@@ -142,10 +128,6 @@ function openingFailed(location: string, error: unknown): StorageError {
       'is in use by another process; stop that process or use another directory',
       { location, cause },
     )
-  if (code === 'LEVEL_CORRUPTION')
-    return new StorageError('CORRUPT', `is corrupted: ${(cause as Error).message}; ${REPLACE}`, {
-      location,
-      cause,
-    })
+  if (code === 'LEVEL_CORRUPTION') return corruptionError(location, (cause as Error).message, cause)
   return new StorageError('IO_FAILED', `cannot be opened: ${String(cause)}`, { location, cause })
 }

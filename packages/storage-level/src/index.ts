@@ -3,7 +3,7 @@ import { checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { ClassicLevel } from 'classic-level'
 import { LevelStorage } from './level-storage.ts'
 
-export { StorageError, type StorageErrorCode } from './errors.ts'
+export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { syncDirectory } from './sync-directory.ts'
 
 /**

@@ -2,12 +2,13 @@ import {
   type AppendBatch,
   type Entry,
   INITIAL_HARD_STATE,
-  LogOutline,
   type LogIndex,
+  LogOutline,
   type Position,
-  RaftError,
   type SnapshotMeta,
   type Storage,
+  StorageError,
+  StorageLifecycle,
   type Stored,
   type StoredLog,
   type StoredSnapshot,
@@ -26,7 +27,6 @@ import {
 import type { Database } from './database.ts'
 import { openDirectory, type DirectoryOptions } from './directory.ts'
 import { putEntries, readEntries, truncation, type Truncation } from './entry-records.ts'
-import { StorageError } from './errors.ts'
 import { entryKeys, HARD_STATE_KEY, MEMBERSHIPS_KEY, OWNER_KEY, TERM_RUNS_KEY } from './keys.ts'
 import { WriteSequence, type RecordBatch } from './write-sequence.ts'
 import { LevelSnapshots } from './snapshots.ts'
@@ -38,16 +38,16 @@ interface Opened {
   readonly writes: WriteSequence
   readonly collector: GarbageCollector
   readonly snapshots: LevelSnapshots
+  /** What the load has found. */
+  readonly stored: Stored
 }
 
 /** The implementation of `levelStorage`, for any LevelDB engine. */
 export class LevelStorage implements Storage {
   readonly #location: string
   readonly #options: DirectoryOptions
-  #loading: Promise<unknown> = Promise.resolve()
-  #opened: Opened | null = null
+  readonly #lifecycle = new StorageLifecycle<Opened>({ release, mayRetryLoad: true })
   #outline: LogOutline = new LogOutline()
-  #disposal: Promise<void> | null = null
 
   constructor(location: string, options: DirectoryOptions) {
     this.#location = location
@@ -55,25 +55,12 @@ export class LevelStorage implements Storage {
   }
 
   async load(): Promise<Stored> {
-    if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
-    if (this.#opened !== null) throw new TypeError('a storage can be loaded only once')
-    const loading = this.#load()
-    this.#loading = Promise.allSettled([this.#loading, loading])
-    return await loading
-  }
-
-  async #load(): Promise<Stored> {
-    const database = await openDirectory(this.#location, this.#options)
-    try {
-      return await this.#loadFrom(database)
-    } catch (error) {
-      await database.close()
-      throw error
-    }
+    const { stored } = await this.#lifecycle.load(() => this.#acquire())
+    return stored
   }
 
   async append(batch: AppendBatch): Promise<void> {
-    const { writes, collector } = this.#open()
+    const { writes, collector } = this.#lifecycle.opened
     const before = this.#outline
     before.checkBatch(batch)
     const { reset, entries, hardState, owner } = batch
@@ -101,7 +88,7 @@ export class LevelStorage implements Storage {
     const { compacted, lastIndex } = this.#outline
     const from = reset === null ? entries[0]?.index : reset.index + 1
     if (from === undefined || from > lastIndex) return { removed: [], kept: [] }
-    const { database } = this.#open()
+    const { database } = this.#lifecycle.opened
     return truncation(database, { from, compacted: reset?.index ?? compacted.index })
   }
 
@@ -110,7 +97,7 @@ export class LevelStorage implements Storage {
     to: LogIndex,
     { maxBytes }: { readonly maxBytes: number },
   ): Promise<readonly Entry[]> {
-    const { database, writes } = this.#open()
+    const { database, writes } = this.#lifecycle.opened
     const outline = this.#outline
     outline.checkRange(from, to)
     try {
@@ -126,7 +113,7 @@ export class LevelStorage implements Storage {
   }
 
   async compact(position: Position): Promise<void> {
-    const { writes, collector } = this.#open()
+    const { writes, collector } = this.#lifecycle.opened
     const before = this.#outline
     before.checkCompaction(position)
     if (position.index <= before.compacted.index) return
@@ -142,19 +129,19 @@ export class LevelStorage implements Storage {
     chunks: AsyncIterable<Uint8Array>,
     { after = 0 }: { readonly after?: number } = {},
   ): Promise<void> {
-    await this.#open().snapshots.write(meta, chunks, { after })
+    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after })
   }
 
   async dropUnfinished(): Promise<void> {
-    this.#open().snapshots.dropUnfinished()
+    this.#lifecycle.opened.snapshots.dropUnfinished()
   }
 
   async readSnapshot(): Promise<StoredSnapshot | null> {
-    return this.#open().snapshots.read()
+    return this.#lifecycle.opened.snapshots.read()
   }
 
   async defragment(): Promise<void> {
-    const { collector, database } = this.#open()
+    const { collector, database } = this.#lifecycle.opened
     await collector.done()
     await database.rewrite()
   }
@@ -163,27 +150,21 @@ export class LevelStorage implements Storage {
     return this.close()
   }
 
-  async close(): Promise<void> {
-    this.#disposal ??= this.#dispose()
-    await this.#disposal
+  close(): Promise<void> {
+    return this.#lifecycle.close()
   }
 
-  async #dispose(): Promise<void> {
-    // A load in progress takes the lock.
-    await this.#loading
-    const opened = this.#opened
-    if (opened === null) return
-    await opened.collector.stop()
-    await opened.database.close()
+  async #acquire(): Promise<Opened> {
+    const database = await openDirectory(this.#location, this.#options)
+    try {
+      return await this.#loadFrom(database)
+    } catch (error) {
+      await database.close()
+      throw error
+    }
   }
 
-  #open(): Opened {
-    if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
-    if (this.#opened === null) throw new TypeError('a storage must be loaded before it is used')
-    return this.#opened
-  }
-
-  async #loadFrom(database: Database): Promise<Stored> {
+  async #loadFrom(database: Database): Promise<Opened> {
     const writes = await WriteSequence.open(database)
     const collector = new GarbageCollector(database)
     const outline = await loadOutline(database, writes)
@@ -191,15 +172,20 @@ export class LevelStorage implements Storage {
     const owner = (await writes.readRecord(OWNER_KEY, readOwner)) ?? null
     const snapshots = await LevelSnapshots.open(database, writes, collector)
     collector.add(entryKeys(0, outline.compacted.index + 1))
-    this.#opened = { database, writes, collector, snapshots }
     this.#outline = outline
-    return {
+    const stored = {
       hardState: hardState ?? INITIAL_HARD_STATE,
       snapshot: snapshots.newest,
       ...outline.stored(),
       owner,
     }
+    return { database, writes, collector, snapshots, stored }
   }
+}
+
+async function release({ collector, database }: Opened): Promise<void> {
+  await collector.stop()
+  await database.close()
 }
 
 /** Reads the metadata of the log, and of its entries only the memberships. */

@@ -1,0 +1,48 @@
+/** How the storages on disk judge a data directory, and what they tell an operator about it. */
+import { StorageError } from './storage-error.ts'
+
+/**
+ * Whether a file may exist at the root of a mounted volume, and so says nothing about its use.
+ *
+ * @internal
+ */
+export function isFileOfVolume(name: string): boolean {
+  return name.startsWith('.') || name === 'lost+found'
+}
+
+/**
+ * Votes and acknowledged entries may be lost, so the node must not rejoin with this data.
+ *
+ * @internal
+ */
+export function corruptionError(location: string, what: string, cause?: unknown): StorageError {
+  const message = `is corrupted: ${what}; replace this member of the cluster by a new one`
+  return new StorageError('CORRUPT', message, {
+    location,
+    ...(cause === undefined ? {} : { cause }),
+  })
+}
+
+/**
+ * The directory of a node that has run before is empty or missing.
+ *
+ * @internal
+ */
+export function lostDataError(location: string): StorageError {
+  return corruptionError(location, 'all its data is missing (is the disk mounted?)')
+}
+
+/** @internal */
+export function foreignFileError(location: string, name: string): StorageError {
+  const message = `contains a file that is not part of a storage: ${name}`
+  return new StorageError('NOT_A_STORAGE', message, { location })
+}
+
+/** @internal */
+export function newerFormatError(
+  location: string,
+  { found, supported }: { readonly found: number; readonly supported: number },
+): StorageError {
+  const message = `has format ${found}, but this program supports only ${supported}; run the newer version`
+  return new StorageError('NEWER_FORMAT', message, { location })
+}

@@ -1,0 +1,57 @@
+import { RaftError } from '../errors.ts'
+
+/**
+ * The life of a storage on disk: it is loaded, then used, then closed. `Opened` is what a load
+ * acquires, such as files and a lock.
+ *
+ * @internal
+ */
+export class StorageLifecycle<Opened> {
+  readonly #release: (opened: Opened) => Promise<void>
+  readonly #mayRetryLoad: boolean
+  #loading: Promise<unknown> | null = null
+  #opened: Opened | null = null
+  #disposal: Promise<void> | null = null
+
+  constructor(options: {
+    readonly release: (opened: Opened) => Promise<void>
+    /** Whether a load that has failed may be repeated. */
+    readonly mayRetryLoad: boolean
+  }) {
+    this.#release = options.release
+    this.#mayRetryLoad = options.mayRetryLoad
+  }
+
+  /** Throws unless the storage is loaded and not closed. */
+  get opened(): Opened {
+    this.#checkNotClosed()
+    if (this.#opened === null) throw new TypeError('a storage must be loaded before it is used')
+    return this.#opened
+  }
+
+  /** If `open` rejects, it must have released what it had acquired. */
+  async load(open: () => Promise<Opened>): Promise<Opened> {
+    this.#checkNotClosed()
+    if ((this.#mayRetryLoad ? this.#opened : this.#loading) !== null)
+      throw new TypeError('a storage can be loaded only once')
+    const loading = open().then((opened) => (this.#opened = opened))
+    this.#loading = Promise.allSettled([this.#loading, loading])
+    return await loading
+  }
+
+  /** Every call resolves when the storage is released. */
+  async close(): Promise<void> {
+    this.#disposal ??= this.#dispose()
+    await this.#disposal
+  }
+
+  async #dispose(): Promise<void> {
+    // A load in progress is about to take the lock, which would then never be released.
+    await this.#loading
+    if (this.#opened !== null) await this.#release(this.#opened)
+  }
+
+  #checkNotClosed(): void {
+    if (this.#disposal !== null) throw new RaftError('STOPPED', 'the storage was disposed')
+  }
+}
