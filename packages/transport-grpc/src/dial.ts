@@ -19,7 +19,7 @@ export function openClient(options: Resolved, address: string): Client {
   const tls = place.secure ? options.tls : null
   if (tls === null) return new Client(target, credentials.createInsecure(), channelOptions(options))
   const name = tls.servername || ('path' in place ? 'localhost' : place.host)
-  return new Client(target, credentialsOf(tls, name), {
+  return new Client(target, createCredentials(tls, name), {
     ...channelOptions(options),
     'grpc.ssl_target_name_override': isIP(name) === 0 ? name : NO_SERVER_NAME,
   })
@@ -52,7 +52,7 @@ function channelOptions(options: Resolved): ChannelOptions {
   }
 }
 
-function credentialsOf(tls: TlsMaterial, expectedName: string): ChannelCredentials {
+function createCredentials(tls: TlsMaterial, expectedName: string): ChannelCredentials {
   const outbound = { ...tls, ...tls.whenCalling }
   const { checkServerIdentity: check = checkServerIdentity, rejectUnauthorized } = outbound
   return credentials.createFromSecureContext(createSecureContext(outbound), {

@@ -102,14 +102,14 @@ export class Listener {
       this.report(call.getPeer(), peer.message)
       return peer
     }
-    for (const shared of this.#shared) shared.markIdentified(remoteEndOf(call))
+    for (const shared of this.#shared) shared.markIdentified(parseRemoteEnd(call))
     call.sendMetadata(welcomeMetadata(cluster, id, agreedVersion(call.metadata)))
     return peer
   }
 }
 
 /** grpc-js separates address and port by a colon, also for IPv6. */
-function remoteEndOf(
+function parseRemoteEnd(
   call: MessagesCall | SnapshotCall,
 ): Parameters<SharedPort['markIdentified']>[0] {
   const peer = call.getPeer()

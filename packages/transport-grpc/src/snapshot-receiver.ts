@@ -27,13 +27,13 @@ export async function receiveSnapshot(
     const start = await nextFrame(frames)
     if (start.kind !== 'start')
       throw new CodecError('a snapshot must have a start frame before its chunks')
-    return { offset: start.offset, chunks: chunksOf(frames) }
+    return { offset: start.offset, chunks: readChunks(frames) }
   }
   await handlers.onSnapshot(message, open)
 }
 
 /** The chunks up to the end frame; fails if that is missing or has a different total. */
-async function* chunksOf(frames: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* readChunks(frames: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let received = 0
   for (;;) {
     const frame = await nextFrame(frames)

@@ -9,6 +9,7 @@ import {
   RaftError,
 } from '@coracle/raft-core'
 import { CodecError, encodeMessage } from '@coracle/raft-core/codec'
+import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import { type Client, type ClientDuplexStream, status } from '@grpc/grpc-js'
 import { openClient } from './dial.ts'
 import { FRAME_HEADER_BYTES, seal } from './frame.ts'
@@ -23,16 +24,8 @@ import {
   MAX_CHUNK_BYTES,
 } from './snapshot-frames.ts'
 
-export interface Sending {
-  readonly message: InstallSnapshot
-  /** The addresses of the peer, in the order in which they are tried. */
-  readonly addresses: readonly string[]
-  readonly open: OpenSnapshot
-  readonly signal: AbortSignal
-}
-
 /** Resolves when the peer has stored the whole snapshot. */
-export async function sendSnapshot(options: Resolved, sending: Sending): Promise<void> {
+export async function sendSnapshot(options: Resolved, sending: SnapshotTransfer): Promise<void> {
   let failure: unknown = null
   for (const address of sending.addresses) {
     sending.signal.throwIfAborted()
@@ -53,7 +46,7 @@ export async function sendSnapshot(options: Resolved, sending: Sending): Promise
   throw failure
 }
 
-async function sendBy(call: Call, { message, open, signal }: Sending): Promise<void> {
+async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): Promise<void> {
   const onAbort = (): void => call.fail(signal.reason)
   signal.addEventListener('abort', onAbort)
   try {

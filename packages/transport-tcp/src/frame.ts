@@ -71,7 +71,7 @@ export class FrameParser {
       rest = this.#fill(rest)
       if (this.#wanted === 0 || this.#filled < this.#wanted) return
       const payload = this.#partial.subarray(FRAME_HEADER_BYTES, this.#filled)
-      const expected = viewOf(this.#partial).getUint32(4, true)
+      const expected = toDataView(this.#partial).getUint32(4, true)
       this.#reset()
       if (!deliver(payload, expected, onPayload)) return
     }
@@ -89,7 +89,7 @@ export class FrameParser {
 
   /** Parses frames that lie within one chunk: the fast path for nearly all frames. */
   #parseWhole(chunk: Uint8Array, onPayload: (payload: Uint8Array) => boolean): void {
-    const view = viewOf(chunk)
+    const view = toDataView(chunk)
     let at = 0
     while (chunk.byteLength - at >= FRAME_HEADER_BYTES) {
       const length = view.getUint32(at, true)
@@ -110,7 +110,7 @@ export class FrameParser {
   #fill(chunk: Uint8Array): Uint8Array {
     const rest = this.#wanted === 0 ? this.#take(chunk, FRAME_HEADER_BYTES) : chunk
     if (this.#wanted === 0 && this.#filled === FRAME_HEADER_BYTES) {
-      const length = viewOf(this.#partial).getUint32(0, true)
+      const length = toDataView(this.#partial).getUint32(0, true)
       this.#check(length)
       this.#wanted = FRAME_HEADER_BYTES + length
     }
@@ -156,7 +156,7 @@ function deliver(
   return onPayload(payload)
 }
 
-function viewOf(bytes: Uint8Array): DataView {
+function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 

@@ -92,7 +92,7 @@ export function agreedVersion(hello: Hello): number {
 }
 
 /** Why this node rejects the connection, or null if it accepts it. */
-export function rejectionOf(hello: Hello, cluster: string, id: NodeId): string | null {
+export function findRejection(hello: Hello, cluster: string, id: NodeId): string | null {
   if (hello.minVersion > MAX_VERSION || hello.maxVersion < MIN_VERSION)
     return `no common protocol version: the peer supports ${hello.minVersion} to ${hello.maxVersion}, this node ${MIN_VERSION} to ${MAX_VERSION}`
   if (hello.cluster !== cluster)

@@ -29,7 +29,7 @@ export class Link {
     const frame = this.#encode(message)
     if (frame === null) return
     const { queuedBytes } = connection
-    if (queuedBytes > 0 && queuedBytes + byteLengthOf(frame) > maxQueuedBytes)
+    if (queuedBytes > 0 && queuedBytes + countBytes(frame) > maxQueuedBytes)
       return this.reconnector.lost()
     connection.write(...frame)
   }
@@ -43,7 +43,7 @@ export class Link {
   #encode(message: Message): readonly Uint8Array[] | null {
     try {
       const frame = encodeMessageParts(message, { reserveBytes: FRAME_HEADER_BYTES })
-      const length = byteLengthOf(frame) - FRAME_HEADER_BYTES
+      const length = countBytes(frame) - FRAME_HEADER_BYTES
       const { maxMessageBytes } = this.#options
       const [head, ...rest] = frame
       if (length <= maxMessageBytes) return [seal(head as Uint8Array, rest), ...rest]
@@ -74,6 +74,6 @@ export class Link {
   }
 }
 
-function byteLengthOf(parts: readonly Uint8Array[]): number {
+function countBytes(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.byteLength, 0)
 }

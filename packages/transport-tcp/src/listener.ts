@@ -21,7 +21,7 @@ import {
   agreedVersion,
   decodeHello,
   encodeWelcome,
-  rejectionOf,
+  findRejection,
   type Hello,
   type Purpose,
 } from './handshake.ts'
@@ -49,7 +49,7 @@ export class Listener {
     this.#options = options
     this.#onCall = onCall
     this.#endpoints = options.listen.map(({ secure, ...place }) => {
-      const server = this.#serverOf(secure ? options.tls : null)
+      const server = this.#createServer(secure ? options.tls : null)
       return { place, server }
     })
   }
@@ -94,7 +94,7 @@ export class Listener {
     await Promise.all(closed)
   }
 
-  #serverOf(tls: TlsMaterial | null): Server {
+  #createServer(tls: TlsMaterial | null): Server {
     const { handshakeTimeoutMs } = this.#options
     const server =
       tls === null
@@ -117,7 +117,7 @@ export class Listener {
     server.on('keylog', (_line: Uint8Array, socket: TLSSocket) => socket.remoteAddress)
     server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
       const why = tls?.explain?.(error, socket) ?? error.message
-      this.#report(remoteOf(socket), `TLS failed: ${why}`)
+      this.#report(formatRemoteEnd(socket), `TLS failed: ${why}`)
       socket.destroy()
     })
     return server
@@ -151,7 +151,7 @@ export class Listener {
     checkCaller(socket).then(
       () => this.#detectProtocol(socket, connectionLimit),
       (error: Error) => {
-        this.#report(remoteOf(socket), error.message)
+        this.#report(formatRemoteEnd(socket), error.message)
         socket.destroy()
       },
     )
@@ -162,7 +162,7 @@ export class Listener {
     const { onHttp, handshakeTimeoutMs } = this.#options
     if (onHttp === null) return this.#accept(socket, connectionLimit)
     const deadline = setTimeout(() => {
-      this.#report(remoteOf(socket), 'handshake timeout')
+      this.#report(formatRemoteEnd(socket), 'handshake timeout')
       socket.destroy()
     }, handshakeTimeoutMs)
     socket.once('close', () => clearTimeout(deadline))
@@ -178,7 +178,7 @@ export class Listener {
 
   #accept(socket: Socket, connectionLimit: ConnectionLimit): void {
     const connection = new Connection(socket, this.#options)
-    const remote = remoteOf(socket)
+    const remote = formatRemoteEnd(socket)
     let replied = false
     this.#connections.add(connection)
     connection.onClosed((why) => {
@@ -196,7 +196,7 @@ export class Listener {
   /** Replies to the handshake. Returns whether the connection is accepted. */
   #reply(connection: Connection, hello: Hello, remote: string): boolean {
     const { id, cluster, maxMessageBytes } = this.#options
-    const refused = rejectionOf(hello, cluster, id)
+    const refused = findRejection(hello, cluster, id)
     const version = agreedVersion(hello)
     connection.write(MAGIC, encodeWelcome({ cluster, id, version, refused }))
     if (refused !== null) {
@@ -230,6 +230,6 @@ function looksLikeHttp(chunk: Uint8Array): boolean {
   return /^[A-Z]/.test(opening) && chunk[0] !== MAGIC[0] && opening !== 'PRI'
 }
 
-function remoteOf(socket: Socket): string {
+function formatRemoteEnd(socket: Socket): string {
   return formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0)
 }

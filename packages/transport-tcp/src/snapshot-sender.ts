@@ -9,7 +9,10 @@ import {
   RaftError,
 } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
+import type { SnapshotTransfer } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
+import { dial } from './dial.ts'
+import type { Resolved } from './options.ts'
 import { FRAME_HEADER_BYTES, ProtocolError, seal, sealHead } from './frame.ts'
 import {
   CHUNK,
@@ -19,11 +22,38 @@ import {
   MAX_CHUNK_BYTES,
 } from './snapshot-frames.ts'
 
+/** Sends a snapshot on a connection of its own, so that messages do not queue behind it. */
+export async function sendSnapshot(options: Resolved, transfer: SnapshotTransfer): Promise<void> {
+  const { message, open, signal } = transfer
+  const connection = await dialAnyAddress(options, transfer)
+  const close = (): void => connection.destroy(signal.reason)
+  signal.addEventListener('abort', close)
+  if (signal.aborted) close()
+  await sendOn(connection, message, open).finally(() => signal.removeEventListener('abort', close))
+}
+
+async function dialAnyAddress(
+  options: Resolved,
+  { message: { to: peer }, addresses, signal }: SnapshotTransfer,
+): Promise<Connection> {
+  let cause: unknown = null
+  for (const address of addresses) {
+    try {
+      return await dial(options, { peer, address, purpose: 'snapshot' }, signal)
+    } catch (error) {
+      signal.throwIfAborted()
+      cause = error
+    }
+  }
+  const where = addresses.join(',')
+  throw new RaftError('UNAVAILABLE', `cannot connect to node ${peer} at ${where}`, { cause })
+}
+
 /**
  * Resolves when the peer has stored the whole snapshot. Always closes the connection and releases
  * the source.
  */
-export async function sendSnapshot(
+async function sendOn(
   connection: Connection,
   message: InstallSnapshot,
   open: OpenSnapshot,

@@ -13,5 +13,12 @@ export {
   resolveNumbers,
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
+export {
+  peerTransport,
+  type SnapshotTransfer,
+  type Wire,
+  type WireInbound,
+  type WireLink,
+} from './peer-transport.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
 export { Calling } from '../deprecated.ts'

@@ -1,0 +1,190 @@
+/** What all transports over a network do, whichever protocol carries their messages. */
+import { checkMethods, checkObject } from '../checks.ts'
+import type { Closable } from '../contracts/closable.ts'
+import type { OpenSnapshot, Peer, TransportHandlers } from '../contracts/transport.ts'
+import { RaftError } from '../errors.ts'
+import type { InstallSnapshot, Message } from '../messages.ts'
+import type { NodeId } from '../types.ts'
+import type { NetworkTransport } from './network-transport.ts'
+import type { ResolvedNetworkOptions } from './options.ts'
+import type { PeerReports, Reconnector } from './reconnector.ts'
+
+/**
+ * The part of a transport that depends on its protocol and on the platform.
+ *
+ * @internal
+ */
+export interface Wire<Tls extends object> {
+  /** `onChange` is called when a connection from a peer has begun or ended. */
+  createInbound(handlers: TransportHandlers, onChange: (peer: NodeId) => void): WireInbound<Tls>
+  /** The link must not connect until its reconnector is opened. */
+  createLink(peer: Peer, reports: PeerReports): WireLink
+  sendSnapshot(transfer: SnapshotTransfer): Promise<void>
+  /** Throws if a key or a certificate is invalid. */
+  checkTls(tls: Tls): void
+}
+
+/**
+ * The endpoints of a node, and the connections that peers have made to them.
+ *
+ * @internal
+ */
+export interface WireInbound<Tls extends object> {
+  listen(): Promise<void>
+  address(): string
+  setSecureContext(tls: Tls): void
+  /** Whether the peer has a connection for messages to this node. */
+  isHeard(peer: NodeId): boolean
+  /** May be called during `listen`, and again after it. */
+  close(why: Error): Promise<void>
+}
+
+/**
+ * The outbound connection for the messages to one peer.
+ *
+ * @internal
+ */
+export interface WireLink {
+  readonly reconnector: Reconnector
+  send(message: Message): void
+  close(why: Error): void
+}
+
+/** @internal */
+export interface SnapshotTransfer {
+  readonly message: InstallSnapshot
+  /** Those of the receiver, in the order in which they are tried. */
+  readonly addresses: readonly string[]
+  readonly open: OpenSnapshot
+  readonly signal: AbortSignal
+}
+
+/**
+ * Creates a transport that keeps one link to each peer. `options` is the object that `wire` reads:
+ * renewed certificates reach it there.
+ *
+ * @internal
+ */
+export function peerTransport<Tls extends object>(
+  options: ResolvedNetworkOptions<Tls>,
+  wire: Wire<Tls>,
+): NetworkTransport<Tls> & Closable {
+  return new PeerTransport(options, wire)
+}
+
+class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
+  readonly #options: ResolvedNetworkOptions<Tls>
+  readonly #wire: Wire<Tls>
+  readonly #links = new Map<NodeId, WireLink>()
+  /** The peers to which a snapshot is on its way. */
+  readonly #sending = new Set<NodeId>()
+  readonly #stopped = new AbortController()
+  #handlers: TransportHandlers | null = null
+  #inbound: WireInbound<Tls> | null = null
+  #disposal: Promise<void> | null = null
+
+  constructor(options: ResolvedNetworkOptions<Tls>, wire: Wire<Tls>) {
+    this.#options = options
+    this.#wire = wire
+  }
+
+  async start(handlers: TransportHandlers): Promise<void> {
+    const { signal } = this.#stopped
+    signal.throwIfAborted()
+    if (this.#inbound !== null) throw new TypeError('a transport can be started only once')
+    checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
+    const inbound = this.#wire.createInbound(handlers, (peer) =>
+      this.#links.get(peer)?.reconnector.hurry(),
+    )
+    this.#inbound = inbound
+    this.#handlers = handlers
+    await inbound.listen()
+    // A disposal during the wait could not close the endpoints that were opened after it.
+    if (signal.aborted) await inbound.close(signal.reason)
+    signal.throwIfAborted()
+    for (const link of this.#links.values()) link.reconnector.open()
+  }
+
+  address(): string {
+    if (this.#inbound === null) throw new TypeError('the transport is not started')
+    return this.#inbound.address()
+  }
+
+  renewTls(tls: Tls): void {
+    if (this.#options.tls === null)
+      throw new TypeError('cannot renew the certificate of a transport without TLS')
+    checkObject('tls', tls)
+    // First of all, so that an invalid certificate changes nothing.
+    this.#wire.checkTls(tls)
+    this.#inbound?.setSecureContext(tls)
+    this.#options.tls = tls
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    if (this.#stopped.signal.aborted) return
+    const wanted = new Map(peers.map(({ id, address }) => [id, address]))
+    wanted.delete(this.#options.id)
+    for (const [id, link] of this.#links) {
+      if (wanted.get(id) === link.reconnector.address) continue
+      link.close(new Error('the address of the peer changed, or the peer was removed'))
+      this.#links.delete(id)
+    }
+    for (const [id, address] of wanted) if (!this.#links.has(id)) this.#addLink({ id, address })
+  }
+
+  send(message: Message): void {
+    this.#links.get(message.to)?.send(message)
+  }
+
+  async sendSnapshot(
+    message: InstallSnapshot,
+    open: OpenSnapshot,
+    options: { readonly signal: AbortSignal },
+  ): Promise<void> {
+    options.signal.throwIfAborted()
+    const signal = AbortSignal.any([options.signal, this.#stopped.signal])
+    signal.throwIfAborted()
+    const { to: peer } = message
+    const addresses = this.#links.get(peer)?.reconnector.addresses()
+    if (this.#handlers === null) throw new RaftError('UNAVAILABLE', 'the transport is not started')
+    if (addresses === undefined) throw new RaftError('UNAVAILABLE', `node ${peer} is not a peer`)
+    if (this.#sending.has(peer))
+      throw new RaftError(
+        'UNAVAILABLE',
+        `a snapshot transfer to node ${peer} is already in progress`,
+      )
+    this.#sending.add(peer)
+    try {
+      await this.#wire.sendSnapshot({ message, addresses, open, signal })
+    } finally {
+      this.#sending.delete(peer)
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  close(): Promise<void> {
+    this.#disposal ??= this.#dispose()
+    return this.#disposal
+  }
+
+  async #dispose(): Promise<void> {
+    const why = new RaftError('STOPPED', 'the transport was disposed')
+    this.#stopped.abort(why)
+    for (const link of this.#links.values()) link.close(why)
+    this.#links.clear()
+    await this.#inbound?.close(why)
+  }
+
+  #addLink(peer: Peer): void {
+    const link = this.#wire.createLink(peer, {
+      onLost: (id) => this.#handlers?.onUnreachable(id),
+      onDown: (id) => this.#handlers?.onDown?.(id),
+      isHeard: (id) => this.#inbound?.isHeard(id) ?? false,
+    })
+    this.#links.set(peer.id, link)
+    if (this.#handlers !== null) link.reconnector.open()
+  }
+}

@@ -1,0 +1,118 @@
+/** The streams that peers have opened to this node, and what arrives on them. */
+import type { Message, NodeId, TransportHandlers } from '@coracle/raft-core'
+import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
+import type { WireInbound } from '@coracle/raft-core/transport'
+import { status } from '@grpc/grpc-js'
+import { unseal } from './frame.ts'
+import { Listener, type MessagesCall, type SnapshotCall } from './listener.ts'
+import type { Resolved, TlsMaterial } from './options.ts'
+import type { Bytes } from './service.ts'
+import { receiveSnapshot } from './snapshot-receiver.ts'
+
+const STOPPING = { code: status.UNAVAILABLE, details: 'the node is shutting down' }
+
+export class Inbound implements WireInbound<TlsMaterial> {
+  readonly #options: Resolved
+  readonly #handlers: TransportHandlers
+  readonly #onChange: (peer: NodeId) => void
+  readonly #listener: Listener
+  /**
+   * The newest inbound stream of each peer. An older one is closed, since its remaining messages
+   * would arrive out of order.
+   */
+  readonly #streams = new Map<NodeId, MessagesCall>()
+  readonly #receiving = new Set<SnapshotCall>()
+  #isClosed = false
+
+  constructor(options: Resolved, handlers: TransportHandlers, onChange: (peer: NodeId) => void) {
+    this.#options = options
+    this.#handlers = handlers
+    this.#onChange = onChange
+    this.#listener = new Listener(options, {
+      onMessages: (peer, call) => this.#receiveMessages(peer, call),
+      onSnapshot: (peer, call) => this.#receiveSnapshot(peer, call),
+    })
+  }
+
+  listen(): Promise<void> {
+    return this.#listener.listen()
+  }
+
+  address(): string {
+    return this.#listener.address()
+  }
+
+  setSecureContext(tls: TlsMaterial): void {
+    this.#listener.setSecureContext(tls)
+  }
+
+  isHeard(peer: NodeId): boolean {
+    return this.#streams.has(peer)
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    // End the streams explicitly, so that peers notice at once and not by their next keepalive
+    // ping.
+    for (const call of this.#streams.values()) call.emit('error', STOPPING)
+    this.#streams.clear()
+    for (const call of this.#receiving) call.emit('error', STOPPING)
+    return this.#listener.close()
+  }
+
+  /** A peer has opened a stream and completed the handshake. */
+  #receiveMessages(from: NodeId, call: MessagesCall): void {
+    const older = this.#streams.get(from)
+    this.#streams.set(from, call)
+    older?.emit('error', {
+      code: status.ABORTED,
+      details: 'replaced by a newer stream of the peer',
+    })
+    this.#onChange(from)
+    const ends = { from, to: this.#options.id }
+    call.on('data', (frame: Bytes) => this.#receive(call, frame, ends))
+    call.on('end', () => call.end())
+    call.on('close', () => {
+      if (this.#streams.get(from) !== call) return
+      this.#streams.delete(from)
+      this.#onChange(from)
+    })
+  }
+
+  #receive(call: MessagesCall, frame: Bytes, ends: { from: NodeId; to: NodeId }): void {
+    if (this.#streams.get(ends.from) !== call || this.#isClosed) return
+    const message = decode(frame, ends)
+    // Null: a message type of a later version, which this one may ignore.
+    if (message === null) return
+    if (!(message instanceof CodecError)) return this.#handlers.onMessage(message)
+    this.#streams.delete(ends.from)
+    this.#listener.report(call.getPeer(), message.message)
+    call.emit('error', { code: status.INVALID_ARGUMENT, details: message.message })
+  }
+
+  #receiveSnapshot(from: NodeId, call: SnapshotCall): void {
+    this.#receiving.add(call)
+    // Ending the stream tells the sender that the snapshot is stored; an error, that it is not.
+    receiveSnapshot(call, { from, to: this.#options.id }, this.#handlers)
+      .then(
+        () => call.end(),
+        (reason: unknown) => {
+          const details = reason instanceof Error ? reason.message : String(reason)
+          if (reason instanceof CodecError) this.#listener.report(call.getPeer(), details)
+          call.emit('error', { code: status.ABORTED, details })
+        },
+      )
+      .finally(() => this.#receiving.delete(call))
+  }
+}
+
+function decode(frame: Bytes, ends: { from: NodeId; to: NodeId }): Message | null | CodecError {
+  try {
+    const message = decodeMessage(unseal(frame), ends)
+    if (message?.type !== 'install-snapshot') return message
+    return new CodecError('install-snapshot is not allowed on a stream for messages')
+  } catch (error) {
+    if (error instanceof CodecError) return error
+    throw error
+  }
+}

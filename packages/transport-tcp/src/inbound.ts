@@ -1,0 +1,84 @@
+/** The connections that peers have made to this node, and what arrives on them. */
+import type { NodeId, TransportHandlers } from '@coracle/raft-core'
+import { decodeMessage } from '@coracle/raft-core/codec'
+import type { WireInbound } from '@coracle/raft-core/transport'
+import type { Connection } from './connection.ts'
+import { ProtocolError } from './frame.ts'
+import type { Purpose } from './handshake.ts'
+import { Listener } from './listener.ts'
+import type { Resolved, TlsMaterial } from './options.ts'
+import { receiveSnapshot } from './snapshot-receiver.ts'
+
+export class Inbound implements WireInbound<TlsMaterial> {
+  readonly #options: Resolved
+  readonly #handlers: TransportHandlers
+  readonly #onChange: (peer: NodeId) => void
+  readonly #listener: Listener
+  /**
+   * The newest inbound connection of each peer, by purpose. An older one is closed, since its
+   * remaining data would arrive out of order.
+   */
+  readonly #connections = new Map<string, Connection>()
+
+  constructor(options: Resolved, handlers: TransportHandlers, onChange: (peer: NodeId) => void) {
+    this.#options = options
+    this.#handlers = handlers
+    this.#onChange = onChange
+    this.#listener = new Listener(options, (peer, purpose, connection) =>
+      this.#accepted(peer, purpose, connection),
+    )
+  }
+
+  listen(): Promise<void> {
+    return this.#listener.listen()
+  }
+
+  address(): string {
+    return this.#listener.address()
+  }
+
+  setSecureContext(tls: TlsMaterial): void {
+    this.#listener.setSecureContext(tls)
+  }
+
+  isHeard(peer: NodeId): boolean {
+    return this.#connections.has(toKey('messages', peer))
+  }
+
+  close(why: Error): Promise<void> {
+    return this.#listener.close(why)
+  }
+
+  /** A peer has connected and completed the handshake. */
+  #accepted(peer: NodeId, purpose: Purpose, connection: Connection): void {
+    const key = toKey(purpose, peer)
+    this.#connections.get(key)?.destroy(new Error('replaced by a newer connection of the peer'))
+    this.#connections.set(key, connection)
+    connection.onClosed(() => {
+      if (this.#connections.get(key) !== connection) return
+      this.#connections.delete(key)
+      this.#onChange(peer)
+    })
+    this.#onChange(peer)
+    if (purpose === 'messages') return this.#receiveMessages(peer, connection)
+    const maxBufferBytes = this.#options.maxSnapshotBufferBytes
+    const handlers = this.#handlers
+    receiveSnapshot(connection, { from: peer, to: this.#options.id, handlers, maxBufferBytes })
+  }
+
+  #receiveMessages(from: NodeId, connection: Connection): void {
+    const ends = { from, to: this.#options.id }
+    connection.onPayload((payload) => {
+      const message = decodeMessage(payload, ends)
+      // A message type of a later version, which this one may ignore.
+      if (message === null) return
+      if (message.type === 'install-snapshot')
+        throw new ProtocolError('install-snapshot is not allowed on a connection for messages')
+      this.#handlers.onMessage(message)
+    })
+  }
+}
+
+function toKey(purpose: Purpose, peer: NodeId): string {
+  return `${purpose}\n${peer}`
+}
