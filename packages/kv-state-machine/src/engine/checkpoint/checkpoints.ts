@@ -185,7 +185,6 @@ export class Checkpoints<State extends HasStore = HasStore> {
     // What commands write during the work is not part of it, and still counts as unflushed.
     const { writtenBytes } = store
     const result = await this.#mutex.run(work)
-    assert(writtenBytes >= store.flushedBytes, 'flushes end in the order in which they began')
     store.flushedBytes = writtenBytes
     return result
   }

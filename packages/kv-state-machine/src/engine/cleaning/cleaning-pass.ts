@@ -106,7 +106,7 @@ export class CleaningPass {
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
     // The read may not have left the event loop, and a pass must not keep it for all segments.
     await this.#run.scheduler.run(pause())
-    // A command that is partly applied may hold positions in the segment. The next command can
+    // The log must not change under a command that is partly applied. The next command can
     // begin as soon as one has ended, so the check is repeated, and nothing is awaited after it.
     while (machine.commandInProgress !== null) await machine.commandInProgress
     // One unreadable file must not keep all others from being cleaned.
