@@ -737,6 +737,10 @@ importers:
         version: 8.8.1
 
   packages/grpc-server:
+    dependencies:
+      '@coracle/raft-core':
+        specifier: workspace:^
+        version: link:../raft-core
     devDependencies:
       '@coracle/tooling-certificates':
         specifier: workspace:*

@@ -6,10 +6,10 @@ import {
   type Server as TlsServer,
   type TLSSocket,
 } from 'node:tls'
+import { applyPartialChains } from '@coracle/raft-core/transport'
 import type { ListenAddress } from './listen-addresses.ts'
 import { detectTls } from './http2/preface.ts'
 import type { GrpcLimits, GrpcServerOptions } from './options.ts'
-import { applyPartialChains } from './partial-chains.ts'
 import { trackClientCertificates } from './client-certificates.ts'
 
 export interface Listener {
@@ -82,7 +82,7 @@ function secureServer(options: ListenOptions): TlsServer {
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: limits.handshakeTimeoutMs,
   })
-  applyPartialChains(server, options.tls)
+  applyPartialChains(server, options.tls ?? {})
   const certificateOf = trackClientCertificates(server)
   const refuse = (error: Error, socket: Socket): void => {
     onRefused?.(error, socket, certificateOf(socket))
