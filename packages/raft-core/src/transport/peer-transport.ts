@@ -1,10 +1,10 @@
 /** What all transports over a network do, whichever protocol carries their messages. */
 import { checkMethods, checkObject } from '../checks.ts'
 import type { Closable } from '../contracts/closable.ts'
-import type { OpenSnapshot, Peer, TransportHandlers } from '../contracts/transport.ts'
+import type { OpenSnapshot, TransportHandlers } from '../contracts/transport.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
-import type { NodeId } from '../types.ts'
+import type { NodeId, Peer } from '../types.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
