@@ -10,7 +10,7 @@ import { compareKeys } from '../../src/tools/migrate/live/compare.ts'
 import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
 import { abort, finish, release } from '../../src/tools/migrate/live/endings.ts'
 import { moveClients } from '../../src/tools/migrate/live/move.ts'
-import { follow, standingOf } from '../../src/tools/migrate/live/standing.ts'
+import { follow, standingOf } from '../../src/tools/migrate/live/move-status.ts'
 import type { Clusters, Target } from '../../src/tools/migrate/live/target.ts'
 import { contentOf, putMany } from './data.ts'
 

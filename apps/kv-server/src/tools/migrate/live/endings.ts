@@ -5,7 +5,7 @@ import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { revisionOf } from './cluster.ts'
 import { unfreeze } from './freeze.ts'
-import { follow, standingOf } from './standing.ts'
+import { follow, standingOf } from './move-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =

@@ -5,7 +5,7 @@ import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { hasCode, nullIf, oldestRevisionOf, revisionOf } from './cluster.ts'
 import { LeaseCopies } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'
-import { followingState, revisionsOf } from './standing.ts'
+import { followingState, revisionsOf } from './move-status.ts'
 import type { Batch, Clusters } from './target.ts'
 import { alongside, sleep } from './tasks.ts'
 

@@ -4,7 +4,7 @@ import { MigrationError } from '../operator/error.ts'
 import { revisionOf } from './cluster.ts'
 import type { Follower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'
-import { follow, followingState, revisionsOf } from './standing.ts'
+import { follow, followingState, revisionsOf } from './move-status.ts'
 import type { Clusters } from './target.ts'
 import { alongside, sleep } from './tasks.ts'
 
