@@ -2,7 +2,7 @@ import { startCluster } from '@coracle/etcd-api'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { expect, test, vi } from 'vitest'
 import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
-import { migrationStateOf } from '../../src/tools/migrate/live/coracle-target.ts'
+import { fetchMigrationState } from '../../src/tools/migrate/live/coracle-target.ts'
 
 vi.mock('../../src/tools/migrate/live/coracle-target.ts', { spy: true })
 
@@ -15,7 +15,7 @@ test('a member of an earlier release is noticed, even if --to does not name it',
 
   const state = await uniform.state()
   const { memberId } = await earlier!.client.status()
-  vi.mocked(migrationStateOf).mockImplementation(async (client) => {
+  vi.mocked(fetchMigrationState).mockImplementation(async (client) => {
     if ((await client.status()).memberId !== memberId) return state
     throw new ClientError({ code: Code.UNIMPLEMENTED, message: 'unknown method' })
   })

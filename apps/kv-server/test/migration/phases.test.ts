@@ -10,7 +10,7 @@ import { compareKeys } from '../../src/tools/migrate/live/compare.ts'
 import { connectTarget } from '../../src/tools/migrate/live/connect-target.ts'
 import { abort, finish, release } from '../../src/tools/migrate/live/endings.ts'
 import { moveClients } from '../../src/tools/migrate/live/move.ts'
-import { follow, standingOf } from '../../src/tools/migrate/live/move-status.ts'
+import { fetchMoveStatus, follow } from '../../src/tools/migrate/live/move-status.ts'
 import type { Clusters, Target } from '../../src/tools/migrate/live/target.ts'
 import { contentOf, putMany } from './data.ts'
 
@@ -247,11 +247,11 @@ describe('nothing is changed', () => {
 
   test('if the clusters are swapped, or the same', async () => {
     await using target = await connectTarget(accessOf(old))
-    await expect(standingOf({ ...clusters, target })).rejects.toThrow('the same cluster')
+    await expect(fetchMoveStatus({ ...clusters, target })).rejects.toThrow('the same cluster')
     await follow(clusters, await clusters.target.state())
-    await expect(standingOf({ source: clusters.target, target })).rejects.toThrow('swapped')
+    await expect(fetchMoveStatus({ source: clusters.target, target })).rejects.toThrow('swapped')
     await move()
-    await expect(standingOf({ source: clusters.target, target })).rejects.toThrow('swapped')
+    await expect(fetchMoveStatus({ source: clusters.target, target })).rejects.toThrow('swapped')
   })
 })
 

@@ -1,7 +1,7 @@
 import { startServer } from '@coracle/etcd-api'
 import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
 import { expect, test } from 'vitest'
-import { chainOf } from '../../src/tools/migrate/live/transactions.ts'
+import { buildChain } from '../../src/tools/migrate/live/transactions.ts'
 
 function permutations<Item>(items: readonly Item[]): Item[][] {
   if (items.length === 0) return [[]]
@@ -26,7 +26,7 @@ test.each([
       const { revision } = await client.txn({
         success: ['x', 'y'].map((put) => ({ put, value: '' })),
       })
-      const chain = chainOf(
+      const chain = buildChain(
         history.split(' ').map(([sign, key = ''], at) => {
           const type = sign === '+' ? Event_EventType.PUT : Event_EventType.DELETE
           return {

@@ -29,14 +29,14 @@ export async function connect(access: Access): Promise<Cluster> {
 }
 
 /** Linearizable: afterwards, the member has applied everything up to the result. */
-export async function revisionOf({ client }: Cluster, signal?: AbortSignal): Promise<number> {
+export async function fetchRevision({ client }: Cluster, signal?: AbortSignal): Promise<number> {
   const request = { key: ANY_KEY, count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)
 }
 
 /** The oldest readable revision between two, by bisection: no cheap call reports the compacted revision. */
-export async function oldestRevisionOf(
+export async function findOldestRevision(
   { client }: Cluster,
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<number> {

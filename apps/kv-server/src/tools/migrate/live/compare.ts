@@ -5,8 +5,8 @@ import { toBigInt } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { ANY_KEY, type Cluster, keyAfter, revisionOf } from './cluster.ts'
-import { usersOf } from './users.ts'
+import { ANY_KEY, type Cluster, fetchRevision, keyAfter } from './cluster.ts'
+import { fetchUsers } from './users.ts'
 
 interface Sides {
   readonly source: Cluster
@@ -15,7 +15,7 @@ interface Sides {
 
 /** Rejects with a {@link MigrationError} that names the users and roles that differ. */
 export async function compareUsers({ source, target }: Sides): Promise<void> {
-  const [old, copied] = await Promise.all([usersOf(source), usersOf(target)])
+  const [old, copied] = await Promise.all([fetchUsers(source), fetchUsers(target)])
   const names = new Set([...old.keys(), ...copied.keys()])
   const changed = [...names].filter((name) => old.get(name) !== copied.get(name))
   if (changed.length > 0)
@@ -29,14 +29,14 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
  * the first key that differs. It asks for no hash: etcd applies no write while it hashes its database.
  */
 export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
-  let revision = await commonRevisionOf(sides)
+  let revision = await fetchCommonRevision(sides)
   for (let page: Page | null = { key: ANY_KEY, limit: MIN_PAGE_KEYS }; page !== null;) {
     try {
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
       if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
       // The keys before this page stay equal, since both clusters apply the same writes.
-      const later = await commonRevisionOf(sides)
+      const later = await fetchCommonRevision(sides)
       if (later === revision)
         throw new MigrationError(
           `the clusters have no revision in common, because ${revision} is compacted. Unless clients have moved already, ${START_AGAIN}`,
@@ -48,8 +48,8 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
   return revision
 }
 
-async function commonRevisionOf({ source, target }: Sides): Promise<number> {
-  return Math.min(await revisionOf(target), await revisionOf(source))
+async function fetchCommonRevision({ source, target }: Sides): Promise<number> {
+  return Math.min(await fetchRevision(target), await fetchRevision(source))
 }
 
 interface Page {
@@ -87,14 +87,14 @@ async function comparePage(
     options,
   )
   for (let at = 0; at < Math.max(old.length, copied.length); at++) {
-    const difference = differenceOf(old[at], copied[at])
+    const difference = describeDifference(old[at], copied[at])
     if (difference !== null)
       throw new MigrationError(
         `the keys differ at revision ${page.revision}: ${difference}; ${START_AGAIN}`,
       )
   }
   if (!more) return null
-  const bytes = copied.reduce((sum, pair) => sum + bytesOf(pair), 0)
+  const bytes = copied.reduce((sum, pair) => sum + countBytes(pair), 0)
   const fitting = Math.max(1, Math.floor((copied.length * PAGE_BYTES) / bytes))
   return { key: end, limit: Math.min(fitting, 2 * page.limit, MAX_PAGE_KEYS) }
 }
@@ -102,29 +102,32 @@ async function comparePage(
 /** The first pair, and those after it that fit into a page. */
 function withinPage(pairs: readonly KeyValue[]): readonly KeyValue[] {
   let bytes = 0
-  const beyond = pairs.findIndex((pair, at) => (bytes += bytesOf(pair)) > PAGE_BYTES && at > 0)
+  const beyond = pairs.findIndex((pair, at) => (bytes += countBytes(pair)) > PAGE_BYTES && at > 0)
   return beyond < 0 ? pairs : pairs.slice(0, beyond)
 }
 
-function bytesOf({ key, value }: KeyValue): number {
+function countBytes({ key, value }: KeyValue): number {
   return key.length + value.length
 }
 
 const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const
 
 /** Of the pairs at the same position of two lists that are equal before it. */
-function differenceOf(old: KeyValue | undefined, copied: KeyValue | undefined): string | null {
+function describeDifference(
+  old: KeyValue | undefined,
+  copied: KeyValue | undefined,
+): string | null {
   const order = old && copied ? Buffer.compare(old.key, copied.key) : 0
-  if (!copied || order < 0) return `${nameOf(old)} is only in the old cluster`
-  if (!old || order > 0) return `${nameOf(copied)} is only in the new cluster`
+  if (!copied || order < 0) return `${formatKey(old)} is only in the old cluster`
+  if (!old || order > 0) return `${formatKey(copied)} is only in the new cluster`
   const field = NUMBERS.find((name) => toBigInt(old[name]) !== toBigInt(copied[name]))
   if (field !== undefined)
-    return `${nameOf(old)} has the ${field} ${toBigInt(old[field])} in the old cluster and ${toBigInt(copied[field])} in the new`
+    return `${formatKey(old)} has the ${field} ${toBigInt(old[field])} in the old cluster and ${toBigInt(copied[field])} in the new`
   return Buffer.compare(old.value, copied.value) === 0
     ? null
-    : `${nameOf(old)} has another value in the new cluster`
+    : `${formatKey(old)} has another value in the new cluster`
 }
 
-function nameOf(pair: KeyValue | undefined): string {
+function formatKey(pair: KeyValue | undefined): string {
   return inspect(new TextDecoder().decode(pair?.key))
 }

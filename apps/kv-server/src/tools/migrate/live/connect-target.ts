@@ -1,7 +1,7 @@
 import { ClientError, Code, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
 import { connect, nullIf } from './cluster.ts'
-import { coracleTarget, migrationStateOf } from './coracle-target.ts'
+import { coracleTarget, fetchMigrationState } from './coracle-target.ts'
 import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'
 
@@ -20,7 +20,7 @@ export async function connectTarget(access: Access): Promise<Target> {
 async function lacksService(access: Access, endpoint: string, clusterId: bigint): Promise<boolean> {
   await using client = etcdClient({ ...access, endpoints: endpoint, waitForReady: false })
   try {
-    if ((await migrationStateOf(client).catch(nullIf(Code.UNIMPLEMENTED))) !== null) return false
+    if ((await fetchMigrationState(client).catch(nullIf(Code.UNIMPLEMENTED))) !== null) return false
     return access.endpoints.includes(endpoint) || (await client.status()).clusterId === clusterId
   } catch (error) {
     if (!(error instanceof ClientError)) throw error

@@ -5,9 +5,9 @@ import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, MigrationState, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { MigrationPhase } from '@coracle/kv-state-machine'
 import type { Cluster } from './cluster.ts'
-import { bytesOf } from './revisions.ts'
+import { countBytes } from './revisions.ts'
 import type { Batch, Target, TargetState } from './target.ts'
-import { chunksOf } from './tasks.ts'
+import { splitIntoChunks } from './tasks.ts'
 
 type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
 
@@ -23,11 +23,11 @@ export function coracleTarget(cluster: Cluster): Target {
   return {
     ...cluster,
     hasPhases: true,
-    state: () => migrationStateOf(client),
+    state: () => fetchMigrationState(client),
     async enter(phase, { epoch, revision, source, sourceUrls }) {
       const request = { phase, epoch, revision, source, source_urls: sourceUrls }
       const options = phase === 'finished' ? { timeoutMs: FINISH_TIMEOUT_MS } : {}
-      return stateOf(await client.raw.call('coracle.Migration/Transition', request, options))
+      return toTargetState(await client.raw.call('coracle.Migration/Transition', request, options))
     },
     async apply(batch, signal) {
       const open = (stream ??= await client.raw.open('coracle.Migration/Replay'))
@@ -37,6 +37,8 @@ export function coracleTarget(cluster: Cluster): Target {
       }
       signal.throwIfAborted()
       using _ = addAbortListener(signal, close)
+      // After a failure the stream may hold fragments of this batch, or answers to them, so the
+      // next batch needs a new one.
       await send(open, batch).catch((error: unknown) => {
         close()
         throw error
@@ -52,11 +54,11 @@ export function coracleTarget(cluster: Cluster): Target {
 }
 
 /** Rejects with UNIMPLEMENTED if the member lacks the service. */
-export async function migrationStateOf(client: EtcdClient): Promise<TargetState> {
-  return stateOf(await client.raw.call('coracle.Migration/State'))
+export async function fetchMigrationState(client: EtcdClient): Promise<TargetState> {
+  return toTargetState(await client.raw.call('coracle.Migration/State'))
 }
 
-function stateOf({
+function toTargetState({
   phase,
   epoch,
   revision,
@@ -74,9 +76,10 @@ function stateOf({
 
 const FRAGMENTS_IN_FLIGHT = 8
 
+/** The target answers every fragment, and applies the batch when the last one has arrived. */
 async function send(stream: ReplayStream, batch: Batch): Promise<void> {
-  const fragments = [...fragmentsOf(batch)]
-  for (const window of chunksOf(fragments, FRAGMENTS_IN_FLIGHT)) {
+  const fragments = [...splitIntoFragments(batch)]
+  for (const window of splitIntoChunks(fragments, FRAGMENTS_IN_FLIGHT)) {
     for (const each of window) stream.send({ ...each, fragment: each !== fragments.at(-1) })
     for (const _ of window)
       if ((await stream.next()) === null)
@@ -87,25 +90,25 @@ async function send(stream: ReplayStream, batch: Batch): Promise<void> {
   }
 }
 
-function* fragmentsOf({
+function* splitIntoFragments({
   granted = [],
   revisions = [],
   ended = [],
 }: Batch): Generator<Init<ReplayRequest>> {
-  for (const some of chunksOf(granted, LEASES_PER_FRAGMENT))
+  for (const some of splitIntoChunks(granted, LEASES_PER_FRAGMENT))
     yield { granted: some.map(({ id, ttl }) => ({ ID: fromBigInt(id), TTL: ttl })) }
   let events: Event[] = []
   let bytes = 0
   for (const event of revisions.flatMap((revision) => revision.events)) {
-    if (events.length > 0 && bytes + bytesOf(event) > FRAGMENT_BYTES) {
+    if (events.length > 0 && bytes + countBytes(event) > FRAGMENT_BYTES) {
       yield { events }
       events = []
       bytes = 0
     }
     events.push(event)
-    bytes += bytesOf(event)
+    bytes += countBytes(event)
   }
   if (events.length > 0) yield { events }
-  for (const some of chunksOf(ended, LEASES_PER_FRAGMENT))
+  for (const some of splitIntoChunks(ended, LEASES_PER_FRAGMENT))
     yield { ended: some.map((id) => ({ ID: fromBigInt(id) })) }
 }

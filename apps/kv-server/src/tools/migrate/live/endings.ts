@@ -3,9 +3,9 @@ import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { revisionOf } from './cluster.ts'
+import { fetchRevision } from './cluster.ts'
 import { unfreeze } from './freeze.ts'
-import { follow, standingOf } from './move-status.ts'
+import { fetchMoveStatus, follow } from './move-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =
@@ -35,22 +35,25 @@ export async function release(target: Target, to: Access): Promise<void> {
   if (state.phase === 'following') await checkLost(target, to, state)
   if (state.phase === 'copied' || state.phase === 'following' || !target.hasPhases)
     await target.enter('finished', { ...state, revision: 0 })
-  say(`The cluster accepts writes, from revision ${(await revisionOf(target)) + 1} on.`)
+  say(`The cluster accepts writes, from revision ${(await fetchRevision(target)) + 1} on.`)
   if (state.phase === 'switched') say(HOW_TO_FINISH)
 }
 
 /** Undoes a switch, or the part of one, unless a client has written to the target. */
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
-  const { phase, state, freezes } = await standingOf(clusters)
+  const { phase, state, freezes } = await fetchMoveStatus(clusters)
+  // As in a switch that fails, the target is fenced before the source is unfrozen: another command
+  // may be about to switch.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {
-    const switchedAt = target.hasPhases ? state.revision : await revisionOf(source)
-    const writes = (await revisionOf(target)) - switchedAt
+    const switchedAt = target.hasPhases ? state.revision : await fetchRevision(source)
+    const writes = (await fetchRevision(target)) - switchedAt
     if (writes > 0 || state.phase === 'finished')
       throw new MigrationError(
         `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
       )
+    // The revision is a condition, so this fails if a client has written since the check above.
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
@@ -59,7 +62,7 @@ export async function abort(clusters: Clusters): Promise<void> {
 
 async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {
   const urls = new Set([...from.endpoints, ...sourceUrls])
-  const found = await Promise.all(Array.from(urls, (url) => doubtAbout(url, from, source)))
+  const found = await Promise.all(Array.from(urls, (url) => findDoubt(url, from, source)))
   const doubts = found.filter((doubt) => doubt !== null)
   if (doubts.length > 0)
     throw new MigrationError(
@@ -68,8 +71,8 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
 }
 
 /** Null if nothing listens there, or another cluster. Silence may be a partition. */
-async function doubtAbout(url: string, from: Access, source: string): Promise<string | null> {
-  const answer = await statusAt(url, from)
+async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
+  const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
     return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`
   return answer.clusterId.toString(16) === source ? `${url} answers` : null
@@ -82,7 +85,7 @@ async function checkLost(
   { source, sourceUrls }: TargetState,
 ): Promise<void> {
   const urls = sourceUrls.filter((url) => !target.urls.includes(url))
-  const answers = await Promise.all(urls.map((url) => statusAt(url, to)))
+  const answers = await Promise.all(urls.map((url) => fetchStatus(url, to)))
   const isServing = (answer: Status | ClientError): boolean =>
     !(answer instanceof ClientError) &&
     answer.clusterId.toString(16) === source &&
@@ -96,7 +99,7 @@ async function checkLost(
 
 const STATUS_TIMEOUT_MS = 3_000
 
-async function statusAt(url: string, access: Access): Promise<Status | ClientError> {
+async function fetchStatus(url: string, access: Access): Promise<Status | ClientError> {
   await using client = etcdClient({ ...access, endpoints: url, waitForReady: false })
   try {
     return await client.status({ timeoutMs: STATUS_TIMEOUT_MS })

@@ -6,12 +6,12 @@ import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { keyAfter } from './cluster.ts'
 import type { Revision } from './revisions.ts'
 import {
-  chainOf,
+  buildChain,
+  buildTransaction,
+  getKey,
   isDeletion,
-  keyOf,
   MAX_OPERATIONS,
-  operationOf,
-  transactionOf,
+  toOperation,
 } from './transactions.ts'
 
 const MAX_WINDOW = 1_024
@@ -30,7 +30,7 @@ export class EtcdWriter {
     for (let at = 0; at < revisions.length;) {
       signal.throwIfAborted()
       const first = revisions[at] as Revision
-      const chain = chainOf(revisions.slice(at, at + this.#window))
+      const chain = buildChain(revisions.slice(at, at + this.#window))
       const written =
         chain.length > 0 ? await this.#send(chain, first) : await this.#sendLarge(first)
       if (written === 0)
@@ -38,6 +38,7 @@ export class EtcdWriter {
           code: Code.ABORTED,
           message: `revision ${first.number} does not apply to the new cluster`,
         })
+      // A chain that was cut short for another reason says nothing about how many may be in flight.
       if (written < chain.length || written === this.#window)
         this.#window = Math.min(2 * written, MAX_WINDOW)
       at += written
@@ -47,7 +48,10 @@ export class EtcdWriter {
   /** Resolves with the number of revisions written. Ends only when no request is in flight. */
   async #send(chain: readonly Init<TxnRequest>[], first: Revision): Promise<number> {
     const calls = chain.map((request) => this.#client.raw.call('etcdserverpb.KV/Txn', request))
+    // A request that is still in flight could change the revision after the caller has read it.
     await Promise.allSettled(calls)
+    // Each transaction succeeds only after its predecessor, so the successful ones are the first.
+    // Their revisions show whether anything else has written in between.
     const written = (await Promise.all(calls)).filter(({ succeeded }) => succeeded)
     for (const [at, { header }] of written.entries()) checkRevision(first.number + at, header)
     return written.length
@@ -56,11 +60,14 @@ export class EtcdWriter {
   /** One operation for each key may exceed etcd's limit of bytes, so this finds a request like the original. */
   async #sendLarge(revision: Revision): Promise<number> {
     const { events, number } = revision
-    const puts = events.filter((event) => !isDeletion(event)).map(keyOf)
-    const isRange = (await this.#rangeOf(events, puts)) !== null
-    const lease = isRange || puts.length > 0 ? null : await this.#leaseOf(events)
+    const puts = events.filter((event) => !isDeletion(event)).map(getKey)
+    const isRange = (await this.#findRangeDeletion(events, puts)) !== null
+    const lease = isRange || puts.length > 0 ? null : await this.#findRevokedLease(events)
     if (lease === null)
-      return this.#send([transactionOf(revision, await this.#operationsOf(events, puts))], revision)
+      return this.#send(
+        [buildTransaction(revision, await this.#findOperations(events, puts))],
+        revision,
+      )
     const { header } = await this.#client.raw.call('etcdserverpb.Lease/LeaseRevoke', {
       ID: fromBigInt(lease),
     })
@@ -68,26 +75,26 @@ export class EtcdWriter {
     return 1
   }
 
-  async #operationsOf(
+  async #findOperations(
     events: readonly Event[],
     puts: readonly Uint8Array[],
   ): Promise<readonly Init<RequestOp>[]> {
-    if (events.length <= MAX_OPERATIONS) return events.map(operationOf)
-    const range = await this.#rangeOf(events, puts)
+    if (events.length <= MAX_OPERATIONS) return events.map(toOperation)
+    const range = await this.#findRangeDeletion(events, puts)
     if (range !== null) return [range]
     const half = events.length >> 1
     return [
-      ...(await this.#operationsOf(events.slice(0, half), puts)),
-      ...(await this.#operationsOf(events.slice(half), puts)),
+      ...(await this.#findOperations(events.slice(0, half), puts)),
+      ...(await this.#findOperations(events.slice(half), puts)),
     ]
   }
 
   /** The deletion of a range that makes exactly these events. etcd forbids that it covers a put beside it. */
-  async #rangeOf(
+  async #findRangeDeletion(
     events: readonly Event[],
     puts: readonly Uint8Array[],
   ): Promise<Init<RequestOp> | null> {
-    const keys = events.map(keyOf)
+    const keys = events.map(getKey)
     if (!events.every(isDeletion) || !isAscending(keys)) return null
     const range = { key: keys[0] as Uint8Array, range_end: keyAfter(keys.at(-1) as Uint8Array) }
     if (puts.some((key) => isAscending([range.key, key, range.range_end]))) return null
@@ -99,12 +106,12 @@ export class EtcdWriter {
   }
 
   /** The lease whose revocation makes exactly these deletions. */
-  async #leaseOf(events: readonly Event[]): Promise<bigint | null> {
-    const id = (await this.#client.get(keyOf(events[0] as Event)))?.lease ?? 0n
+  async #findRevokedLease(events: readonly Event[]): Promise<bigint | null> {
+    const id = (await this.#client.get(getKey(events[0] as Event)))?.lease ?? 0n
     const lease = id === 0n ? null : await this.#client.leases.get(id, { keys: true })
     if (lease?.keys.length !== events.length) return null
     const keys = lease.keys.toSorted((a, b) => Buffer.compare(a, b))
-    return keys.every((key, at) => Buffer.compare(key, keyOf(events[at] as Event)) === 0)
+    return keys.every((key, at) => Buffer.compare(key, getKey(events[at] as Event)) === 0)
       ? id
       : null
   }

@@ -1,11 +1,12 @@
 /** Keeps the target equal to the source: its revisions, its leases and its compactions. */
 import { EventEmitter, once } from 'node:events'
 import { Code } from '@coracle/etcd-client'
+import { assert } from '@coracle/raft-core'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { hasCode, nullIf, oldestRevisionOf, revisionOf } from './cluster.ts'
+import { fetchRevision, findOldestRevision, hasCode, nullIf } from './cluster.ts'
 import { LeaseCopies } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'
-import { followingState, revisionsOf } from './move-status.ts'
+import { fetchBothRevisions, fetchFollowingState } from './move-status.ts'
 import type { Batch, Clusters } from './target.ts'
 import { alongside, sleep } from './tasks.ts'
 
@@ -18,6 +19,11 @@ const IDLE_PER_SURVEY = 20
 const SHORT_LAG_MS = 100
 const LONGEST_LAG_MS = 1_000
 
+/**
+ * The target's history is always a prefix of the source's: it takes each revision once, in order,
+ * under the same number. A lease is copied before the first revision that uses it, and removed
+ * after the revision that deletes its last key.
+ */
 export class Follower {
   readonly #clusters: Clusters
   readonly #leases: LeaseCopies
@@ -26,6 +32,7 @@ export class Follower {
   #oldestRevision = 1
   #conflicts = 0
   #surveyMs = 0
+  /** The end of the queue of `#inTurn`. */
   #lastTurn: Promise<unknown> = Promise.resolve()
 
   constructor(clusters: Clusters) {
@@ -49,8 +56,10 @@ export class Follower {
    */
   async run(signal: AbortSignal): Promise<never> {
     const { source, target } = this.#clusters
-    await followingState(target)
-    const { copied } = await revisionsOf(this.#clusters)
+    await fetchFollowingState(target)
+    // After a failure, nobody knows whether the last batch took effect. So every run asks the
+    // target what it has, and trusts nothing that an earlier run remembered.
+    const { copied } = await fetchBothRevisions(this.#clusters)
     await this.#inTurn(() => this.#leases.load())
     this.#advance(copied)
     const queue = new RevisionQueue(copied)
@@ -77,15 +86,19 @@ export class Follower {
   /** Copies what no watch tells: leases without keys, the end of leases, and compactions. */
   async tidy(signal: AbortSignal): Promise<void> {
     const { source, target } = this.#clusters
+    // Every cluster has revision 1, so this waits until `run` has loaded the target's leases.
     await this.reached(1, signal)
-    await followingState(target)
+    await fetchFollowingState(target)
     const begun = performance.now()
     const batch = await this.#leases.survey()
     this.#surveyMs = performance.now() - begun
-    // By then, the ended leases have lost their keys.
-    await this.reached(await revisionOf(source, signal), signal)
+    // A lease that has ended took its keys with it, in a revision that the target may still lack.
+    // Removing the copy first would have no effect, since a lease with keys stays.
+    await this.reached(await fetchRevision(source, signal), signal)
     await this.#inTurn(() => this.#apply(batch, signal))
-    const oldest = await oldestRevisionOf(source, {
+    this.#leases.surveyApplied()
+    // The search ends at the target's revision, since the target cannot compact what it lacks.
+    const oldest = await findOldestRevision(source, {
       from: this.#oldestRevision,
       to: this.#revision,
     })
@@ -94,6 +107,7 @@ export class Follower {
     this.#oldestRevision = oldest
   }
 
+  /** Resolves when the target has this revision. */
   async reached(revision: number, signal: AbortSignal): Promise<void> {
     while (this.#revision < revision) await once(this.#progress, 'advanced', { signal })
   }
@@ -101,10 +115,12 @@ export class Follower {
   /** Resolves when a write reaches the target so soon that a switch is short. */
   async caughtUp(signal: AbortSignal): Promise<void> {
     for (let lastLagMs = Infinity; ;) {
-      const revision = await revisionOf(this.#clusters.source, signal)
+      const revision = await fetchRevision(this.#clusters.source, signal)
       const begun = performance.now()
       await this.reached(revision, signal)
       const lagMs = performance.now() - begun
+      // Under a constant load the lag may never get short, so one that has stopped shrinking will
+      // do.
       if (lagMs < SHORT_LAG_MS || (lagMs >= lastLagMs && lagMs < LONGEST_LAG_MS)) return
       lastLagMs = lagMs
     }
@@ -114,10 +130,13 @@ export class Follower {
   async #replay(queue: RevisionQueue, signal: AbortSignal): Promise<never> {
     for (;;) {
       const revisions = await queue.take(signal)
+      assert(revisions[0]?.number === this.#revision + 1, "a batch continues the target's history")
       await this.#inTurn(async () =>
         this.#apply({ granted: await this.#leases.neededBy(revisions), revisions }, signal),
       )
+      // Only now, because a switch takes this number as proof that the target has the revisions.
       this.#advance(this.#revision + revisions.length)
+      assert(revisions.at(-1)?.number === this.#revision, 'a batch has no gaps')
     }
   }
 

@@ -6,11 +6,13 @@ import type { Target, TargetState } from './target.ts'
 
 /** Each attempt to switch has an alarm of its own, so undoing one never ends the freeze of another. */
 export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Freeze {
+  // Both numbers must fit into the member id of the alarm. Attempt 0 is for a target without
+  // epochs.
   return { target: Number(BigInt.asUintN(32, id)), attempt: hasPhases ? 1 + (epoch % 0xff_ff) : 0 }
 }
 
 /** One item for each CORRUPT alarm: null if no move has raised it. */
-export async function freezesOf({ client }: Cluster): Promise<readonly (Freeze | null)[]> {
+export async function fetchFreezes({ client }: Cluster): Promise<readonly (Freeze | null)[]> {
   const alarms = await client.alarms.list()
   return alarms.filter(({ type }) => type === 'CORRUPT').map(({ memberId }) => freezeOf(memberId))
 }

@@ -1,7 +1,7 @@
 /** Renews the copied leases at a cluster that would let them expire. Clients renew the originals only. */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
-import { chunksOf, sleep } from './tasks.ts'
+import { sleep, splitIntoChunks } from './tasks.ts'
 
 const CHECK_INTERVAL_MS = 200
 const RENEWALS_PER_TTL = 4
@@ -37,7 +37,7 @@ export class KeepAlives {
   }
 
   async #renew(ids: readonly bigint[], signal: AbortSignal): Promise<void> {
-    for (const some of chunksOf(ids, RENEWALS_IN_FLIGHT)) {
+    for (const some of splitIntoChunks(ids, RENEWALS_IN_FLIGHT)) {
       using stream = await this.#client.raw.open('etcdserverpb.Lease/LeaseKeepAlive', { signal })
       const sentAt = performance.now()
       for (const id of some) {

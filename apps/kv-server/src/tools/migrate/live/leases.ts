@@ -1,7 +1,7 @@
 /** Finds the leases to copy. A watch tells only the ids of those with keys; the rest takes a list of all. */
 import type { GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
-import { type Cluster, revisionOf } from './cluster.ts'
+import { type Cluster, fetchRevision } from './cluster.ts'
 import type { Revision } from './revisions.ts'
 import type { Batch, Clusters } from './target.ts'
 import { inParallel } from './tasks.ts'
@@ -14,6 +14,8 @@ export class LeaseCopies {
   #copied = new Set<bigint>()
   /** Copies that got keys without a confirmed TTL: a client may have granted their id anew. */
   readonly #doubtful = new Set<bigint>()
+  /** Those that a survey has taken up. They stay until its result has reached the target. */
+  readonly #surveyed = new Set<bigint>()
 
   constructor(clusters: Clusters) {
     this.#clusters = clusters
@@ -24,7 +26,7 @@ export class LeaseCopies {
   }
 
   async load(): Promise<void> {
-    this.#copied = await leasesOf(this.#clusters.target)
+    this.#copied = await fetchLeaseIds(this.#clusters.target)
   }
 
   /** The leases that the target lacks for these revisions. */
@@ -34,7 +36,7 @@ export class LeaseCopies {
     )
     ids.delete(0n)
     const missing = without(ids, this.#copied)
-    const ttls = await ttlsOf(this.#clusters.source, missing)
+    const ttls = await fetchTtls(this.#clusters.source, missing)
     for (const id of ids) if (!ttls.has(id)) this.#doubtful.add(id)
     return missing.map((id) => ({ id, ttl: ttls.get(id) ?? FORMER_TTL_SECONDS }))
   }
@@ -44,16 +46,24 @@ export class LeaseCopies {
     const { source } = this.#clusters
     // A lease that is copied from now on may be newer than the list.
     const copied = [...this.#copied]
-    const doubtful = [...this.#doubtful]
+    // Likewise, a doubt that arises from now on is left to the next survey.
+    for (const id of this.#doubtful) this.#surveyed.add(id)
     this.#doubtful.clear()
-    const originals = await leasesOf(source)
-    const ttls = await ttlsOf(source, [
+    const doubtful = [...this.#surveyed]
+    const originals = await fetchLeaseIds(source)
+    const ttls = await fetchTtls(source, [
       ...without(originals, this.#copied),
       ...doubtful.filter((id) => originals.has(id)),
     ])
-    return { granted: grantsOf(ttls), ended: without(copied, originals) }
+    return { granted: toGrants(ttls), ended: without(copied, originals) }
   }
 
+  /** The target has the result of the last survey. */
+  surveyApplied(): void {
+    this.#surveyed.clear()
+  }
+
+  /** The target has this batch. */
   applied({ granted = [], ended = [] }: Batch): void {
     for (const { id } of granted) this.#copied.add(id)
     for (const id of ended) this.#copied.delete(id)
@@ -70,21 +80,24 @@ export async function settleLeases(
   { known, signal }: { readonly known: ReadonlySet<bigint> | null; readonly signal: AbortSignal },
 ): Promise<void> {
   await target.renewLeases(signal)
-  const [originals, copies] = await Promise.all([leasesOf(source), known ?? leasesOf(target)])
-  const ttls = await ttlsOf(source, without(originals, copies), { keylessOnly: true })
+  const [originals, copies] = await Promise.all([
+    fetchLeaseIds(source),
+    known ?? fetchLeaseIds(target),
+  ])
+  const ttls = await fetchTtls(source, without(originals, copies), { keylessOnly: true })
   // Only a target with phases can tell a copy from a lease of its own clients.
   const ended = target.hasPhases ? without(copies, originals) : []
-  await target.apply({ granted: grantsOf(ttls), ended }, signal)
+  await target.apply({ granted: toGrants(ttls), ended }, signal)
 }
 
-async function leasesOf(cluster: Cluster): Promise<Set<bigint>> {
+async function fetchLeaseIds(cluster: Cluster): Promise<Set<bigint>> {
   // A member lists what it has applied.
-  await revisionOf(cluster)
+  await fetchRevision(cluster)
   return new Set(await cluster.client.leases.list())
 }
 
 /** The granted TTL of each lease that exists, even if its time is up. */
-async function ttlsOf(
+async function fetchTtls(
   { client }: Cluster,
   ids: readonly bigint[],
   { keylessOnly = false } = {},
@@ -102,7 +115,7 @@ async function ttlsOf(
   return ttls
 }
 
-function grantsOf(ttls: ReadonlyMap<bigint, number>): readonly GrantedLease[] {
+function toGrants(ttls: ReadonlyMap<bigint, number>): readonly GrantedLease[] {
   return Array.from(ttls, ([id, ttl]) => ({ id, ttl }))
 }
 

@@ -2,12 +2,12 @@
 import { Code } from '@coracle/etcd-client'
 import type { Freeze } from '@coracle/etcd-protocol'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { nullIf, revisionOf } from './cluster.ts'
-import { migrationStateOf } from './coracle-target.ts'
-import { freezeFor, freezesOf } from './freeze.ts'
+import { fetchRevision, nullIf } from './cluster.ts'
+import { fetchMigrationState } from './coracle-target.ts'
+import { fetchFreezes, freezeFor } from './freeze.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
-export interface Standing {
+export interface MoveStatus {
   /**
    * - `apart`: nothing shows that the target is a copy of the source.
    * - `following`: only the source accepts writes.
@@ -24,9 +24,9 @@ export interface Standing {
 }
 
 /** Rejects with a {@link MigrationError} if the clusters are not those of one move. */
-export async function standingOf(clusters: Clusters): Promise<Standing> {
+export async function fetchMoveStatus(clusters: Clusters): Promise<MoveStatus> {
   const { source, target } = clusters
-  const ofSource = await migrationStateOf(source.client).catch(nullIf(Code.UNIMPLEMENTED))
+  const ofSource = await fetchMigrationState(source.client).catch(nullIf(Code.UNIMPLEMENTED))
   const isSourceCoracle = ofSource !== null
   // In containers, etcd and Coracle may both have the default id and URLs.
   const isAlike = source.id === target.id && source.urls.join() === target.urls.join()
@@ -34,16 +34,17 @@ export async function standingOf(clusters: Clusters): Promise<Standing> {
     throw refusal('--from and --to are the same cluster, or have the same id and client URLs')
   if (ofSource?.phase === 'following')
     throw refusal('the cluster of --from follows another one: are --from and --to swapped?')
-  if ((await freezesOf(target)).length > 0)
+  if ((await fetchFreezes(target)).length > 0)
     throw refusal(
       'the cluster of --to has a CORRUPT alarm, as the old one has after a switch: are --from and --to swapped?',
     )
-  const alarms = await freezesOf(source)
+  const alarms = await fetchFreezes(source)
   const state = await target.state()
   if (state.source !== '' && state.source !== source.id.toString(16))
     throw refusal(
       `the new cluster is a copy of cluster ${state.source}, and --from is ${source.id.toString(16)}`,
     )
+  // Any other alarm may mean real corruption, which must be neither copied nor cleared.
   const freezes = alarms.filter(
     (each): each is Freeze => each?.target === freezeFor(target, state).target,
   )
@@ -51,28 +52,32 @@ export async function standingOf(clusters: Clusters): Promise<Standing> {
     throw refusal(
       'the old cluster has a CORRUPT alarm that is not of this move. If its data is sound and its clients have not moved, `etcdctl alarm disarm` clears it',
     )
-  const phase = await phaseOf(clusters, state, freezes.length > 0)
+  const phase = await determinePhase(clusters, state, freezes.length > 0)
   return { phase, state, freezes, isSourceCoracle }
 }
 
-async function phaseOf(
+async function determinePhase(
   { source, target }: Clusters,
   { phase }: TargetState,
   isFrozen: boolean,
-): Promise<Standing['phase']> {
+): Promise<MoveStatus['phase']> {
   if (phase === 'following') return isFrozen ? 'frozen' : 'following'
   if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
   if (!isFrozen || target.hasPhases) return 'apart'
-  return (await revisionOf(target)) < (await revisionOf(source)) ? 'frozen' : 'switched'
+  // etcd records no phase. A target that has all revisions of a frozen source may have clients
+  // already, so it counts as switched.
+  return (await fetchRevision(target)) < (await fetchRevision(source)) ? 'frozen' : 'switched'
 }
 
 /** Rejects with a {@link MigrationError} if the target is ahead. */
-export async function revisionsOf({
+export async function fetchBothRevisions({
   source,
   target,
 }: Clusters): Promise<{ readonly copied: number; readonly last: number }> {
-  const copied = await revisionOf(target)
-  const last = await revisionOf(source)
+  // The target is read first. In the opposite order it could pass the revision that was read at the
+  // source merely by following, and would seem to be ahead.
+  const copied = await fetchRevision(target)
+  const last = await fetchRevision(source)
   if (copied <= last) return { copied, last }
   throw new MigrationError(
     `the new cluster is at revision ${copied}, and the old one at ${last}: another client has written there. Unless clients have moved already, ${START_AGAIN}`,
@@ -80,7 +85,7 @@ export async function revisionsOf({
 }
 
 /** Rejects with a {@link MigrationError} if another command has made the target writable. */
-export async function followingState(target: Target): Promise<TargetState> {
+export async function fetchFollowingState(target: Target): Promise<TargetState> {
   const state = await target.state()
   if (state.phase === 'following' || !target.hasPhases) return state
   throw new MigrationError(

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { revisionOf } from './cluster.ts'
+import { fetchRevision } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { HOW_TO_FINISH } from './endings.ts'
 import { Follower } from './follower.ts'
@@ -11,7 +11,7 @@ import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
 import { fetchFreezeWarning } from './old-etcd.ts'
 import { Progress } from './progress.ts'
-import { follow, revisionsOf, type Standing, standingOf } from './move-status.ts'
+import { fetchBothRevisions, fetchMoveStatus, follow, type MoveStatus } from './move-status.ts'
 import { switchOver } from './switch.ts'
 import type { Clusters } from './target.ts'
 import { alongside, persistent, type Task } from './tasks.ts'
@@ -24,24 +24,25 @@ export interface MoveOptions {
 
 export async function moveClients(clusters: Clusters, options: MoveOptions): Promise<void> {
   const { target } = clusters
-  const standing = await standingOf(clusters)
-  if (standing.phase === 'split')
+  const status = await fetchMoveStatus(clusters)
+  // Each cluster may have writes that the other lacks, and only the operator can choose.
+  if (status.phase === 'split')
     throw new MigrationError(
       'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
     )
   const warning = await fetchFreezeWarning(clusters.source)
   if (warning !== null) say(warning)
-  const move = standing.phase === 'switched' ? null : new Move(clusters, standing, options)
+  const move = status.phase === 'switched' ? null : new Move(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
     // A target without phases does not tell whether the earlier command came this far.
-    if (!target.hasPhases) await target.enter('switched', standing.state)
+    if (!target.hasPhases) await target.enter('switched', status.state)
     // Clients cannot write until they have moved, so this waits for nothing that grows with the leases.
     say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
     await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
-    say(`The new cluster has everything up to revision ${await revisionOf(clusters.source)}. ${pause}
+    say(`The new cluster has everything up to revision ${await fetchRevision(clusters.source)}. ${pause}
 The old cluster serves reads only, until \`etcdctl alarm disarm\`; they are stale from now on.
-${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(standing)}`)
+${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
   } catch (cause) {
     throw new MigrationError(
       `the switch is done, and clients use ${target.urls.join(',')}. Repeat the command to copy the last leases without keys: ${explain(cause)}`,
@@ -50,7 +51,7 @@ ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(standing)}`)
   }
 }
 
-function adviceOnLeases({ isSourceCoracle }: Standing): string {
+function adviceOnLeases({ isSourceCoracle }: MoveStatus): string {
   return isSourceCoracle
     ? 'The old cluster renews no leases any more: their holders must move within the TTL.'
     : 'Stop the old cluster now: it still renews leases whose copies expire, so a lock can get two holders.'
@@ -58,14 +59,14 @@ function adviceOnLeases({ isSourceCoracle }: Standing): string {
 
 class Move {
   readonly #clusters: Clusters
-  readonly #standing: Standing
+  readonly #status: MoveStatus
   readonly #options: MoveOptions
   readonly #follower: Follower
   readonly #progress = new Progress()
 
-  constructor(clusters: Clusters, standing: Standing, options: MoveOptions) {
+  constructor(clusters: Clusters, status: MoveStatus, options: MoveOptions) {
     this.#clusters = clusters
-    this.#standing = standing
+    this.#status = status
     this.#options = options
     this.#follower = new Follower(clusters)
   }
@@ -82,6 +83,8 @@ class Move {
     const hold = this.#persistent((signal) => target.holdLeases(signal))
     const replay = this.#persistent((signal) => this.#follower.run(signal))
     const show = this.#persistent((signal) => progress.showLag(source, this.#follower, signal))
+    // Leases are held from before the comparison until after the switch: a copy that expired would
+    // delete its keys, and take a revision that belongs to the source.
     return await alongside([hold], this.#options.signal, async (held) => {
       await this.#begin(held)
       return alongside([replay, show], held, (signal) =>
@@ -94,22 +97,22 @@ class Move {
 
   /** Whether the latest attempt to switch has compared the clusters, and frozen the source. */
   get #isInterrupted(): boolean {
-    const { phase, state, freezes } = this.#standing
+    const { phase, state, freezes } = this.#status
     const { attempt } = freezeFor(this.#clusters.target, state)
     return phase === 'frozen' && freezes.some((each) => each.attempt === attempt)
   }
 
   /** A cluster that was not made to follow may serve clients, so it must prove to be a copy first. */
   async #begin(signal: AbortSignal): Promise<void> {
-    const { phase, state } = this.#standing
-    const { copied } = await revisionsOf(this.#clusters)
+    const { phase, state } = this.#status
+    const { copied } = await fetchBothRevisions(this.#clusters)
     if (phase === 'apart') await compareKeys(this.#clusters, signal)
     if (state.source === '') await follow(this.#clusters, state, copied)
   }
 
   async #switch(signal: AbortSignal): Promise<string> {
     const follower = this.#follower
-    const isResumed = this.#standing.freezes.length > 0
+    const isResumed = this.#status.freezes.length > 0
     const catchUp = this.#persistent((ended) => follower.caughtUp(ended))
     const tidy = this.#persistent((ended) => follower.tidy(ended))
     const keepTidy = this.#persistent((ended) => follower.keepTidy(ended))
@@ -120,6 +123,8 @@ class Move {
     if (this.#options.mode === 'follow') return keepTidy(signal)
     if (this.#options.mode === 'ask')
       await alongside([keepTidy], signal, (ended) => this.#ask(ended))
+    // All that takes long comes before the freeze, while clients can still write. The lag that it
+    // causes is made up again at the end, so the pause has only the last few batches to wait for.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
     await this.#persistent((ended) => compareKeys(this.#clusters, ended))(signal)
@@ -131,6 +136,9 @@ class Move {
     return isResumed ? RESUMED : `No cluster accepted writes for ${Math.ceil(pauseMs)} ms.`
   }
 
+  /**
+   * Skips the comparison: the interrupted attempt has made it, and no client can write meanwhile.
+   */
   async #resume(signal: AbortSignal): Promise<string> {
     this.#progress.say('completing an interrupted switch: no cluster accepts writes')
     await switchOver(this.#clusters, { follower: this.#follower, isResumed: true, signal })

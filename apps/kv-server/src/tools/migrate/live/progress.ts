@@ -1,7 +1,7 @@
 /** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'
-import { type Cluster, revisionOf } from './cluster.ts'
+import { type Cluster, fetchRevision } from './cluster.ts'
 import type { Follower } from './follower.ts'
 import { sleep } from './tasks.ts'
 
@@ -29,7 +29,7 @@ export class Progress implements Disposable {
     const { isTTY } = process.stderr
     await follower.reached(1, signal)
     for (;;) {
-      const lag = Math.max(0, (await revisionOf(source, signal)) - follower.revision)
+      const lag = Math.max(0, (await fetchRevision(source, signal)) - follower.revision)
       const text = `revision ${follower.revision}, ${lag} revisions behind`
       if (isTTY) this.#line.show(text)
       else say(text)

@@ -20,14 +20,19 @@ const READ_AHEAD_BYTES = 16 << 20
 /** More than the encoding of an event takes beside key and value. */
 const EVENT_BYTES = 64
 
-export function bytesOf({ kv }: Event): number {
+export function countBytes({ kv }: Event): number {
   return EVENT_BYTES + (kv?.key.length ?? 0) + (kv?.value.length ?? 0)
 }
 
+/**
+ * The waiting revisions are whole and consecutive. They are whole because a response without
+ * fragments never splits a revision, and all its events are added before anybody can take one.
+ */
 export class RevisionQueue {
   readonly #waiting: { number: number; events: Event[]; bytes: number }[] = []
   readonly #changes = new EventEmitter()
   #bytes = 0
+  /** The newest revision that has arrived, whether or not it has been taken. */
   #last: number
 
   constructor(after: number) {
@@ -53,6 +58,7 @@ export class RevisionQueue {
         })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')
+      // A slow target must not fill the memory. The source keeps the history meanwhile.
       while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
     }
   }
@@ -62,6 +68,7 @@ export class RevisionQueue {
     signal.throwIfAborted()
     while (this.#waiting.length === 0) await once(this.#changes, 'added', { signal })
     let bytes = 0
+    // The first revision is taken whatever its size, because a revision cannot be split.
     const beyond = this.#waiting.findIndex(
       (each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0,
     )
@@ -81,8 +88,8 @@ export class RevisionQueue {
       this.#last = number
     }
     revision.events.push(event)
-    revision.bytes += bytesOf(event)
-    this.#bytes += bytesOf(event)
+    revision.bytes += countBytes(event)
+    this.#bytes += countBytes(event)
   }
 
   #compacted(): MigrationError {

@@ -3,7 +3,7 @@ import { explain } from '../../../base/log/explain.ts'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { connect, revisionOf } from './cluster.ts'
+import { connect, fetchRevision } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { abort, FINISHED, HOW_TO_FINISH } from './endings.ts'
 import { moveClients, type MoveOptions } from './move.ts'
@@ -34,5 +34,5 @@ async function compare(clusters: Clusters, signal: AbortSignal): Promise<void> {
   const revision = await compareKeys(clusters, signal)
   await compareUsers(clusters)
   say(`The clusters have the same users and roles, and the same keys at revision ${revision}.
-The old cluster is at revision ${await revisionOf(clusters.source)}, and the new one at ${await revisionOf(clusters.target)}.`)
+The old cluster is at revision ${await fetchRevision(clusters.source)}, and the new one at ${await fetchRevision(clusters.target)}.`)
 }

@@ -1,10 +1,10 @@
 /** The pause of a move: from the last write at the source until the target accepts writes. */
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
-import { revisionOf } from './cluster.ts'
+import { fetchRevision } from './cluster.ts'
 import type { Follower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'
-import { follow, followingState, revisionsOf } from './move-status.ts'
+import { fetchBothRevisions, fetchFollowingState, follow } from './move-status.ts'
 import type { Clusters } from './target.ts'
 import { alongside, sleep } from './tasks.ts'
 
@@ -27,15 +27,21 @@ export interface SwitchOptions {
 }
 
 /**
- * Resolves with the length of the pause in milliseconds. Rejects with a {@link MigrationError} that says which
- * cluster accepts writes: never both.
+ * Resolves with the length of the pause in milliseconds. Rejects with a {@link MigrationError} that
+ * says which cluster accepts writes: never both. That holds even if the command dies between any
+ * two steps, because of two invariants:
+ *
+ * 1. The target is asked to switch only while the source is frozen, and only at its last revision.
+ * 2. The source is unfrozen only when no request of this attempt can switch the target any more.
  */
 export async function switchOver(
   clusters: Clusters,
   { follower, isResumed, signal }: SwitchOptions,
 ): Promise<number> {
   const { source, target } = clusters
-  const state = await follow(clusters, await followingState(target))
+  // A request of an earlier attempt may still be on its way. The new epoch makes it harmless, and
+  // gives this attempt an alarm of its own.
+  const state = await follow(clusters, await fetchFollowingState(target))
   const alarm = freezeFor(target, state)
   const begun = performance.now()
   let isFrozen = false
@@ -43,9 +49,13 @@ export async function switchOver(
   try {
     await freeze(source, alarm)
     isFrozen = true
-    const revision = await revisionOf(source, signal)
+    // The alarm went through the source's log, and this read is linearizable. So it sees every
+    // write that was accepted, and no later one can follow.
+    const revision = await fetchRevision(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
-    if (!target.hasPhases) await revisionsOf(clusters)
+    // etcd cannot check the revision when it is switched to, so a foreign write must be found here.
+    if (!target.hasPhases) await fetchBothRevisions(clusters)
+    // Set before the request, since one that fails may have taken effect nevertheless.
     isRequested = true
     await target.enter('switched', { ...state, revision })
   } catch (cause) {
@@ -56,10 +66,14 @@ export async function switchOver(
         { cause },
       )
     }
+    // Unfreezing comes after the fence (invariant 2). If the target cannot be asked, the source
+    // stays frozen: clients that wait lose nothing, whereas two writable clusters would.
     const isSwitched = isRequested && (await fence(clusters).catch(inDoubt))
     if (isSwitched) return performance.now() - begun
+    // The freeze is older than this attempt, so ending it is left to the operator.
     if (isResumed)
       throw new MigrationError(`${reason}. Both clusters reject writes. ${WHILE_FROZEN}`, { cause })
+    // Even a request to freeze that failed may have raised the alarm.
     await unfreeze(source, alarm).catch(inDoubt)
     throw new MigrationError(
       `${reason}; clients continue at the old cluster. Repeat the command to try again${isFrozen ? '' : LATE_FREEZE}`,
@@ -78,6 +92,8 @@ async function deadline(signal: AbortSignal): Promise<never> {
 async function fence(clusters: Clusters): Promise<boolean> {
   const state = await clusters.target.state()
   if (clusters.target.hasPhases && state.phase !== 'following') return true
+  // If the request arrives between the read above and this call, the epoch has changed, and this
+  // call fails. It never undoes a switch.
   await follow(clusters, state)
   return false
 }

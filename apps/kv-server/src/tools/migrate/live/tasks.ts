@@ -70,7 +70,7 @@ export async function inParallel<Item>(
   await pMap([...items], (item) => work(item), { concurrency: AT_ONCE })
 }
 
-export function* chunksOf<Item>(
+export function* splitIntoChunks<Item>(
   items: readonly Item[],
   length: number,
 ): Generator<readonly Item[]> {

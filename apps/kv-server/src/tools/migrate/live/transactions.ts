@@ -10,7 +10,7 @@ import {
   type TxnRequest,
 } from '@coracle/etcd-protocol/wire'
 import type { Revision } from './revisions.ts'
-import { chunksOf } from './tasks.ts'
+import { splitIntoChunks } from './tasks.ts'
 
 /** etcd's default limit of operations. It counts those on the path to each nested transaction. */
 export const MAX_OPERATIONS = 128
@@ -21,37 +21,37 @@ const OPERATIONS_PER_LEVEL = 16
  * applied. In whatever order they arrive, each succeeds only after its predecessor. A revision with more than
  * {@link MAX_OPERATIONS} events ends the chain.
  */
-export function chainOf(revisions: readonly Revision[]): readonly Init<TxnRequest>[] {
+export function buildChain(revisions: readonly Revision[]): readonly Init<TxnRequest>[] {
   const chain: Init<TxnRequest>[] = []
   const touched = new Set<string>()
   let afterPrevious: readonly Init<Compare>[] | null = []
   for (const revision of revisions) {
     if (afterPrevious === null || revision.events.length > MAX_OPERATIONS) break
     chain.push({
-      compare: [...afterPrevious, ...isMissing(revision)],
-      success: revision.events.map(operationOf),
+      compare: [...afterPrevious, ...proveNotApplied(revision)],
+      success: revision.events.map(toOperation),
     })
-    afterPrevious = isApplied(revision, touched)
-    for (const event of revision.events) touched.add(nameOf(event))
+    afterPrevious = proveApplied(revision, touched)
+    for (const event of revision.events) touched.add(toKeyString(event))
   }
   return chain
 }
 
 /** The transaction for a revision that is alone in flight, with any number of operations. */
-export function transactionOf(
+export function buildTransaction(
   revision: Revision,
   operations: readonly Init<RequestOp>[],
 ): Init<TxnRequest> {
   let success = operations
   while (success.length > OPERATIONS_PER_LEVEL)
-    success = Array.from(chunksOf(success, OPERATIONS_PER_LEVEL), (some) => ({
+    success = Array.from(splitIntoChunks(success, OPERATIONS_PER_LEVEL), (some) => ({
       request_txn: { success: some },
     }))
-  return { compare: isMissing(revision), success }
+  return { compare: proveNotApplied(revision), success }
 }
 
-export function operationOf(event: Event): Init<RequestOp> {
-  const key = keyOf(event)
+export function toOperation(event: Event): Init<RequestOp> {
+  const key = getKey(event)
   if (isDeletion(event)) return { request_delete_range: { key } }
   const { value, lease } = event.kv ?? {}
   return { request_put: { key, value, lease } }
@@ -61,7 +61,7 @@ export function isDeletion({ type }: Event): boolean {
   return type === Event_EventType.DELETE
 }
 
-export function keyOf({ kv }: Event): Uint8Array {
+export function getKey({ kv }: Event): Uint8Array {
   return kv?.key ?? new Uint8Array(0)
 }
 
@@ -69,28 +69,32 @@ export function keyOf({ kv }: Event): Uint8Array {
  * Null if no condition proves it. A key that the chain has touched is also absent before its put has arrived,
  * so its absence says nothing of its deletion.
  */
-function isApplied(
+function proveApplied(
   { number, events }: Revision,
   touched: ReadonlySet<string>,
 ): readonly Init<Compare>[] | null {
   const put = events.findLast((event) => !isDeletion(event))
-  const witness = put ?? events.find((event) => !touched.has(nameOf(event)))
+  const witness = put ?? events.find((event) => !touched.has(toKeyString(event)))
   if (witness === undefined) return null
-  return [modified(witness, Result.EQUAL, put === undefined ? 0 : number)]
+  return [compareModRevision(witness, Result.EQUAL, put === undefined ? 0 : number)]
 }
 
 /** Guards against a request of an earlier connection that is still under way. */
-function isMissing({ number, events }: Revision): readonly Init<Compare>[] {
+function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[] {
   const first = events[0] as Event
-  const isOlder = modified(first, Result.LESS, number)
-  return isDeletion(first) ? [isOlder, modified(first, Result.GREATER, 0)] : [isOlder]
+  const isOlder = compareModRevision(first, Result.LESS, number)
+  return isDeletion(first) ? [isOlder, compareModRevision(first, Result.GREATER, 0)] : [isOlder]
 }
 
 /** An absent key compares as revision 0. */
-function modified(event: Event, result: Compare['result'], revision: number): Init<Compare> {
-  return { key: keyOf(event), target: Target.MOD, result, mod_revision: revision }
+function compareModRevision(
+  event: Event,
+  result: Compare['result'],
+  revision: number,
+): Init<Compare> {
+  return { key: getKey(event), target: Target.MOD, result, mod_revision: revision }
 }
 
-function nameOf(event: Event): string {
-  return Buffer.from(keyOf(event)).toString('latin1')
+function toKeyString(event: Event): string {
+  return Buffer.from(getKey(event)).toString('latin1')
 }

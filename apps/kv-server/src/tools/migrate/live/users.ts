@@ -4,7 +4,9 @@ import type { Cluster } from './cluster.ts'
 import { inParallel } from './tasks.ts'
 
 /** The roles of each user, and the permissions of each role, as texts. */
-export async function usersOf({ client: { raw } }: Cluster): Promise<ReadonlyMap<string, string>> {
+export async function fetchUsers({
+  client: { raw },
+}: Cluster): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
   await inParallel((await raw.call('etcdserverpb.Auth/UserList', {})).users, async (name) => {
     const { roles } = await raw.call('etcdserverpb.Auth/UserGet', { name })

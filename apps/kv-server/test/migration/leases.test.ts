@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { LeaseCopies } from '../../src/tools/migrate/live/leases.ts'
+import type { Revision } from '../../src/tools/migrate/live/revisions.ts'
+import type { Clusters } from '../../src/tools/migrate/live/target.ts'
+
+/** A copy of lease 7 with a TTL of 5 s, whose id a client has since granted anew with 60 s. */
+async function afterRegrant(list: () => Promise<bigint[]>): Promise<LeaseCopies> {
+  const client = { leases: { list }, raw: { call: async () => ({ grantedTTL: 60, keys: [] }) } }
+  const copies = new LeaseCopies({ source: { client } } as unknown as Clusters)
+  copies.applied({ granted: [{ id: 7n, ttl: 5 }] })
+  const put = { number: 2, events: [{ kv: { lease: 7 } }], bytes: 0 } as unknown as Revision
+  expect(await copies.neededBy([put])).toEqual([])
+  return copies
+}
+
+test('a survey that fails does not leave a lease with the TTL of its predecessor', async () => {
+  let isDown = true
+  const copies = await afterRegrant(async () => {
+    if (isDown) throw new Error('no leader')
+    return [7n]
+  })
+  await expect(copies.survey()).rejects.toThrow('no leader')
+  isDown = false
+  expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
+})
+
+test('a new TTL is sent until the target has it, and no longer', async () => {
+  const copies = await afterRegrant(async () => [7n])
+  await copies.survey()
+  expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
+  copies.surveyApplied()
+  expect((await copies.survey()).granted).toEqual([])
+})
