@@ -5,8 +5,8 @@ import {
   type Owner,
   type Stored,
 } from '@coracle/raft-core'
-import { type RecordExtent, EntryIndex } from './entry-index.ts'
-import type { Summary, LogRecord } from './records.ts'
+import { EntryIndex, type RecordExtent } from './entry-index.ts'
+import type { LogRecord, Summary } from './records.ts'
 
 /**
  * What the records of the log amount to. A write and the replay at a start both go through {@link

@@ -15,7 +15,6 @@ import {
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { RecordExtent } from './entry-index.ts'
 import {
-  type Summary,
   decodeRecord,
   findRecord,
   type LogRecord,
@@ -23,6 +22,7 @@ import {
   prepareRecord,
   recordsIn,
   type StoredRecord,
+  type Summary,
 } from './records.ts'
 import { syncDirectory } from './sync-directory.ts'
 

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { corruptionError, StorageError } from '@coracle/raft-core'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { ClassicLevel } from 'classic-level'
-import { type KeyRange, keyName } from './keys.ts'
+import { keyName, type KeyRange } from './keys.ts'
 
 /** LevelDB with Uint8Array keys and values. */
 export type Engine = ClassicLevel<Uint8Array, Uint8Array>

@@ -25,10 +25,10 @@ import {
   writeTermRuns,
 } from '@coracle/raft-core/codec'
 import type { Database } from './database.ts'
-import { openDirectory, type DirectoryOptions } from './directory.ts'
+import { type DirectoryOptions, openDirectory } from './directory.ts'
 import { putEntries, readEntries, truncation, type Truncation } from './entry-records.ts'
 import { entryKeys, HARD_STATE_KEY, MEMBERSHIPS_KEY, OWNER_KEY, TERM_RUNS_KEY } from './keys.ts'
-import { WriteSequence, type RecordBatch } from './write-sequence.ts'
+import { type RecordBatch, WriteSequence } from './write-sequence.ts'
 import { LevelSnapshots } from './snapshots.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 

@@ -15,7 +15,7 @@ import { Pins, type Unpin } from '../log/pins.ts'
 import type { Segment } from '../log/segment.ts'
 import { Store } from '../mvcc/store.ts'
 import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
-import { type DiskSizes, Flusher, listParts, findExtent } from './flusher.ts'
+import { type DiskSizes, findExtent, Flusher, listParts } from './flusher.ts'
 import { openSegments } from './open-segments.ts'
 import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
 
