@@ -42,6 +42,8 @@ test('architecture.md lists every file of the protocol, node and transport folde
   }).map((path) => path.split('/').at(-1))
   expect(files.length).toBeGreaterThan(40)
   for (const file of files) expect(page).toContain(`\`${file}\``)
-  const named = [...page.matchAll(/`([a-z-]+\.ts)`/g)].map(([, file]) => file)
+  // Files of other packages are links, and the test of the manual's links follows those.
+  const unlinked = page.replaceAll(/\[`[^`]+`\]\([^)]+\)/g, '')
+  const named = [...unlinked.matchAll(/`([a-z-]+\.ts)`/g)].map(([, file]) => file)
   expect(named.filter((file) => !files.includes(file))).toEqual([])
 })

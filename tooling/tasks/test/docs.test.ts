@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { libraries } from '../libraries.js'
@@ -50,6 +50,26 @@ test('the architecture page names the rule file of every message', () => {
       (file) => !['protocol', 'node'].some((part) => existsSync(join(root, core, part, file))),
     )
   expect(missing).toEqual([])
+})
+
+test('the architecture page leads to every folder of the server and of etcd-api', () => {
+  const targets = linksOf(read('apps/docs/internals/architecture.md')).map((link) =>
+    join('apps/docs/internals', link),
+  )
+  const listFolders = (parent: string): string[] =>
+    readdirSync(join(root, parent), { withFileTypes: true })
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => join(parent, name))
+  const parts = ['base', 'console', 'member', 'tools'].map((part) => `apps/kv-server/src/${part}`)
+  const folders = ['apps/kv-server/src', ...parts, 'packages/etcd-api/src'].flatMap(listFolders)
+  expect(folders.filter((each) => !parts.includes(each) && !targets.includes(each))).toEqual([])
+})
+
+test('the architecture page calls each file by the path that it links to', () => {
+  const page = read('apps/docs/internals/architecture.md')
+  const links = [...page.matchAll(/\[`([a-z\d/.-]+)`\]\(([^)]+)\)/g)]
+  expect(links.length).toBeGreaterThan(40)
+  for (const [, name, target] of links) expect(target!.split('/src/')[1]).toBe(name)
 })
 
 test('the first page of the manual leads to all others', () => {
