@@ -1,9 +1,9 @@
 /** Finds the command of a command line, and runs it. */
 import type { Run } from './base/arguments/command.ts'
-import { COMMAND_WORDS, COMMANDS } from './commands.ts'
-import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { splitCommand } from './base/arguments/split-command.ts'
 import { ConfigFileError, UsageError } from './base/arguments/usage.ts'
+import { surviveHangUp } from './base/terminal/hang-up.ts'
+import { COMMAND_WORDS, COMMANDS } from './commands.ts'
 
 const FAILED = 1
 const BAD_USAGE = 2

@@ -3,8 +3,8 @@ import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api'
 import { readBody } from '../base/read-body.ts'
-import { ConsoleError, toFailure } from './operations/failure.ts'
 import { JSON_TYPE, type Request } from './http.ts'
+import { ConsoleError, toFailure } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
 /** The header that the page adds to its requests. */

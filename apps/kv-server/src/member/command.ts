@@ -1,11 +1,11 @@
 /** `coracle [flags]`: runs a member, or prints the help or the version. */
 import { isatty } from 'node:tty'
 import type { CommandContext } from '../base/arguments/command.ts'
+import { openLog } from '../base/log/log.ts'
 import { resolveDataDir, resolveConfig } from './config/config.ts'
 import { isInitialized } from './data-dir/identity.ts'
 import { parseCommandLine } from './flags/parse.ts'
 import { withPorts } from './listen/any-port.ts'
-import { openLog } from '../base/log/log.ts'
 import { runMember } from './start/run-member.ts'
 import { VERSION_TEXT } from './version.ts'
 

@@ -1,8 +1,8 @@
 /** Reading and writing keys. Reads need no quorum; each write is guarded by the revision that was read. */
 import type { Condition, Operation } from '@coracle/etcd-client'
+import { children } from './children.ts'
 import { ConsoleError } from './failure.ts'
 import { parseKey, formatKey } from './key-text.ts'
-import { children } from './children.ts'
 import { formatLeaseId } from './leases.ts'
 import { type Caller, type Handlers, PREVIEW_KEYS } from './operation.ts'
 

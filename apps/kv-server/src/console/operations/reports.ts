@@ -1,7 +1,7 @@
 /** The members of a Coracle cluster, all asked through one of them. */
 import type { Member } from '@coracle/etcd-protocol/wire'
-import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
 import { hexId } from '../../base/text/ids.ts'
+import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
 import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 

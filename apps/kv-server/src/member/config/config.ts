@@ -2,6 +2,7 @@
 import type { AutoCompaction } from '@coracle/etcd-api'
 import type { Peer } from '@coracle/raft-core'
 import { UsageError } from '../../base/arguments/usage.ts'
+import { parseDuration } from '../../base/text/duration.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
 import { type ApiOptions, toApiOptions } from '../flags/serving.ts'
@@ -14,7 +15,6 @@ import {
   type SrvDomain,
   parseSrvDomain,
 } from './discovery.ts'
-import { parseDuration } from '../../base/text/duration.ts'
 import { type Beginning, beginningIfAny, resolveBeginning } from './initial-cluster.ts'
 import { idleSecurity, type Security, resolveSecurity } from './security.ts'
 import { advertisedClientUrls, type Endpoint, listenEndpoints, urls } from './urls.ts'

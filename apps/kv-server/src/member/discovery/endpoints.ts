@@ -8,10 +8,10 @@ import {
   etcdClient,
 } from '@coracle/etcd-client'
 import { authOldRevision } from '@coracle/etcd-protocol/errors'
+import { blameFlags, readAuthorities, readPair } from '../../base/certificates/files.ts'
+import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts'
-import type { Log } from '../../base/log/log.ts'
-import { blameFlags, readAuthorities, readPair } from '../../base/certificates/files.ts'
 
 export interface Endpoints extends AsyncDisposable {
   /**

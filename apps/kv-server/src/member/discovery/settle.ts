@@ -1,10 +1,10 @@
 /** Determines the initial members at the first start, by DNS or the discovery service if configured. */
-import { OperatorError } from '../../base/operator-error.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
+import type { Log } from '../../base/log/log.ts'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
 import { type Beginning, resolveBeginning, type InitialMember } from '../config/initial-cluster.ts'
-import type { Log } from '../../base/log/log.ts'
 import { areSameAddress, type Dns } from './dns.ts'
 import { foundersBySrv } from './srv.ts'
 

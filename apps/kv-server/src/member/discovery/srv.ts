@@ -1,6 +1,6 @@
 /** Finds the initial members by the SRV records of a domain (`--discovery-srv`). */
-import type { SrvDomain } from '../config/discovery.ts'
 import { OperatorError } from '../../base/operator-error.ts'
+import type { SrvDomain } from '../config/discovery.ts'
 import { areSameAddress, type Dns, type Service } from './dns.ts'
 
 export interface Founder {

@@ -1,7 +1,6 @@
 /** Parses the flags, environment variables and configuration file of a member, with etcd's names and defaults. */
 import { Command, Option } from 'commander'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
-import { aboutWord, intendedCommand } from './unknown-word.ts'
 import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
@@ -14,6 +13,7 @@ import { OLD_NAMES } from './old-names.ts'
 import { SECURITY_FLAGS, type SecuritySettings } from './security.ts'
 import { SERVING_FLAGS, type ServingSettings } from './serving.ts'
 import { STORAGE_FLAGS, type StorageSettings } from './storage.ts'
+import { aboutWord, intendedCommand } from './unknown-word.ts'
 import { type Foreign, REFUSED, WITHOUT_MEANING } from './without-meaning.ts'
 
 /** The parsed value of every flag. */

@@ -1,8 +1,8 @@
 /** Replaces port 0 in URLs by a free port, in the listen URLs and in the advertised ones. */
 import { isIP } from 'node:net'
 import { UsageError } from '../../base/arguments/usage.ts'
-import type { Settings } from '../flags/parse.ts'
 import { freePorts } from '../../base/ports.ts'
+import type { Settings } from '../flags/parse.ts'
 
 type Texts = Pick<
   Settings,

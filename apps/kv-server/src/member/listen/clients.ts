@@ -7,11 +7,11 @@ import {
   type RunningEtcdServer,
 } from '@coracle/etcd-api'
 import manifest from '../../../package.json' with { type: 'json' }
+import type { Log } from '../../base/log/log.ts'
+import { memberConsole } from '../../console/of-member.ts'
 import { loadAuthToken } from '../config/auth-token.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatUrl } from '../config/urls.ts'
-import { memberConsole } from '../../console/of-member.ts'
-import type { Log } from '../../base/log/log.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
 import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'

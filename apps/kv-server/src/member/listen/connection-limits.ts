@@ -4,9 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import type { Log } from '../../base/log/log.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
-import type { Log } from '../../base/log/log.ts'
 
 export interface ConnectionLimits {
   /** Client connections, on all listen addresses together. */

@@ -3,11 +3,11 @@ import type { Socket } from 'node:net'
 import type { TransportEvent } from '@coracle/raft-core/transport'
 import type { GrpcTransport } from '@coracle/transport-grpc'
 import { type TcpTransport, tcpTransport } from '@coracle/transport-tcp'
-import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../../base/log/log.ts'
+import type { ServerConfig } from '../config/config.ts'
+import type { TlsConfig } from '../config/tls.ts'
 import { formatClusterName } from '../peers/origin.ts'
 import type { Security } from '../tls/security.ts'
-import type { TlsConfig } from '../config/tls.ts'
 
 export interface TransportParts {
   readonly log: Log

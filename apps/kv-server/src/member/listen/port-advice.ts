@@ -1,6 +1,6 @@
 /** Names the flag behind an address that this member could not listen on. */
-import type { Endpoint } from '../config/urls.ts'
 import { causes, isListenError, isPortTaken } from '../../base/log/explain.ts'
+import type { Endpoint } from '../config/urls.ts'
 
 type Listening = Readonly<
   Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Endpoint[]>

@@ -3,9 +3,9 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { type Auth, type KvStateMachine, ROOT } from '@coracle/kv-state-machine'
+import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
-import type { Log } from '../../base/log/log.ts'
 import { parseCredentials } from './protocol.ts'
 
 const WARNING_INTERVAL_MS = 500

@@ -1,8 +1,8 @@
 /** What a member does about a fault of its disk: it logs every one, and stops after a fatal one. */
 import type { DiskFault } from '@coracle/kv-state-machine'
-import type { ServerConfig } from '../config/config.ts'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
+import type { ServerConfig } from '../config/config.ts'
 import { howToRepair } from './replacement.ts'
 
 /** A graceful shutdown may hang on a disk that fails. */

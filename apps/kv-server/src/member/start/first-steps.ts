@@ -1,8 +1,8 @@
 /** The commands that are printed on a terminal once the member is ready. */
-import type { ServerConfig } from '../config/config.ts'
-import { type Endpoint, formatEndpoint } from '../config/urls.ts'
 import { invocation } from '../../base/terminal/invocation.ts'
 import { quoted } from '../../base/text/quoted.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { type Endpoint, formatEndpoint } from '../config/urls.ts'
 
 type Serving = Pick<ServerConfig, 'listenClients' | 'advertiseClientUrls' | 'clientTls' | 'dataDir'>
 

@@ -1,9 +1,9 @@
 /** Instructions for replacing a member that lost its log, and with it votes and acknowledgements. */
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
+import { causes } from '../../base/log/explain.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { readIdentity } from '../data-dir/identity.ts'
-import { causes } from '../../base/log/explain.ts'
 
 type Lost = Pick<ServerConfig, 'dataDir' | 'name' | 'advertisePeerUrls' | 'initialMembers'>
 

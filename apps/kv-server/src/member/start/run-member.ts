@@ -1,9 +1,10 @@
 /** Runs a member until a signal stops it, it is removed from the cluster, or it fails. */
 import { RaftError, recoverCluster } from '@coracle/raft-core'
-import { howToChangePort } from '../listen/port-advice.ts'
-import { firstSteps } from './first-steps.ts'
+import { explain } from '../../base/log/explain.ts'
+import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
+import { diskSpace } from '../data-dir/disk-space.ts'
 import {
   claimDirectory,
   recordMove,
@@ -12,13 +13,11 @@ import {
   sealIdentity,
   withIdentity,
 } from '../data-dir/identity.ts'
-import { diskSpace } from '../data-dir/disk-space.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { withHealthSocket } from '../listen/health-socket.ts'
 import { openTransport } from '../listen/peers.ts'
+import { howToChangePort } from '../listen/port-advice.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
-import { explain } from '../../base/log/explain.ts'
-import type { Log } from '../../base/log/log.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
 import { hasMoved, findNewAddress } from '../peers/moving.ts'
@@ -28,6 +27,7 @@ import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { startFirst } from './first-start.ts'
+import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'

@@ -15,6 +15,7 @@ import {
   systemEnvironment,
   type Transport,
 } from '@coracle/raft-core'
+import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
@@ -24,15 +25,13 @@ import {
   requestTimeoutMs,
   serveClients,
 } from '../listen/clients.ts'
-import type { Log } from '../../base/log/log.ts'
-import { logEvents } from './raft-events.ts'
-import { remindOfMigration } from './move-reminder.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
-
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
+import { remindOfMigration } from './move-reminder.ts'
 import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
+import { logEvents } from './raft-events.ts'
 
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage

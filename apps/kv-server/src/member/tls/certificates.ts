@@ -3,7 +3,6 @@ import { X509Certificate } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { trustAuthorities } from '@coracle/etcd-client'
-import type { Log } from '../../base/log/log.ts'
 import {
   blameFlags,
   CertificateError,
@@ -12,8 +11,9 @@ import {
   readRevoked,
 } from '../../base/certificates/files.ts'
 import type { Revoked } from '../../base/certificates/revoked.ts'
-import { ensureSelfSigned } from './self-signed.ts'
+import type { Log } from '../../base/log/log.ts'
 import type { TlsConfig } from '../config/tls.ts'
+import { ensureSelfSigned } from './self-signed.ts'
 import { nameCertificate, remarksOn } from './verdicts.ts'
 
 export interface Material {

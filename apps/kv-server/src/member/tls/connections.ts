@@ -4,10 +4,10 @@ import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { EtcdServerOptions } from '@coracle/etcd-api'
 import { checkHostName } from '@coracle/etcd-client'
 import type { TlsMaterial } from '@coracle/transport-tcp'
-import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
-import type { Certificates } from './certificates.ts'
 import { isRevoked } from '../../base/certificates/revoked.ts'
 import type { TlsConfig } from '../config/tls.ts'
+import { objectionTo, objectionToAddress, type Resolver, systemResolver } from './admission.ts'
+import type { Certificates } from './certificates.ts'
 import { NO_CERTIFICATE, nameCertificate, verdictOn, whyFailed } from './verdicts.ts'
 
 /** The certificate of a connection was rejected after the handshake. */

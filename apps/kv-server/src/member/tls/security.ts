@@ -2,11 +2,11 @@
 import type { ConnectionOptions } from 'node:tls'
 import type { EtcdServer, EtcdServerOptions } from '@coracle/etcd-api'
 import type { TcpTransport, TcpTransportOptions } from '@coracle/transport-tcp'
-import type { ServerConfig } from '../config/config.ts'
 import type { Log } from '../../base/log/log.ts'
+import type { ServerConfig } from '../config/config.ts'
+import type { TlsConfig } from '../config/tls.ts'
 import { type Certificates, openCertificates } from './certificates.ts'
 import { clientSecurity, ObjectionError, peerSecurity } from './connections.ts'
-import type { TlsConfig } from '../config/tls.ts'
 import { isProbe, whyFailed } from './verdicts.ts'
 
 export interface Security extends Disposable {

@@ -3,17 +3,17 @@
  * follows a running cluster until clients move.
  */
 import { Command, type CommanderError } from 'commander'
-import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
+import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
-import { type Access, type AccessFlags, loadAccess } from './operator/access.ts'
 import { copyCluster } from './directory/copy.ts'
 import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
-import { MigrationError } from './operator/error.ts'
 import { connectTarget } from './live/connect-target.ts'
 import { finish, release } from './live/endings.ts'
 import { runStep, type Step } from './live/steps.ts'
+import { type Access, type AccessFlags, loadAccess } from './operator/access.ts'
+import { MigrationError } from './operator/error.ts'
 import { say } from './operator/say.ts'
 
 const OK = 0

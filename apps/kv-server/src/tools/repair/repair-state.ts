@@ -6,6 +6,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex, StoredSnapshot } from '@coracle/raft-core'
 import { fileStateFiles, syncDirectory } from '@coracle/storage-file'
+import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 import { type Identity, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
 import { describeOrigin } from '../../member/peers/origin.ts'
@@ -13,7 +14,6 @@ import { askCluster, type AskOptions, askState } from '../../member/peers/peer-c
 import type { Credentials } from '../../member/peers/protocol.ts'
 import { openState } from '../../member/start/state.ts'
 import { openStorage } from '../../member/start/storage.ts'
-import type { ProgressBar } from '../../base/terminal/status-line.ts'
 
 export interface Repair extends Pick<AskOptions, 'tls'> {
   readonly dataDir: string

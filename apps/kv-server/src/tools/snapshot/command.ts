@@ -1,9 +1,9 @@
 /** `snapshot status` and `snapshot restore`, with the flags and the output of etcdutl. */
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
-import { OperatorError } from '../../base/operator-error.ts'
-import { formatTable } from '../../base/text/table.ts'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
+import { OperatorError } from '../../base/operator-error.ts'
+import { formatTable } from '../../base/text/table.ts'
 import { addMemberFlags, type MemberFlags, resolveNewMember } from './member-flags.ts'
 import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'

@@ -1,9 +1,9 @@
 /** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
 import type { ClientTls, User } from '@coracle/etcd-client'
-import { askPassword } from '../../../base/terminal/password.ts'
 import { UsageError } from '../../../base/arguments/usage.ts'
-import { parseEndpoint } from '../../../member/config/discovery.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
+import { askPassword } from '../../../base/terminal/password.ts'
+import { parseEndpoint } from '../../../member/config/discovery.ts'
 
 export interface AccessFlags {
   readonly from?: string
