@@ -95,15 +95,16 @@ export class Attempts implements Disposable {
   async call<P extends Path>(path: P, request: Request<P>): Promise<Response<P>> {
     const method = methodOf(path)
     const traits = traitsOf(path, request)
+    const { namespace } = this.#shared.settings
     // Encoded before the first wait, so that the caller may reuse its buffers.
-    const bytes = method.requests.encode(request)
+    const bytes = method.requests.encode(namespace.qualify(method.requestType, request))
     for (;;) {
       try {
         const { response } = await this.#start(path, traits, (connection, metadata) => {
           const pending = connection.call(method, bytes, metadata)
           return { response: this.wait(pending.response), cancel: () => pending.cancel() }
         })
-        return (await response) as Response<P>
+        return namespace.shorten(method.responseType, (await response) as Response<P>)
       } catch (error) {
         await this.recover(error)
       }
@@ -117,14 +118,20 @@ export class Attempts implements Disposable {
     { mayFragment = false }: { readonly mayFragment?: boolean } = {},
   ): Promise<OpenStream<P>> {
     const method = methodOf(path)
+    const { namespace } = this.#shared.settings
     let route!: Pick<OpenStream<P>, 'connection' | 'metadata'>
     const stream = await this.#start(path, traitsOf(path, first ?? {}), (connection, metadata) => {
       route = { connection, metadata }
       return connection.open(method, metadata, mayFragment)
     })
-    const send = (request: Request<P>): void => stream.send(method.requests.encode(request))
+    const send = (request: Request<P>): void =>
+      stream.send(method.requests.encode(namespace.qualify(method.requestType, request)))
     if (first !== undefined) send(first)
-    return { ...route, send, next: () => this.wait(stream.next() as Promise<Response<P> | null>) }
+    const next = async (): Promise<Response<P> | null> => {
+      const response = (await this.wait(stream.next())) as Response<P> | null
+      return response && namespace.shorten(method.responseType, response)
+    }
+    return { ...route, send, next }
   }
 
   /** The stream works: from now on there is no deadline, and the backoff starts anew. */

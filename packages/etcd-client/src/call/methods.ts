@@ -22,6 +22,7 @@ export interface Method {
   readonly route: string
   readonly kind: 'unary' | 'server-stream' | 'duplex'
   readonly requestType: string
+  readonly responseType: string
   readonly requests: Codec<object>
   readonly responses: Codec<object>
 }
@@ -33,6 +34,7 @@ const methods = new Map<string, Method>(
       route: `/${service}/${method}`,
       kind: requestStream ? 'duplex' : responseStream ? 'server-stream' : 'unary',
       requestType,
+      responseType,
       requests: codecNamed(requestType),
       responses: codecNamed(responseType),
     },

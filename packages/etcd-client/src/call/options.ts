@@ -2,6 +2,7 @@
 import { callback, checkNames, checkObject, flag, positive, text, wrongType } from '../arguments.ts'
 import type { Metadata } from './carrier.ts'
 import type { ClientError } from './client-error.ts'
+import { type Namespace, namespace, WHOLE_KEY_SPACE } from './namespace.ts'
 
 export interface CallOptions {
   /** Stops the wait and rejects with the signal's reason. The outcome of a write is then unknown. */
@@ -38,6 +39,11 @@ export interface ClientEvent {
 }
 
 export interface ClientOptions {
+  /**
+   * Confines the client to the keys with this prefix, such as `billing/`. It is put before every key that
+   * the client sends, and taken off every key that it returns. Default: none.
+   */
+  readonly namespace?: string | undefined
   /** The client logs in with this password, and again whenever its token has expired. Default: none. */
   readonly user?: User | undefined
   /** The time for all attempts of a call together, in milliseconds, or Infinity. Default 10,000. */
@@ -53,6 +59,7 @@ export interface ClientOptions {
 }
 
 export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
+  'namespace',
   'user',
   'timeoutMs',
   'metadata',
@@ -62,6 +69,7 @@ export const CLIENT_OPTIONS: readonly (keyof ClientOptions)[] = [
 ]
 
 export interface Settings {
+  readonly namespace: Namespace
   readonly user: User | null
   readonly timeoutMs: number
   readonly metadata: Metadata
@@ -73,7 +81,9 @@ export interface Settings {
 export function resolveClient(options: ClientOptions): Settings {
   checkCallOptions(options)
   const { user, timeoutMs = 10_000, metadata, waitForReady = true, trace = () => {} } = options
+  const prefix = text('namespace', options.namespace === undefined ? '' : options.namespace)
   return {
+    namespace: prefix === '' ? WHOLE_KEY_SPACE : namespace(Buffer.from(prefix)),
     user: user === undefined ? null : userOf(user),
     timeoutMs,
     metadata: { ...metadata },

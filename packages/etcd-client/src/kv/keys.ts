@@ -1,6 +1,7 @@
 /** Keys and ranges of keys, as users write them and as etcd does. */
 import { types } from 'node:util'
 import { checkNames, wrongType } from '../arguments.ts'
+import { endOfPrefix, ZERO } from '../key-order.ts'
 import { printableBytes } from '../printable.ts'
 
 /** Strings are encoded as UTF-8. */
@@ -21,8 +22,6 @@ export interface Interval {
 }
 
 const NONE = new Uint8Array()
-/** As a key, the first of all; as the end of a range, no end. */
-const ZERO = Uint8Array.of(0)
 
 /** Not by `instanceof`: under Jest, a Buffer belongs to another realm. */
 export function isBytes(value: unknown): value is Bytes {
@@ -60,20 +59,6 @@ export function keysOf({ key, range_end: end }: Interval): Keys {
   return Buffer.compare(end, ZERO) === 0 ? { from } : { from, to: printableBytes(end) }
 }
 
-/** The first key after this one. */
-export function successorOf(key: Uint8Array): Uint8Array {
-  return Buffer.concat([key, ZERO])
-}
-
 function firstKey(from: Uint8Array): Uint8Array {
   return from.length === 0 ? ZERO : Buffer.from(from)
-}
-
-/** The first key after all that have the prefix; without such a key the range has no end. */
-function endOfPrefix(prefix: Uint8Array): Uint8Array {
-  const last = prefix.findLastIndex((byte) => byte !== 0xff)
-  if (last < 0) return ZERO
-  return Uint8Array.from(prefix.subarray(0, last + 1), (byte, at) =>
-    at === last ? byte + 1 : byte,
-  )
 }

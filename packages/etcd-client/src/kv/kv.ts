@@ -4,6 +4,7 @@ import type { RangeRequest, TxnRequest } from '@coracle/etcd-protocol/wire'
 import { flag, integer, positive, wrongType } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import type { CallOptions } from '../call/options.ts'
+import { successorOf } from '../key-order.ts'
 import {
   type DeleteAnswer,
   deleteAnswer,
@@ -14,7 +15,7 @@ import {
   type TxnOutcome,
   txnOutcome,
 } from './answers.ts'
-import { type Bytes, isBytes, type Keys, successorOf } from './keys.ts'
+import { type Bytes, isBytes, type Keys } from './keys.ts'
 import { type Pair, pairOf } from './pair.ts'
 import {
   type DeleteFields,
