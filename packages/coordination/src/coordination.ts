@@ -2,6 +2,7 @@
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
+import { type Leader, readLeader } from './leader.ts'
 import { acquire, hold, tryAcquire } from './lock.ts'
 import {
   checkOptions,
@@ -59,12 +60,6 @@ export type Attempt<Result> =
   | { readonly acquired: true; readonly result: Result }
   | { readonly acquired: false }
 
-export interface Leader {
-  /** The `value` of its options. */
-  readonly value: string
-  readonly token: number
-}
-
 type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
 
 /**
@@ -96,9 +91,7 @@ export function coordination(etcd: EtcdClient, options: CoordinationOptions = {}
     },
     async leader(name, given = {}) {
       checkOptions(given, ['signal'])
-      const oldest = { ...given, sortBy: 'createRevision', limit: 1 } as const
-      const [first] = (await etcd.range({ prefix: `${lockOf(name).name}/` }, oldest)).pairs
-      return first === undefined ? null : { value: first.text, token: first.createRevision }
+      return await readLeader(lockOf(name), given.signal)
     },
     async schedule(name, given, job) {
       await schedule(lockOf(name), given, job)

@@ -3,9 +3,10 @@
  *
  * @packageDocumentation
  */
-export { type Attempt, type Coordination, coordination, type Leader } from './coordination.ts'
+export { type Attempt, type Coordination, coordination } from './coordination.ts'
 export { type Grant, type Holder, LockLostError } from './grant.ts'
-export type { CoordinationOptions, LeadOptions, LockOptions } from './options.ts'
+export { type Leader, type ObservedLeader, observeLeader } from './leader.ts'
+export type { CoordinationOptions, LeadOptions, LockOptions, ObserveOptions } from './options.ts'
 export type { Run, ScheduledRun } from './run.ts'
 export type { ScheduleOptions } from './schedule.ts'
 export type { Missed, Timetable } from './ticks.ts'

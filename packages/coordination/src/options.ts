@@ -29,6 +29,13 @@ export interface LeadOptions {
   readonly value?: string
 }
 
+export interface ObserveOptions {
+  /** The `prefix` of those who campaign. Default: none. */
+  readonly prefix?: string
+  /** Ends the iteration, without an error. */
+  readonly signal?: AbortSignal
+}
+
 /** A named lock at a cluster. */
 export interface Lock {
   readonly etcd: EtcdClient

@@ -1,0 +1,109 @@
+/** Following a leader, and what the page "Coming from etcd3" says of that package beside ours. */
+import { once } from 'node:events'
+import { coordination, observeLeader, type ObserveOptions } from '@coracle/coordination'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-test-support'
+import { Etcd3 } from 'etcd3'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+
+let server: EmbeddedServer
+let etcd: EtcdClient
+
+beforeAll(async () => {
+  server = await startServer({ listen: ['127.0.0.1:0'] })
+  etcd = server.client
+})
+beforeEach(() => server.reset())
+afterAll(() => server.close())
+
+/** Each call resolves with the value of the next leader, null for nobody, or undefined at the end. */
+function observe(client: EtcdClient, options?: ObserveOptions) {
+  const leaders = observeLeader(client, 'a', options)[Symbol.asyncIterator]()
+  return async () => {
+    const { value } = await leaders.next()
+    return value && value.value
+  }
+}
+
+describe('observeLeader', () => {
+  test('tells the leader at once, and then each change, but no candidate', async () => {
+    const next = observe(etcd)
+    expect(await next()).toBeNull()
+    const [first] = await Promise.all([next(), etcd.put('a/2', 'first')])
+    expect(first).toBe('first')
+    const changed = next()
+    await etcd.put('a/1', 'second')
+    await etcd.put('a/2', 'first')
+    await etcd.put('a/2', 'moved')
+    expect(await changed).toBe('moved')
+    await etcd.delete('a/2')
+    expect(await next()).toBe('second')
+    await etcd.delete('a/1')
+    expect(await next()).toBeNull()
+  })
+
+  test('goes on after a compaction and an outage', async () => {
+    const down = new ClientError({ code: Code.UNAVAILABLE, message: 'down' })
+    let reads = 0
+    const range: EtcdClient['range'] = (...call) =>
+      reads++ === 1 ? Promise.reject(down) : etcd.range(...call)
+    const next = observe({ ...etcd, range })
+    await next()
+    await etcd.put('a/1', 'leader')
+    await etcd.compact((await etcd.put('other', '')).revision)
+    expect(await next()).toBe('leader')
+  })
+
+  test('ends when its signal aborts, and throws what the cluster refuses', async () => {
+    const stop = new AbortController()
+    const next = observe(etcd, { signal: stop.signal })
+    await next()
+    const waiting = next()
+    stop.abort()
+    expect([await waiting, await observe(etcd, { signal: stop.signal })()]).toEqual([
+      undefined,
+      undefined,
+    ])
+    const denied = new ClientError({ code: Code.PERMISSION_DENIED, message: 'denied' })
+    await expect(observe({ ...etcd, range: () => Promise.reject(denied) })()).rejects.toBe(denied)
+  })
+})
+
+describe('beside the npm package etcd3', () => {
+  function connectOld(): Etcd3 {
+    const old = new Etcd3({ hosts: `http://${server.addresses[0]}` })
+    onTestFinished(() => old.close())
+    return old
+  }
+
+  test('locks of the same name do not exclude each other', async () => {
+    const old = connectOld()
+    const { lock, tryLock } = coordination(etcd)
+    expect(await old.lock('a').do(() => tryLock('a', () => {}))).toMatchObject({ acquired: true })
+    expect(await lock('a', () => old.lock('a').do(() => 'both'))).toBe('both')
+  })
+
+  test('elections below election/ have one leader', async () => {
+    const election = connectOld().election('a')
+    const next = observe(etcd, { prefix: 'election/' })
+    const first = await election.campaign('old').wait()
+    const seen = [await next()]
+    const { lead } = coordination(etcd, { prefix: 'election/' })
+    const leading = lead('a', { value: 'new' }, async ({ held, key }) => {
+      seen.push(await election.leader())
+      await etcd.txn({ compare: [held], success: [{ put: key, value: 'moved', keepLease: true }] })
+      const waiting = election.campaign('old again')
+      await once(waiting, '_isWaiting')
+      seen.push(await election.leader())
+      return waiting.resign()
+    })
+    await until(
+      'both campaign',
+      async () => (await etcd.range({ prefix: 'election/' })).count === 2 || null,
+    )
+    await first.resign()
+    await leading
+    expect(seen).toEqual(['old', 'new', 'moved'])
+  })
+})
