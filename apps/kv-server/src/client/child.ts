@@ -34,7 +34,7 @@ export async function startChild(
     // Some failures to start are thrown, and others emitted.
     await once(child, 'spawn')
     const exit = once(child, 'exit').then(() => ({
-      code: child.exitCode ?? exitCodeOf(child.signalCode as NodeJS.Signals),
+      code: child.exitCode ?? toExitCode(child.signalCode as NodeJS.Signals),
       isBySignal: child.exitCode === null,
     }))
     return { pid: child.pid as number, exit }
@@ -45,7 +45,7 @@ export async function startChild(
 }
 
 /** As a shell reports a process that the signal ended. */
-export function exitCodeOf(signal: NodeJS.Signals): number {
+export function toExitCode(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal]
 }
 

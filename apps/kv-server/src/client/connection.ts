@@ -65,11 +65,11 @@ export function addConnectionFlags(command: Command): Command {
 }
 
 /** Reads the files and asks for the password. Rejects with a UsageError or a CertificateError. */
-export async function clientOptionsOf(flags: ConnectionFlags): Promise<EtcdClientOptions> {
+export async function readClientOptions(flags: ConnectionFlags): Promise<EtcdClientOptions> {
   return {
     endpoints: flags.endpoints,
-    tls: await tlsOf(flags),
-    user: await userOf(flags),
+    tls: await readTls(flags),
+    user: await readUser(flags),
     metadata: flags.authJwtToken ? { token: flags.authJwtToken } : {},
     timeoutMs: flags.commandTimeout,
     connectTimeoutMs: flags.dialTimeout,
@@ -88,7 +88,7 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
   }
 }
 
-async function tlsOf(flags: ConnectionFlags): Promise<ClientTls | undefined> {
+async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')
   if (insecureTransport && !insecureSkipTlsVerify && !cacert && !cert) return undefined
@@ -101,7 +101,7 @@ async function tlsOf(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   }
 }
 
-async function userOf({ user, password }: ConnectionFlags): Promise<User | undefined> {
+async function readUser({ user, password }: ConnectionFlags): Promise<User | undefined> {
   if (!user) return undefined
   if (password) return { name: user, password }
   const colon = user.indexOf(':')

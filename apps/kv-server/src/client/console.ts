@@ -34,7 +34,7 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     const routes = consoleRoutes({
       etcd,
       clients,
-      user: userOf(clientOptions),
+      user: findUserName(clientOptions),
       maxRequestBytes: MAX_REQUEST_BYTES,
     })
     const base = `/${randomBytes(16).toString('hex')}/`
@@ -63,7 +63,7 @@ function guarded(base: string, routes: Routes): RequestListener {
   }
 }
 
-function userOf({ user, tls }: EtcdClientOptions): string | undefined {
+function findUserName({ user, tls }: EtcdClientOptions): string | undefined {
   if (user !== undefined || typeof tls !== 'object' || tls.cert === undefined) return user?.name
   return /^CN=(.*)$/m.exec(new X509Certificate(String(tls.cert)).subject)?.[1]
 }

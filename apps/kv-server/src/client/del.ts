@@ -6,8 +6,15 @@ import type { DeleteRangeResponse } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'
 import type { ClientCommand } from './client-command.ts'
 import { toggle } from './flags.ts'
-import { fieldLines, headerFields, jsonOf, pairFields, pairLines, type Style } from './formats.ts'
-import { keysOf, type RangeFlags } from './operands.ts'
+import {
+  fieldLines,
+  headerFields,
+  formatJson,
+  pairFields,
+  pairLines,
+  type Style,
+} from './formats.ts'
+import { parseKeys, type RangeFlags } from './operands.ts'
 import { print, warn } from './output.ts'
 
 interface Flags extends RangeFlags {
@@ -29,7 +36,7 @@ export const del: ClientCommand<Flags> = {
     toggle('range', 'delete up to range_end without a warning'),
   ],
   async run({ etcd, flags, operands }) {
-    const request = { ...intervalOf(keysOf(operands, flags)), prev_kv: flags.prevKv ?? false }
+    const request = { ...intervalOf(parseKeys(operands, flags)), prev_kv: flags.prevKv ?? false }
     if (operands.length > 1 && !flags.range) {
       const range = operands.map(goQuoted).join(' up to ')
       warn(
@@ -37,14 +44,14 @@ export const del: ClientCommand<Flags> = {
       )
       await setTimeout(WARNING_SECONDS * 1_000)
     }
-    await print(linesOf(await etcd.raw.call('etcdserverpb.KV/DeleteRange', request), flags))
+    await print(formatDeletion(await etcd.raw.call('etcdserverpb.KV/DeleteRange', request), flags))
   },
 }
 
-function* linesOf(response: DeleteRangeResponse, style: Style): Iterable<Bytes> {
+function* formatDeletion(response: DeleteRangeResponse, style: Style): Iterable<Bytes> {
   const deleted = toBigInt(response.deleted)
   if (style.writeOut === 'json') {
-    yield jsonOf('etcdserverpb.DeleteRangeResponse', response)
+    yield formatJson('etcdserverpb.DeleteRangeResponse', response)
   } else if (style.writeOut === 'fields') {
     yield* headerFields(response.header, style)
     yield* fieldLines({ Deleted: deleted })

@@ -31,22 +31,22 @@ export const du: ClientCommand<{ readonly limit: number; readonly readValues?: b
       warn('this server tells no sizes. --read-values counts them by reading every value.')
       return 1
     }
-    await print(writeOut === 'json' ? [JSON.stringify(found)] : linesOf(found))
+    await print(writeOut === 'json' ? [JSON.stringify(found)] : formatUsage(found))
     return 0
   },
 }
 
-function* linesOf({ total, children, rest, hasHistory }: Usage): Iterable<string> {
+function* formatUsage({ total, children, rest, hasHistory }: Usage): Iterable<string> {
   const line = (cells: readonly string[], name: string): string =>
     `${cells.map((cell) => cell.padStart(10)).join(' ')}  ${name}`
-  const cellsOf = ({ keys, liveBytes, historyBytes }: Size): string[] => [
+  const formatCells = ({ keys, liveBytes, historyBytes }: Size): string[] => [
     formatBytes(liveBytes + historyBytes),
     formatBytes(liveBytes),
     hasHistory ? formatBytes(historyBytes) : '-',
     formatCount(keys),
   ]
   yield line(['SIZE', 'LIVE', 'HISTORY', 'KEYS'], 'PREFIX')
-  for (const child of children) yield line(cellsOf(child), child.key)
-  if (rest !== null) yield line(cellsOf(rest), '(all smaller ones)')
-  yield line(cellsOf(total), '(total)')
+  for (const child of children) yield line(formatCells(child), child.key)
+  if (rest !== null) yield line(formatCells(rest), '(all smaller ones)')
+  yield line(formatCells(total), '(total)')
 }

@@ -36,19 +36,19 @@ export function pairLines(
  * `json`, as Go writes its structs: without zero values, bytes in base64, and 64-bit integers as numbers
  * with all their digits, which `JSON.stringify` cannot do. With `hex`, ids are strings.
  */
-export function jsonOf(type: string, message: object, style: Pick<Style, 'hex'> = {}): string {
+export function formatJson(type: string, message: object, style: Pick<Style, 'hex'> = {}): string {
   const members = fieldsOf(type).flatMap((field) => {
     const value = (message as Record<string, unknown>)[field.name]
     if (value === null || value === undefined) return []
     const text = Array.isArray(value)
-      ? `[${value.map((each) => jsonValueOf(field, each, style)).join(',')}]`
-      : jsonValueOf(field, value, style)
+      ? `[${value.map((each) => formatJsonValue(field, each, style)).join(',')}]`
+      : formatJsonValue(field, value, style)
     return ZEROS.includes(text) ? [] : [`"${field.name}":${text}`]
   })
   return `{${members.join(',')}}`
 }
 
-function jsonValueOf(
+function formatJsonValue(
   { name, type }: FieldSchema,
   value: unknown,
   style: Pick<Style, 'hex'>,
@@ -58,7 +58,7 @@ function jsonValueOf(
   if (type === 'uint64') return String(toUnsigned(value as Int64))
   if (type === 'bytes') return `"${Buffer.from(value as Uint8Array).toString('base64')}"`
   const isMessage = type.includes('.') && enumOf(type) === null
-  return isMessage ? jsonOf(type, value as object, style) : JSON.stringify(value)
+  return isMessage ? formatJson(type, value as object, style) : JSON.stringify(value)
 }
 
 /** `fields`: a line for each. */

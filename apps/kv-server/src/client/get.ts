@@ -4,8 +4,15 @@ import { toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { ClientCommand } from './client-command.ts'
 import { consistency, named, toggle, whole } from './flags.ts'
-import { fieldLines, headerFields, jsonOf, pairFields, pairLines, type Style } from './formats.ts'
-import { keysOf, type RangeFlags } from './operands.ts'
+import {
+  fieldLines,
+  headerFields,
+  formatJson,
+  pairFields,
+  pairLines,
+  type Style,
+} from './formats.ts'
+import { parseKeys, type RangeFlags } from './operands.ts'
 import { print } from './output.ts'
 
 interface Flags extends RangeFlags {
@@ -47,7 +54,7 @@ export const get: ClientCommand<Flags> = {
   ],
   async run({ etcd, flags, operands }) {
     const response = await etcd.raw.call('etcdserverpb.KV/Range', {
-      ...intervalOf(keysOf(operands, flags)),
+      ...intervalOf(parseKeys(operands, flags)),
       revision: flags.rev ?? 0,
       limit: flags.limit ?? 0,
       sort_target: flags.sortBy ?? KEY,
@@ -62,13 +69,13 @@ export const get: ClientCommand<Flags> = {
     })
     if (flags.countOnly && flags.writeOut === 'simple')
       await print([String(toBigInt(response.count))])
-    else await print(rangeLines(response, flags))
+    else await print(formatRange(response, flags))
   },
 }
 
-export function* rangeLines(response: wire.RangeResponse, style: Style): Iterable<Bytes> {
+export function* formatRange(response: wire.RangeResponse, style: Style): Iterable<Bytes> {
   if (style.writeOut === 'json') {
-    yield jsonOf('etcdserverpb.RangeResponse', response)
+    yield formatJson('etcdserverpb.RangeResponse', response)
   } else if (style.writeOut === 'fields') {
     yield* headerFields(response.header, style)
     for (const pair of response.kvs) yield* pairFields(pair, style)

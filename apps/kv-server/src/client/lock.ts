@@ -5,10 +5,10 @@ import { coordination, type Grant } from '@coracle/coordination'
 import { IS_ON_TERMINAL } from '../base/terminal/hang-up.ts'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
-import { exitCodeOf, startChild } from './child.ts'
+import { toExitCode, startChild } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
-import { rangeLines } from './get.ts'
+import { formatRange } from './get.ts'
 import { print, warn } from './output.ts'
 import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
 
@@ -39,13 +39,13 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
         if (program.length > 0) return runUnder(grant, program)
         const ended = Promise.race([once(stop, 'abort'), once(grant.signal, 'abort')])
         const own = await etcd.raw.call('etcdserverpb.KV/Range', { key: Buffer.from(grant.key) })
-        await print(rangeLines(own, flags))
+        await print(formatRange(own, flags))
         await ended
         return 0
       })
     } catch (error) {
       if (error !== stop.reason) throw error
-      return exitCodeOf(error as NodeJS.Signals)
+      return toExitCode(error as NodeJS.Signals)
     }
   },
 }

@@ -7,8 +7,8 @@ import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand } from './client-command.ts'
 import { consistency, toggle } from './flags.ts'
-import { fieldLines, headerFields, jsonOf, type Style } from './formats.ts'
-import { idOf } from './operands.ts'
+import { fieldLines, headerFields, formatJson, type Style } from './formats.ts'
+import { parseId } from './operands.ts'
 import { print } from './output.ts'
 
 const TITLES = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER']
@@ -38,12 +38,12 @@ export const memberAdd: ClientCommand<{ readonly peerUrls: string; readonly lear
     const request = { peerURLs: flags.peerUrls.split(','), isLearner: flags.learner ?? false }
     const response = await etcd.raw.call('etcdserverpb.Cluster/MemberAdd', request)
     if (flags.writeOut === 'json')
-      return print([jsonOf('etcdserverpb.MemberAddResponse', response, flags)])
+      return print([formatJson('etcdserverpb.MemberAddResponse', response, flags)])
     return print([
       changeLine(response.member?.ID, flags.learner ? 'added as learner to' : 'added to', response),
       '',
       `ETCD_NAME=${goQuoted(name)}`,
-      `ETCD_INITIAL_CLUSTER=${goQuoted(initialClusterOf(response, name))}`,
+      `ETCD_INITIAL_CLUSTER=${goQuoted(formatInitialCluster(response, name))}`,
       `ETCD_INITIAL_ADVERTISE_PEER_URLS=${goQuoted(flags.peerUrls)}`,
       'ETCD_INITIAL_CLUSTER_STATE="existing"',
     ])
@@ -74,11 +74,11 @@ function change(
     operands: '<id>',
     formats: ['json'],
     async run({ etcd, flags, operands: [id] }) {
-      const ID = idOf('member', id)
+      const ID = parseId('member', id)
       const urls = flags.peerUrls === undefined ? {} : { peerURLs: flags.peerUrls.split(',') }
       const response = await etcd.raw.call(`etcdserverpb.Cluster/${method}`, { ID, ...urls })
       if (flags.writeOut === 'simple') await print([changeLine(ID, verb, response)])
-      else await print([jsonOf(`etcdserverpb.${method}Response`, response, flags)])
+      else await print([formatJson(`etcdserverpb.${method}Response`, response, flags)])
     },
   }
 }
@@ -87,10 +87,14 @@ function changeLine(id: Int64 | undefined, verb: string, { header }: MemberListR
   return `Member ${hexId(id).padStart(16)} ${verb} cluster ${hexId(header?.cluster_id).padStart(16)}`
 }
 
-function initialClusterOf({ member: added, members }: MemberAddResponse, newName: string): string {
-  const nameOf = ({ ID, name }: Member): string => (hexId(ID) === hexId(added?.ID) ? newName : name)
+function formatInitialCluster(
+  { member: added, members }: MemberAddResponse,
+  newName: string,
+): string {
+  const chooseName = ({ ID, name }: Member): string =>
+    hexId(ID) === hexId(added?.ID) ? newName : name
   return members
-    .flatMap((member) => member.peerURLs.map((url) => `${nameOf(member)}=${url}`))
+    .flatMap((member) => member.peerURLs.map((url) => `${chooseName(member)}=${url}`))
     .join(',')
 }
 
@@ -98,11 +102,11 @@ function listLines(response: MemberListResponse, style: Style): readonly string[
   const { header, members } = response
   switch (style.writeOut) {
     case 'simple':
-      return members.map((member) => cellsOf(member).join(', '))
+      return members.map((member) => formatCells(member).join(', '))
     case 'table':
-      return formatTable(TITLES, members.map(cellsOf))
+      return formatTable(TITLES, members.map(formatCells))
     case 'json':
-      return [jsonOf('etcdserverpb.MemberListResponse', response, style)]
+      return [formatJson('etcdserverpb.MemberListResponse', response, style)]
     case 'fields':
       return [
         ...headerFields(header, style),
@@ -111,7 +115,7 @@ function listLines(response: MemberListResponse, style: Style): readonly string[
   }
 }
 
-function cellsOf({ ID, name, peerURLs, clientURLs, isLearner }: Member): readonly string[] {
+function formatCells({ ID, name, peerURLs, clientURLs, isLearner }: Member): readonly string[] {
   const status = name === '' ? 'unstarted' : 'started'
   return [hexId(ID), status, name, peerURLs.join(','), clientURLs.join(','), String(isLearner)]
 }

@@ -8,7 +8,10 @@ export interface RangeFlags {
   readonly fromKey?: boolean
 }
 
-export function keysOf([key = '', end]: readonly string[], { prefix, fromKey }: RangeFlags): Keys {
+export function parseKeys(
+  [key = '', end]: readonly string[],
+  { prefix, fromKey }: RangeFlags,
+): Keys {
   if ([prefix, fromKey, end !== undefined].filter(Boolean).length > 1)
     throw new UsageError('--prefix, --from-key and a second key exclude each other')
   if (prefix) return { prefix: key }
@@ -18,7 +21,7 @@ export function keysOf([key = '', end]: readonly string[], { prefix, fromKey }: 
   return end === undefined ? key : { from: key, to: end }
 }
 
-export function idOf(what: 'lease' | 'member', text = ''): Int64 {
+export function parseId(what: 'lease' | 'member', text = ''): Int64 {
   if (/^[\da-f]{1,16}$/i.test(text)) return fromBigInt(BigInt(`0x${text}`))
   throw new UsageError(`"${text}" is no ${what} ID, which has up to 16 hexadecimal digits`)
 }

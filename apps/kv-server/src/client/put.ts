@@ -6,8 +6,8 @@ import { Option } from 'commander'
 import { UsageError } from '../base/arguments/usage.ts'
 import type { ClientCommand } from './client-command.ts'
 import { toggle } from './flags.ts'
-import { headerFields, jsonOf, pairFields, pairLines, type Style } from './formats.ts'
-import { idOf } from './operands.ts'
+import { headerFields, formatJson, pairFields, pairLines, type Style } from './formats.ts'
+import { parseId } from './operands.ts'
 import { print, warn } from './output.ts'
 
 interface Flags {
@@ -32,13 +32,13 @@ export const put: ClientCommand<Flags> = {
     const { lease = '0', prevKv = false, ignoreValue = false, ignoreLease = false } = flags
     const response = await etcd.raw.call('etcdserverpb.KV/Put', {
       key: Buffer.from(key),
-      lease: idOf('lease', lease),
+      lease: parseId('lease', lease),
       value: value === undefined && !ignoreValue ? await readValue() : Buffer.from(value ?? ''),
       prev_kv: prevKv,
       ignore_value: ignoreValue,
       ignore_lease: ignoreLease,
     })
-    await print(linesOf(response, flags))
+    await print(formatPut(response, flags))
   },
 }
 
@@ -51,9 +51,9 @@ async function readValue(): Promise<Uint8Array> {
   return value
 }
 
-function linesOf(response: PutResponse, style: Style): readonly Bytes[] {
+function formatPut(response: PutResponse, style: Style): readonly Bytes[] {
   const { header, prev_kv: previous } = response
-  if (style.writeOut === 'json') return [jsonOf('etcdserverpb.PutResponse', response)]
+  if (style.writeOut === 'json') return [formatJson('etcdserverpb.PutResponse', response)]
   if (style.writeOut === 'simple') return ['OK', ...(previous ? pairLines(previous, style) : [])]
   return [...headerFields(header, style), ...(previous ? pairFields(previous, style, 'Prev') : [])]
 }

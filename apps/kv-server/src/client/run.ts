@@ -5,7 +5,7 @@ import { UsageError } from '../base/arguments/usage.ts'
 import type { ClientCommand } from './client-command.ts'
 import {
   addConnectionFlags,
-  clientOptionsOf,
+  readClientOptions,
   type ConnectionFlags,
   openClient,
 } from './connection.ts'
@@ -50,12 +50,12 @@ const COMMANDS: ReadonlyMap<string, ClientCommand> = new Map(
 export async function runClientCommand(name: string, args: readonly string[]): Promise<number> {
   const command = COMMANDS.get(name)
   if (command === undefined) return runOfGroup(name, args)
-  const parser = parserOf(name, command)
+  const parser = createParser(name, command)
   if (!parseFlags(parser, args)) return OK
   const flags = parser.opts<ConnectionFlags & Style>()
   const afterDashes = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
   try {
-    const clientOptions = await clientOptionsOf(flags)
+    const clientOptions = await readClientOptions(flags)
     await using etcd = openClient(clientOptions)
     return (
       (await command.run({ etcd, clientOptions, flags, operands: parser.args, afterDashes })) ?? OK
@@ -79,7 +79,7 @@ async function runOfGroup(group: string, args: readonly string[]): Promise<numbe
   return OK
 }
 
-function parserOf(
+function createParser(
   name: string,
   { operands, description, options = [], formats }: ClientCommand,
 ): Command {

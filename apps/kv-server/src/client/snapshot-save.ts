@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { statusLine } from '../base/terminal/status-line.ts'
 import { formatBytes } from '../base/text/units.ts'
-import { exitCodeOf } from './child.ts'
+import { toExitCode } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
 import { describeFailure } from './failure.ts'
 import { print, warn } from './output.ts'
@@ -32,7 +32,7 @@ export const snapshotSave: ClientCommand = {
       } catch (error) {
         warn(`${path} was not written`)
         if (error !== signal.reason) throw error
-        return exitCodeOf(error as NodeJS.Signals)
+        return toExitCode(error as NodeJS.Signals)
       }
       // Loaded here, so that the other commands start without the storage.
       const { syncDirectory } = await import('@coracle/storage-file')

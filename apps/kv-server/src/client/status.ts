@@ -22,13 +22,16 @@ export const status: ClientCommand = {
     const facts = await survey(clients)
     const findings = diagnose(facts)
     if (flags.writeOut === 'json') await print([JSON.stringify({ ...facts, findings })])
-    else await print(linesOf(facts, findings))
+    else await print(formatSurvey(facts, findings))
     return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
   },
 }
 
-function* linesOf({ members }: Survey, findings: readonly Finding[]): Iterable<string> {
-  yield* formatTable(TITLES, members.toSorted((a, b) => a.name.localeCompare(b.name)).map(cellsOf))
+function* formatSurvey({ members }: Survey, findings: readonly Finding[]): Iterable<string> {
+  yield* formatTable(
+    TITLES,
+    members.toSorted((a, b) => a.name.localeCompare(b.name)).map(formatCells),
+  )
   for (const { name, failure } of members) if (failure) yield `${name}: ${failure}`
   for (const { severity, text, advice } of findings) {
     yield ''
@@ -37,14 +40,14 @@ function* linesOf({ members }: Survey, findings: readonly Finding[]): Iterable<s
   }
 }
 
-function cellsOf(member: SurveyedMember): readonly string[] {
-  const cells = [member.name, member.id, member.clientUrls.join(','), roleOf(member)]
+function formatCells(member: SurveyedMember): readonly string[] {
+  const cells = [member.name, member.id, member.clientUrls.join(','), describeRole(member)]
   if (member.status === null) return cells
   const { version, sizeBytes, term, revision } = member.status
   return [...cells, version, formatBytes(sizeBytes), String(term), String(revision)]
 }
 
-function roleOf(member: SurveyedMember): string {
+function describeRole(member: SurveyedMember): string {
   if (member.status === null) return member.name === '' ? 'unstarted' : 'no answer'
   if (member.status.leaderId === null) return 'no leader'
   if (member.status.leaderId === member.id) return 'leader'

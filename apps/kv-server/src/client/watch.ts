@@ -7,8 +7,8 @@ import { goQuoted } from '../base/text/escapes.ts'
 import { startChild } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
 import { toggle, whole } from './flags.ts'
-import { jsonOf, pairLines, type Style } from './formats.ts'
-import { keysOf, type RangeFlags } from './operands.ts'
+import { formatJson, pairLines, type Style } from './formats.ts'
+import { parseKeys, type RangeFlags } from './operands.ts'
 import { print } from './output.ts'
 
 interface Flags extends RangeFlags {
@@ -29,7 +29,7 @@ ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION.
     toggle('progress-notify', 'print the revision at the start, and when other keys have changed'),
   ],
   async run({ etcd, flags, operands, afterDashes: program }) {
-    const keys = keysOf(rangeOf(operands.slice(0, operands.length - program.length)), flags)
+    const keys = parseKeys(chooseRange(operands.slice(0, operands.length - program.length)), flags)
     const options = { startRevision: flags.rev, previous: flags.prevKv }
     for await (const batch of etcd.watchBatches(keys, options)) {
       if (batch.events.length > 0 || flags.progressNotify)
@@ -39,7 +39,7 @@ ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION.
   },
 }
 
-function rangeOf(given: readonly string[]): readonly string[] {
+function chooseRange(given: readonly string[]): readonly string[] {
   if (given.length > 2) throw new UsageError('watch takes one or two keys; put -- before a program')
   if (given.length > 0) return given
   const { ETCDCTL_WATCH_KEY: key, ETCDCTL_WATCH_RANGE_END: end } = process.env
@@ -75,16 +75,16 @@ function* simpleLines({ events, revision }: WatchBatch, style: Style): Iterable<
 
 function jsonLine({ events, revision }: WatchBatch): string {
   const texts = events.map(({ type, pair, previous }) =>
-    jsonOf('mvccpb.Event', {
+    formatJson('mvccpb.Event', {
       type: type === 'put' ? Event_EventType.PUT : Event_EventType.DELETE,
-      kv: keyValueOf(pair),
-      prev_kv: previous && keyValueOf(previous),
+      kv: toKeyValue(pair),
+      prev_kv: previous && toKeyValue(previous),
     }),
   )
   return `{"Header":{"revision":${revision}},"Events":[${texts.join(',')}],"CompactRevision":0,"Canceled":false,"Created":false,"CancelReason":""}`
 }
 
-function keyValueOf({ key, value, version, createRevision, modRevision, lease }: Pair): KeyValue {
+function toKeyValue({ key, value, version, createRevision, modRevision, lease }: Pair): KeyValue {
   return {
     key,
     value,
