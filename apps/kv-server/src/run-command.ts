@@ -1,4 +1,5 @@
 /** Finds the command of a command line, and runs it. */
+import { ETCDCTL_COMMANDS, expand } from './base/arguments/abbreviations.ts'
 import type { Run } from './base/arguments/command.ts'
 import { splitCommand } from './base/arguments/split-command.ts'
 import { ConfigFileError, UsageError } from './base/arguments/usage.ts'
@@ -30,13 +31,15 @@ export async function runCommand(
 
 async function load(args: readonly string[]): Promise<readonly [Run, readonly string[]]> {
   const { word, rest } = splitCommand(args)
-  if (args[0] === 'help') return load([...rest, '--help'])
-  if (args[0] === 'version') return load(['--version', ...rest])
+  const name = expand(word, ETCDCTL_COMMANDS)
+  const isFirst = args[0] === word
+  if (isFirst && name === 'help') return load([...rest, '--help'])
+  if (isFirst && name === 'version') return load(['--version', ...rest])
   // The other commands of `snapshot` work on files, with the flags of etcdutl.
-  const isOfFiles = word === 'snapshot' && splitCommand(rest).word !== 'save'
-  const entry = isOfFiles ? undefined : COMMANDS.get(word)
-  if (entry !== undefined && (args[0] === word || entry.mayFollowFlags))
-    return [await entry.load(), rest]
+  const isOfFiles = name === 'snapshot' && expand(splitCommand(rest).word, ['save']) !== 'save'
+  const entry = isOfFiles ? undefined : COMMANDS.get(name)
+  if (entry !== undefined && (isFirst || entry.mayFollowFlags))
+    return [await entry.load(name), rest]
   if (args.includes('snapshot')) {
     const { runSnapshotCommand, snapshotArguments } = await import('./tools/snapshot/command.ts')
     const ofSnapshot = snapshotArguments(args)

@@ -43,7 +43,7 @@ function AllLeases({ offset }: { offset: number }) {
           ) : (
             <Empty icon="leases" title="No leases">
               <p>
-                <code>etcdctl lease grant 60</code> makes one.
+                <code>coracle lease grant 60</code> makes one.
               </p>
             </Empty>
           )

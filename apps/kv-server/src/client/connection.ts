@@ -7,7 +7,7 @@ import {
   type EtcdClientOptions,
   type User,
 } from '@coracle/etcd-client'
-import { type Command, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { askPassword } from '../base/terminal/password.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
@@ -39,10 +39,7 @@ export function addConnectionFlags(command: Command): Command {
   const options = [
     new Option('--endpoints <a,b,c>', 'members to try, in this order')
       .default(LOCAL, LOCAL.join())
-      .argParser<readonly string[]>((text, before) => [
-        ...(before === LOCAL ? [] : before),
-        ...text.split(','),
-      ]),
+      .argParser(addEndpoints),
     new Option('--cacert <file>', 'CA certificates that verify the members'),
     new Option('--cert <file>', 'client certificate'),
     new Option('--key <file>', 'key of the client certificate'),
@@ -86,6 +83,13 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
   } catch (error) {
     throw error instanceof TypeError ? new UsageError(error.message) : error
   }
+}
+
+function addEndpoints(text: string, before: readonly string[]): readonly string[] {
+  // A list that a script has built in a loop often ends with a comma.
+  const endpoints = text.split(',').filter((endpoint) => endpoint.trim() !== '')
+  if (endpoints.length === 0) throw new InvalidArgumentError('It must name a member.')
+  return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 
 async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {

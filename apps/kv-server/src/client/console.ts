@@ -8,7 +8,7 @@ import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { toFailure } from '../console/operations/failure.ts'
 import { refuse } from '../console/http.ts'
-import type { Routes } from '../console/routes.ts'
+import { consoleRoutes, type Routes } from '../console/routes.ts'
 import { ClusterClients } from '../console/health/survey.ts'
 import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
@@ -29,8 +29,6 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     await etcd.status().catch((error: unknown) => {
       if (!['unauthenticated', 'denied'].includes(toFailure(error).reason)) throw error
     })
-    // Not with the other commands, which have no use for its schemas.
-    const { consoleRoutes } = await import('../console/routes.ts')
     const routes = consoleRoutes({
       etcd,
       clients,

@@ -1,8 +1,8 @@
 /** `coracle del`. */
 import { setTimeout } from 'node:timers/promises'
 import { type Bytes, intervalOf } from '@coracle/etcd-client'
-import { toBigInt } from '@coracle/etcd-protocol'
-import type { DeleteRangeResponse } from '@coracle/etcd-protocol/wire'
+import { type Init, toBigInt } from '@coracle/etcd-protocol'
+import type { DeleteRangeRequest, DeleteRangeResponse } from '@coracle/etcd-protocol/wire'
 import { goQuoted } from '../base/text/escapes.ts'
 import type { ClientCommand } from './client-command.ts'
 import { toggle } from './flags.ts'
@@ -36,19 +36,28 @@ export const del: ClientCommand<Flags> = {
     toggle('range', 'delete up to range_end without a warning'),
   ],
   async run({ etcd, flags, operands }) {
-    const request = { ...intervalOf(parseKeys(operands, flags)), prev_kv: flags.prevKv ?? false }
-    if (operands.length > 1 && !flags.range) {
-      const range = operands.map(goQuoted).join(' up to ')
-      warn(
-        `deleting all keys from ${range} in ${WARNING_SECONDS} s. Ctrl-C cancels; --range does not wait`,
-      )
-      await setTimeout(WARNING_SECONDS * 1_000)
-    }
+    const request = await prepareDeletion(operands, flags)
     await print(formatDeletion(await etcd.raw.call('etcdserverpb.KV/DeleteRange', request), flags))
   },
 }
 
-function* formatDeletion(response: DeleteRangeResponse, style: Style): Iterable<Bytes> {
+/** Gives the user time to cancel a deletion of more than may be meant. */
+export async function prepareDeletion(
+  operands: readonly Bytes[],
+  flags: Flags,
+): Promise<Init<DeleteRangeRequest>> {
+  const request = { ...intervalOf(parseKeys(operands, flags)), prev_kv: flags.prevKv ?? false }
+  if (operands.length > 1 && !flags.range) {
+    const range = operands.map(goQuoted).join(' up to ')
+    warn(
+      `deleting all keys from ${range} in ${WARNING_SECONDS} s. Ctrl-C cancels; --range does not wait`,
+    )
+    await setTimeout(WARNING_SECONDS * 1_000)
+  }
+  return request
+}
+
+export function* formatDeletion(response: DeleteRangeResponse, style: Style): Iterable<Bytes> {
   const deleted = toBigInt(response.deleted)
   if (style.writeOut === 'json') {
     yield formatJson('etcdserverpb.DeleteRangeResponse', response)

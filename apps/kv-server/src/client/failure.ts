@@ -1,12 +1,24 @@
 /** What the user is told when a command fails: why, whether it took effect, and what to do. */
 import { ClientError, Code } from '@coracle/etcd-client'
-import { noLeader, userEmpty } from '@coracle/etcd-protocol/errors'
+import { type EtcdError, noLeader, userEmpty } from '@coracle/etcd-protocol/errors'
 import { invocation } from '../base/terminal/invocation.ts'
 
 export function describeFailure(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error)
   const advice = error instanceof ClientError ? adviceFor(error) : null
   return advice === null ? message : `${message}\n${advice}`
+}
+
+/** By its text: the codes of etcd's errors differ between its versions. */
+export function isRefusal(error: unknown, refusal: EtcdError): boolean {
+  return error instanceof ClientError && error.message === refusal.message
+}
+
+/** For `catch`: lets all other errors through. */
+export function ignoring(refusal: EtcdError): (error: unknown) => void {
+  return (error) => {
+    if (!isRefusal(error, refusal)) throw error
+  }
 }
 
 function adviceFor({

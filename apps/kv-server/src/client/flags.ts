@@ -5,9 +5,12 @@ import { parseDuration } from '../base/text/duration.ts'
 
 const BOOLEAN = ' [boolean]'
 
-/** `--name`, `--name=true` or `--name=false`. */
-export function toggle(name: string, description: string): Option {
-  return new Option(`--${name}${BOOLEAN}`, description).argParser((text) => {
+/** `--name`, `--name=true` or `--name=false`, and `-x` for a letter `x`. */
+export function toggle(name: string, description: string, letter?: string): Option {
+  const option = new Option(`${letter ? `-${letter}, ` : ''}--${name}${BOOLEAN}`, description)
+  // commander would take `--no-password` for the opposite of `--password`.
+  option.negate = false
+  return option.argParser((text) => {
     if (/^(?:1|t|true)$/i.test(text)) return true
     if (/^(?:0|f|false)$/i.test(text)) return false
     throw new InvalidArgumentError('It must be true or false.')
@@ -66,8 +69,10 @@ export function parseFlags(command: Command, args: readonly string[]): boolean {
   const toggles = command.options.filter(({ flags }) => flags.endsWith(BOOLEAN))
   const end = args.includes('--') ? args.indexOf('--') : args.length
   // commander would take the word after a toggle for its value, and the `=` of `-w=json` for a part of one.
-  const explicit = (arg: string): string =>
-    toggles.some(({ long }) => long === arg) ? `${arg}=true` : arg.replace(/^(-\w)=(?=.)/, '$1')
+  const explicit = (arg: string): string => {
+    const given = toggles.find(({ long, short }) => arg === long || arg === short)
+    return given ? `${given.long}=true` : arg.replace(/^(-\w)=(?=.)/, '$1')
+  }
   try {
     command
       .configureHelp({ helpWidth: 120, optionTerm: ({ flags }) => flags.replace(BOOLEAN, '') })

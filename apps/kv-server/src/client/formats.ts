@@ -18,10 +18,16 @@ export interface Style {
   readonly writeOut: Format
   readonly hex?: boolean
   readonly printValueOnly?: boolean
+  readonly countOnly?: boolean
 }
 
 const ID_FIELDS = ['cluster_id', 'member_id', 'ID']
 const ZEROS = ['0', 'false', '""', '[]']
+
+/** One line of text and of keys, which need not be UTF-8. */
+export function joinBytes(parts: readonly Bytes[]): Uint8Array {
+  return Buffer.concat(parts.map((part) => Buffer.from(part)))
+}
 
 /** `simple`: a line for the key, and one for the value. */
 export function pairLines(
@@ -45,7 +51,9 @@ export function formatJson(type: string, message: object, style: Pick<Style, 'he
       : formatJsonValue(field, value, style)
     return ZEROS.includes(text) ? [] : [`"${field.name}":${text}`]
   })
-  return `{${members.join(',')}}`
+  const object = `{${members.join(',')}}`
+  // Go has a field for the oneof itself.
+  return type === 'etcdserverpb.ResponseOp' ? `{"Response":${object}}` : object
 }
 
 function formatJsonValue(

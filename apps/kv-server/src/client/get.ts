@@ -1,8 +1,8 @@
 /** `coracle get`. */
 import { type Bytes, intervalOf } from '@coracle/etcd-client'
-import { toBigInt } from '@coracle/etcd-protocol'
+import { type Init, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
-import type { ClientCommand } from './client-command.ts'
+import type { ClientCommand, Context } from './client-command.ts'
 import { consistency, named, toggle, whole } from './flags.ts'
 import {
   fieldLines,
@@ -16,7 +16,7 @@ import { parseKeys, type RangeFlags } from './operands.ts'
 import { print } from './output.ts'
 
 interface Flags extends RangeFlags {
-  readonly consistency: 'l' | 's'
+  readonly consistency?: 'l' | 's'
   readonly rev?: number
   readonly limit?: number
   readonly order?: number
@@ -53,24 +53,32 @@ export const get: ClientCommand<Flags> = {
     consistency(),
   ],
   async run({ etcd, flags, operands }) {
-    const response = await etcd.raw.call('etcdserverpb.KV/Range', {
-      ...intervalOf(parseKeys(operands, flags)),
-      revision: flags.rev ?? 0,
-      limit: flags.limit ?? 0,
-      sort_target: flags.sortBy ?? KEY,
-      sort_order: flags.order ?? NONE,
-      serializable: flags.consistency === 's',
-      keys_only: flags.keysOnly ?? false,
-      count_only: flags.countOnly ?? false,
-      min_create_revision: flags.minCreateRev ?? 0,
-      max_create_revision: flags.maxCreateRev ?? 0,
-      min_mod_revision: flags.minModRev ?? 0,
-      max_mod_revision: flags.maxModRev ?? 0,
-    })
-    if (flags.countOnly && flags.writeOut === 'simple')
-      await print([String(toBigInt(response.count))])
-    else await print(formatRange(response, flags))
+    const response = await etcd.raw.call('etcdserverpb.KV/Range', toRangeRequest(operands, flags))
+    await print(formatRange(response, flags))
   },
+}
+
+export function toRangeRequest(operands: readonly Bytes[], flags: Flags): Init<wire.RangeRequest> {
+  return {
+    ...intervalOf(parseKeys(operands, flags)),
+    revision: flags.rev ?? 0,
+    limit: flags.limit ?? 0,
+    sort_target: flags.sortBy ?? KEY,
+    sort_order: flags.order ?? NONE,
+    serializable: flags.consistency === 's',
+    keys_only: flags.keysOnly ?? false,
+    count_only: flags.countOnly ?? false,
+    min_create_revision: flags.minCreateRev ?? 0,
+    max_create_revision: flags.maxCreateRev ?? 0,
+    min_mod_revision: flags.minModRev ?? 0,
+    max_mod_revision: flags.maxModRev ?? 0,
+  }
+}
+
+/** Prints a key as `get` does. */
+export async function printKey({ etcd, flags }: Context<object>, key: string): Promise<void> {
+  const response = await etcd.raw.call('etcdserverpb.KV/Range', toRangeRequest([key], {}))
+  await print(formatRange(response, flags))
 }
 
 export function* formatRange(response: wire.RangeResponse, style: Style): Iterable<Bytes> {
@@ -80,6 +88,8 @@ export function* formatRange(response: wire.RangeResponse, style: Style): Iterab
     yield* headerFields(response.header, style)
     for (const pair of response.kvs) yield* pairFields(pair, style)
     yield* fieldLines({ More: response.more, Count: toBigInt(response.count) })
+  } else if (style.countOnly) {
+    yield String(toBigInt(response.count))
   } else {
     for (const pair of response.kvs) yield* pairLines(pair, style)
   }

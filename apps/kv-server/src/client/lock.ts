@@ -8,8 +8,9 @@ import { UsageError } from '../base/arguments/usage.ts'
 import { toExitCode, startChild } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
-import { formatRange } from './get.ts'
-import { print, warn } from './output.ts'
+import { printKey } from './get.ts'
+import { parseQueueName } from './operands.ts'
+import { warn } from './output.ts'
 import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './process-family.ts'
 
 const POLL_MS = 20
@@ -24,9 +25,10 @@ export const lock: ClientCommand<{ readonly ttl: number }> = {
 It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is lost.`,
   formats: ['json', 'fields'],
   options: [whole('ttl', 'seconds until the lock of a dead holder is free').default(10)],
-  async run({ etcd, flags, operands: [path = '', ...program] }) {
-    const prefix = path.slice(0, path.lastIndexOf('/') + 1)
-    if (prefix === path) throw new UsageError('the name of a lock must not be empty or end with /')
+  async run(context) {
+    const { etcd, flags } = context
+    const [path, ...program] = context.operands
+    const { prefix, name } = parseQueueName('a lock', path)
     if (flags.ttl === 0) throw new UsageError('--ttl must be at least 1')
     const locks = coordination(etcd, {
       prefix,
@@ -35,11 +37,10 @@ It gets the fencing token as ETCD_LOCK_REV, and is terminated if the lock is los
     })
     const stop = stopSignal()
     try {
-      return await locks.lock(path.slice(prefix.length), { signal: stop }, async (grant) => {
+      return await locks.lock(name, { signal: stop }, async (grant) => {
         if (program.length > 0) return runUnder(grant, program)
         const ended = Promise.race([once(stop, 'abort'), once(grant.signal, 'abort')])
-        const own = await etcd.raw.call('etcdserverpb.KV/Range', { key: Buffer.from(grant.key) })
-        await print(formatRange(own, flags))
+        await printKey(context, grant.key)
         await ended
         return 0
       })

@@ -5,7 +5,7 @@ import { Option } from 'commander'
 import { formatTable } from '../base/text/table.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
-import type { ClientCommand } from './client-command.ts'
+import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { consistency, toggle } from './flags.ts'
 import { fieldLines, headerFields, formatJson, type Style } from './formats.ts'
 import { parseId } from './operands.ts'
@@ -18,7 +18,7 @@ const PEER_URLS = new Option(
   'where the other members reach it',
 ).makeOptionMandatory()
 
-export const memberList: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
+const list: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
   description:
     'Prints ID, status, name, peer URLs and client URLs of each member, and whether it is a learner.',
   formats: ['json', 'fields', 'table'],
@@ -29,7 +29,7 @@ export const memberList: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
   },
 }
 
-export const memberAdd: ClientCommand<{ readonly peerUrls: string; readonly learner?: boolean }> = {
+const add: ClientCommand<{ readonly peerUrls: string; readonly learner?: boolean }> = {
   operands: '<name>',
   description: 'Adds a member, and prints the variables to start it with.',
   formats: ['json'],
@@ -50,21 +50,23 @@ export const memberAdd: ClientCommand<{ readonly peerUrls: string; readonly lear
   },
 }
 
-export const memberPromote: ClientCommand = {
+const promote: ClientCommand = {
   description: 'Makes a learner that has caught up a voting member.',
   ...change('MemberPromote', 'promoted in'),
 }
 
-export const memberRemove: ClientCommand = {
+const remove: ClientCommand = {
   description: 'Removes a member for good.',
   ...change('MemberRemove', 'removed from'),
 }
 
-export const memberUpdate: ClientCommand = {
+const update: ClientCommand = {
   description: 'Changes the peer URLs of a member.',
   options: [PEER_URLS],
   ...change('MemberUpdate', 'updated in'),
 }
+
+export const member: CommandGroup = { commands: { list, add, promote, update, remove } }
 
 function change(
   method: 'MemberPromote' | 'MemberRemove' | 'MemberUpdate',
@@ -94,7 +96,7 @@ function formatInitialCluster(
   const chooseName = ({ ID, name }: Member): string =>
     hexId(ID) === hexId(added?.ID) ? newName : name
   return members
-    .flatMap((member) => member.peerURLs.map((url) => `${chooseName(member)}=${url}`))
+    .flatMap((each) => each.peerURLs.map((url) => `${chooseName(each)}=${url}`))
     .join(',')
 }
 
@@ -102,7 +104,7 @@ function listLines(response: MemberListResponse, style: Style): readonly string[
   const { header, members } = response
   switch (style.writeOut) {
     case 'simple':
-      return members.map((member) => formatCells(member).join(', '))
+      return members.map((each) => formatCells(each).join(', '))
     case 'table':
       return formatTable(TITLES, members.map(formatCells))
     case 'json':

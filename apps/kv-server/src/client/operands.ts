@@ -1,5 +1,5 @@
-/** Ranges of keys and ids on the command line. */
-import type { Keys } from '@coracle/etcd-client'
+/** Ranges of keys, ids, numbers and names on the command line. */
+import type { Bytes, Keys } from '@coracle/etcd-client'
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
 import { UsageError } from '../base/arguments/usage.ts'
 
@@ -8,8 +8,14 @@ export interface RangeFlags {
   readonly fromKey?: boolean
 }
 
+/** The name of a lock or an election, cut for `coordination`, whose names have no `/`. */
+export interface QueueName {
+  readonly prefix: string
+  readonly name: string
+}
+
 export function parseKeys(
-  [key = '', end]: readonly string[],
+  [key = '', end]: readonly Bytes[],
   { prefix, fromKey }: RangeFlags,
 ): Keys {
   if ([prefix, fromKey, end !== undefined].filter(Boolean).length > 1)
@@ -17,11 +23,28 @@ export function parseKeys(
   if (prefix) return { prefix: key }
   if (fromKey) return { from: key }
   // An unset variable of a script must not select everything up to the second key.
-  if (key === '') throw new UsageError('the key is empty; "" --prefix selects all keys')
+  if (key.length === 0) throw new UsageError('the key is empty; "" --prefix selects all keys')
   return end === undefined ? key : { from: key, to: end }
 }
 
 export function parseId(what: 'lease' | 'member', text = ''): Int64 {
   if (/^[\da-f]{1,16}$/i.test(text)) return fromBigInt(BigInt(`0x${text}`))
   throw new UsageError(`"${text}" is no ${what} ID, which has up to 16 hexadecimal digits`)
+}
+
+export function parseWhole(what: string, text = ''): number {
+  if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
+  throw new UsageError(`the ${what} must be a whole number, not "${text}"`)
+}
+
+/** Of a user or a role. etcd refuses an empty one with the error for a missing login, which misleads. */
+export function parseName(text = ''): string {
+  if (text === '') throw new UsageError('the name of a user or role must not be empty')
+  return text
+}
+
+export function parseQueueName(what: 'a lock' | 'an election', path = ''): QueueName {
+  const prefix = path.slice(0, path.lastIndexOf('/') + 1)
+  if (prefix === path) throw new UsageError(`the name of ${what} must not be empty or end with /`)
+  return { prefix, name: path.slice(prefix.length) }
 }

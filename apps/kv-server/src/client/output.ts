@@ -22,7 +22,12 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
 }
 
 export function warn(message: string): void {
-  process.stderr.write(`coracle: ${printable(message)}\n`)
+  printError(`coracle: ${message}`)
+}
+
+/** A line on standard error without the name of the command, where scripts expect that of etcdctl. */
+export function printError(line: string): void {
+  process.stderr.write(`${printable(line)}\n`)
 }
 
 function write(batch: readonly Uint8Array[]): Promise<void> {

@@ -1,7 +1,8 @@
 /** `coracle put`. */
 import { buffer } from 'node:stream/consumers'
 import type { Bytes } from '@coracle/etcd-client'
-import type { PutResponse } from '@coracle/etcd-protocol/wire'
+import type { Init } from '@coracle/etcd-protocol'
+import type { PutRequest, PutResponse } from '@coracle/etcd-protocol/wire'
 import { Option } from 'commander'
 import { UsageError } from '../base/arguments/usage.ts'
 import type { ClientCommand } from './client-command.ts'
@@ -28,18 +29,24 @@ export const put: ClientCommand<Flags> = {
     toggle('ignore-value', 'keep the value of the key'),
     toggle('ignore-lease', 'keep the lease of the key'),
   ],
-  async run({ etcd, flags, operands: [key = '', value] }) {
-    const { lease = '0', prevKv = false, ignoreValue = false, ignoreLease = false } = flags
-    const response = await etcd.raw.call('etcdserverpb.KV/Put', {
-      key: Buffer.from(key),
-      lease: parseId('lease', lease),
-      value: value === undefined && !ignoreValue ? await readValue() : Buffer.from(value ?? ''),
-      prev_kv: prevKv,
-      ignore_value: ignoreValue,
-      ignore_lease: ignoreLease,
-    })
-    await print(formatPut(response, flags))
+  async run({ etcd, flags, operands }) {
+    const needsInput = operands.length === 1 && !flags.ignoreValue
+    const request = toPutRequest(needsInput ? [...operands, await readValue()] : operands, flags)
+    await print(formatPut(await etcd.raw.call('etcdserverpb.KV/Put', request), flags))
   },
+}
+
+export function toPutRequest([key = '', value]: readonly Bytes[], flags: Flags): Init<PutRequest> {
+  const { lease = '0', prevKv = false, ignoreValue = false, ignoreLease = false } = flags
+  if (value === undefined && !ignoreValue) throw new UsageError('put needs a value')
+  return {
+    key: Buffer.from(key),
+    lease: parseId('lease', lease),
+    value: Buffer.from(value ?? ''),
+    prev_kv: prevKv,
+    ignore_value: ignoreValue,
+    ignore_lease: ignoreLease,
+  }
 }
 
 async function readValue(): Promise<Uint8Array> {
@@ -51,7 +58,7 @@ async function readValue(): Promise<Uint8Array> {
   return value
 }
 
-function formatPut(response: PutResponse, style: Style): readonly Bytes[] {
+export function formatPut(response: PutResponse, style: Style): readonly Bytes[] {
   const { header, prev_kv: previous } = response
   if (style.writeOut === 'json') return [formatJson('etcdserverpb.PutResponse', response)]
   if (style.writeOut === 'simple') return ['OK', ...(previous ? pairLines(previous, style) : [])]

@@ -1,58 +1,34 @@
 /** Parses and runs the commands that talk to a cluster. */
 import { Command, Option } from 'commander'
+import { expand } from '../base/arguments/abbreviations.ts'
 import { splitCommand } from '../base/arguments/split-command.ts'
 import { UsageError } from '../base/arguments/usage.ts'
-import type { ClientCommand } from './client-command.ts'
+import type { ClientCommand, CommandGroup } from './client-command.ts'
 import {
   addConnectionFlags,
   readClientOptions,
   type ConnectionFlags,
   openClient,
 } from './connection.ts'
-import { consoleCommand } from './console.ts'
-import { del } from './del.ts'
-import { du } from './du.ts'
 import { describeFailure } from './failure.ts'
 import { parseFlags, toggle, withVariable } from './flags.ts'
 import type { Style } from './formats.ts'
-import { get } from './get.ts'
-import { lock } from './lock.ts'
-import { memberAdd, memberList, memberPromote, memberRemove, memberUpdate } from './member.ts'
 import { print, warn } from './output.ts'
-import { put } from './put.ts'
-import { snapshotSave } from './snapshot-save.ts'
-import { status } from './status.ts'
-import { watch } from './watch.ts'
 
 const OK = 0
 const FAILED = 1
 
-const COMMANDS: ReadonlyMap<string, ClientCommand> = new Map(
-  Object.entries({
-    get,
-    put,
-    del,
-    watch,
-    lock,
-    status,
-    du,
-    console: consoleCommand,
-    'member list': memberList,
-    'member add': memberAdd,
-    'member promote': memberPromote,
-    'member update': memberUpdate,
-    'member remove': memberRemove,
-    'snapshot save': snapshotSave,
-  }),
-)
-
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid arguments. */
-export async function runClientCommand(name: string, args: readonly string[]): Promise<number> {
-  const command = COMMANDS.get(name)
-  if (command === undefined) return runOfGroup(name, args)
+export async function runClientCommand(
+  name: string,
+  command: ClientCommand | CommandGroup,
+  args: readonly string[],
+): Promise<number> {
+  if ('commands' in command) return runGroup(name, command, args)
   const parser = createParser(name, command)
   if (!parseFlags(parser, args)) return OK
-  const flags = parser.opts<ConnectionFlags & Style>()
+  const given = parser.opts<ConnectionFlags & Style>()
+  const flags = { ...given, ...(await command.ask?.(parser.args, given)) }
   const afterDashes = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
   try {
     const clientOptions = await readClientOptions(flags)
@@ -69,13 +45,24 @@ export async function runClientCommand(name: string, args: readonly string[]): P
   }
 }
 
-async function runOfGroup(group: string, args: readonly string[]): Promise<number> {
+async function runGroup(
+  group: string,
+  { commands }: CommandGroup,
+  args: readonly string[],
+): Promise<number> {
   const { word, rest } = splitCommand(args)
-  if (COMMANDS.has(`${group} ${word}`)) return runClientCommand(`${group} ${word}`, rest)
-  const choices = [...COMMANDS].filter(([name]) => name.startsWith(`${group} `))
+  const name = expand(word, Object.keys(commands))
+  const choices = Object.entries(commands)
+  const [, chosen] = choices.find(([each]) => each === name) ?? []
+  if (chosen !== undefined) return runClientCommand(`${group} ${name}`, chosen, rest)
   if (!args.includes('--help') && !args.includes('-h'))
-    throw new UsageError(`choose one of ${choices.map(([name]) => name).join(', ')}`)
-  await print(choices.map(([name, { description }]) => `coracle ${name.padEnd(16)}${description}`))
+    throw new UsageError(`choose one of ${choices.map(([each]) => `${group} ${each}`).join(', ')}`)
+  const width = Math.max(...choices.map(([each]) => each.length)) + 2
+  await print(
+    choices.map(
+      ([each, { description }]) => `coracle ${group} ${each.padEnd(width)}${description}`,
+    ),
+  )
   return OK
 }
 

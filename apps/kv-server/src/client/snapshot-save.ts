@@ -7,12 +7,12 @@ import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { statusLine } from '../base/terminal/status-line.ts'
 import { formatBytes } from '../base/text/units.ts'
 import { toExitCode } from './child.ts'
-import type { ClientCommand } from './client-command.ts'
+import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { describeFailure } from './failure.ts'
 import { print, warn } from './output.ts'
 import { resolveTarget } from './snapshot-target.ts'
 
-export const snapshotSave: ClientCommand = {
+const save: ClientCommand = {
   operands: '<file>',
   description:
     'Saves a backup of the first member that answers. A file is replaced only by a whole, verified one; a pipe gets it as it comes.',
@@ -42,6 +42,9 @@ export const snapshotSave: ClientCommand = {
     return 0
   },
 }
+
+/** The other commands of `snapshot` work on files, and need no client. */
+export const snapshot: CommandGroup = { commands: { save } }
 
 async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   // Two backups may overlap.

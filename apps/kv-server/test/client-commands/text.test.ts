@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { goQuoted, printable } from '../../src/base/text/escapes.ts'
+import { formatGoDuration } from '../../src/base/text/duration.ts'
+import { formatDecimalBytes } from '../../src/base/text/units.ts'
+import { goQuoted, parseGoQuoted, printable } from '../../src/base/text/escapes.ts'
 import { splitCommand } from '../../src/base/arguments/split-command.ts'
 
 test.each([
@@ -9,6 +11,16 @@ test.each([
   [Uint8Array.of(0xff, 0xc3, 0x41), String.raw`\xff\xc3A`, String.raw`"\xff\xc3A"`],
 ])('bytes for a terminal, and as Go quotes them: %#', (bytes, shown, quoted) => {
   expect([printable(bytes), goQuoted(bytes)]).toEqual([shown, quoted])
+  expect(parseGoQuoted(Buffer.from(quoted).toString('latin1'))).toEqual(Buffer.from(bytes))
+})
+
+test('sizes and times, as Go writes them', () => {
+  expect([0, 999, 1_000, 9_960, 20_480, 21_500, 2 ** 31].map(formatDecimalBytes).join()).toBe(
+    '0 B,999 B,1.0 kB,10 kB,20 kB,22 kB,2.1 GB',
+  )
+  expect([0.5, 1.234_567, 1_500, 61_000, 3_600_500].map(formatGoDuration).join()).toBe(
+    '500µs,1.234567ms,1.5s,1m1s,1h0m0.5s',
+  )
 })
 
 test.each([

@@ -40,7 +40,7 @@ const repeat = (block: string | undefined): Promise<string> => eventually(() => 
 const greetingAt = (host: number): Promise<string> =>
   own.run(`coracle get app/greeting --print-value-only --endpoints=https://10.0.0.${host}:2379`)
 
-const hasTools = process.platform === 'linux' && isInstalled('etcdctl') && isInstalled('openssl')
+const hasTools = process.platform === 'linux' && isInstalled('openssl')
 
 describe.runIf(hasTools)('the guide', () => {
   const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')

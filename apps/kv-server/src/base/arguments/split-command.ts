@@ -1,5 +1,11 @@
-/** The flags without a value that etcdctl takes before any command. */
-const TOGGLES = ['--debug', '--hex', '--insecure-transport', '--insecure-skip-tls-verify']
+/** The flags without a value that etcdctl takes before a command, or between its two words. */
+const TOGGLES = [
+  '--cluster',
+  '--debug',
+  '--hex',
+  '--insecure-transport',
+  '--insecure-skip-tls-verify',
+]
 
 /**
  * Takes out the first argument that is neither a flag nor its value; empty if there is none. So

@@ -1,17 +1,21 @@
-import { createInterface } from 'node:readline'
 import { UsageError } from '../arguments/usage.ts'
+import { readLine } from './read-line.ts'
 
 /** Reads a line from stdin, which a terminal does not show. */
 export async function askPassword(prompt: string): Promise<string> {
-  const { stdin: input, stderr } = process
-  const lines = createInterface({ input, terminal: input.isTTY })
-  if (input.isTTY) stderr.write(prompt)
+  const line = process.stdin.isTTY ? await askTerminal(prompt) : (await readLine())?.toString()
+  if (line === undefined) throw new UsageError('no password was entered')
+  return line.replace(/\r$/, '')
+}
+
+async function askTerminal(prompt: string): Promise<string | undefined> {
+  const { createInterface } = await import('node:readline')
+  const lines = createInterface({ input: process.stdin, terminal: true })
+  process.stderr.write(prompt)
   try {
-    const line = await lines[Symbol.asyncIterator]().next()
-    if (line.done) throw new UsageError('no password was entered')
-    return line.value
+    return (await lines[Symbol.asyncIterator]().next()).value as string | undefined
   } finally {
     lines.close()
-    if (input.isTTY) stderr.write('\n')
+    process.stderr.write('\n')
   }
 }

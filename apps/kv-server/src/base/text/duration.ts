@@ -1,4 +1,4 @@
-/** Parses durations in Go's syntax: `300ms`, `1.5h`, `1h30m`. */
+/** Durations in Go's syntax: `300ms`, `1.5h`, `1h30m`. */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,
@@ -20,4 +20,13 @@ export function parseDuration(text: string): number | null {
   for (const [, number, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g))
     ms += Number(number) * (UNIT_MS[unit ?? ''] ?? Number.NaN)
   return Number.isFinite(ms) ? ms : null
+}
+
+/** To the nanosecond, as Go prints a time that it has measured: `1.5ms`, `2m3.25s`. */
+export function formatGoDuration(ms: number): string {
+  const ns = Math.round(ms * 1e6)
+  if (ns < 1e6) return `${ns / 1e3}µs`
+  if (ns < 1e9) return `${ns / 1e6}ms`
+  const [hours, minutes] = [Math.floor(ns / 3_600e9), Math.floor(ns / 60e9) % 60]
+  return `${hours > 0 ? `${hours}h` : ''}${ns >= 60e9 ? `${minutes}m` : ''}${(ns % 60e9) / 1e9}s`
 }

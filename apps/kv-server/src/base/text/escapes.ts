@@ -6,6 +6,9 @@ import type { Bytes } from '@coracle/etcd-client'
 const UNIT =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|["\\]/g
 
+/** Captures what follows the backslash. */
+const ESCAPE = /\\(x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-3][0-7]{2}|.?)/s
+
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\x07': 'a',
   '\b': 'b',
@@ -41,6 +44,23 @@ export function goQuoted(bytes: Bytes): string {
     return point < 0x1_0000 ? `\\u${digits.padStart(4, '0')}` : `\\U${digits.padStart(8, '0')}`
   })
   return `"${text}"`
+}
+
+/** The inverse of {@link goQuoted}, for text with one character for each byte. Null if an escape is invalid. */
+export function parseGoQuoted(quoted: string): Buffer | null {
+  const parts = quoted.slice(1, -1).split(ESCAPE)
+  const texts = parts.map((part, i) => (i % 2 === 0 ? part : parseEscape(part)))
+  return texts.includes(null) ? null : Buffer.from(texts.join(''), 'latin1')
+}
+
+function parseEscape(escape: string): string | null {
+  if (escape.length <= 1)
+    return Object.keys(SHORT_ESCAPES).find((each) => SHORT_ESCAPES[each] === escape) ?? null
+  if (/^\d/.test(escape)) return String.fromCharCode(Number.parseInt(escape, 8))
+  const point = Number.parseInt(escape.slice(1), 16)
+  if (escape.startsWith('x')) return String.fromCharCode(point)
+  const isCharacter = point <= 0x10_ffff && (point < 0xd800 || point > 0xdfff)
+  return isCharacter ? Buffer.from(String.fromCodePoint(point)).toString('latin1') : null
 }
 
 /** `escape` sees quotes, backslashes and all but printable ASCII. What is not UTF-8 becomes `\xNN`. */

@@ -1,11 +1,21 @@
 /** Sizes, counts and durations for people. */
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
+const DECIMAL_UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
 
 export function formatBytes(bytes: number): string {
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), BYTE_UNITS.length - 1)
   const amount = bytes / 1024 ** power
   return `${amount.toFixed(power > 0 && amount < 100 ? 1 : 0)} ${BYTE_UNITS[power]}`
+}
+
+/** In powers of 1,000, as the tools of etcd write sizes. */
+export function formatDecimalBytes(bytes: number): string {
+  const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), DECIMAL_UNITS.length - 1)
+  const tenths = Math.round((bytes / 1000 ** power) * 10)
+  // Go rounds a half to the even neighbour.
+  const whole = tenths % 20 === 5 ? Math.floor(tenths / 10) : Math.round(tenths / 10)
+  return `${bytes >= 10 && tenths < 100 ? (tenths / 10).toFixed(1) : whole} ${DECIMAL_UNITS[power]}`
 }
 
 export function formatCount(count: number): string {

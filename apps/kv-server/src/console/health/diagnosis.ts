@@ -186,7 +186,7 @@ function* space(facts: ClusterFacts): Iterable<Finding> {
   yield warning(
     `${formatMember(fullest)} uses ${Math.floor(100 * share(fullest))} % of its quota of ${formatBytes(quotaBytes)}. At the quota, the cluster rejects puts.`,
     sizeInUseBytes < quotaUsedBytes / 2
-      ? `Run \`etcdctl defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
+      ? `Run \`coracle defrag\`, which frees ${formatBytes(quotaUsedBytes - sizeInUseBytes)}.`
       : 'See what fills it with `coracle du`. Compact the history, delete keys, or raise `--quota-backend-bytes`.',
   )
 }

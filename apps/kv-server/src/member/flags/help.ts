@@ -24,8 +24,9 @@ const ESSENTIAL = [
 
 const USAGE = `[flags]                one member of a distributed key-value store
        coracle cluster [flags]        a local cluster of three members, for development
-       coracle get|put|del|watch      reads and writes keys, with the flags of etcdctl
-       coracle status|member|lock     checks a cluster, changes its members, runs a program under a lock
+       coracle get|put|del|txn|watch  reads and writes keys, with the flags of etcdctl; also lease, lock, elect
+       coracle status|member|endpoint looks after a cluster; also move-leader, compaction, defrag, alarm
+       coracle auth|user|role         decides who may read and write
        coracle console|du             shows a cluster in the browser, or what fills its database
        coracle snapshot <command>     saves, inspects or restores a backup
        coracle migrate [flags]        moves data and clients from etcd, or back

@@ -2,12 +2,8 @@
 import { splitCommand } from '../../base/arguments/split-command.ts'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 
-/** Commands that belong to `etcdctl`. */
-const OF_ETCDCTL = new Set(
-  'alarm auth check compaction defrag elect endpoint lease make-mirror move-leader role txn user'.split(
-    ' ',
-  ),
-)
+/** The commands that only etcdctl has. */
+const OF_ETCDCTL = new Set(['check', 'downgrade', 'make-mirror'])
 
 /** The word that was meant as a command, if any. It explains the flags around it better than they do. */
 export function intendedCommand(args: readonly string[]): string | undefined {
@@ -38,8 +34,6 @@ export function aboutWord(
   }
   const isFirst = args[0] === word
   if (!isFirst && commands.includes(word)) return `${word} must come first: coracle ${word} ...`
-  if (word === 'endpoint')
-    return 'endpoint is a command of etcdctl: coracle status shows the health and status of all members'
   if (OF_ETCDCTL.has(word))
     return `${word} is a command of etcdctl: etcdctl --endpoints=localhost:2379 ${word} ...`
   if (!isFirst) return `unexpected argument ${word}: quote values with spaces`

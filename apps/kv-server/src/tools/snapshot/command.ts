@@ -4,6 +4,7 @@ import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import { formatTable } from '../../base/text/table.ts'
+import { formatDecimalBytes } from '../../base/text/units.ts'
 import { addMemberFlags, type MemberFlags, resolveNewMember } from './member-flags.ts'
 import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'
@@ -150,7 +151,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
     return read
   })
   const { hash, revision, totalKey, totalSize, version } = status
-  const cells = [hash.toString(16), revision, totalKey, sizeText(totalSize)].map(String)
+  const cells = [hash.toString(16), revision, totalKey, formatDecimalBytes(totalSize)].map(String)
   const text = {
     json: () => JSON.stringify({ hash, revision, totalKey, totalSize, version }),
     table: () => formatTable(['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE'], [cells]).join('\n'),
@@ -167,12 +168,4 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
 
 function warn(text: string): void {
   process.stderr.write(`warning: ${text}\n`)
-}
-
-function sizeText(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB']
-  let size = bytes
-  let unit = 0
-  for (; size >= 1_000 && unit < units.length - 1; unit++) size /= 1_000
-  return `${size < 10 && unit > 0 ? size.toFixed(1) : Math.round(size)} ${units[unit]}`
 }

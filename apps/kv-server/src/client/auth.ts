@@ -1,0 +1,48 @@
+/** `coracle auth`. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { toUnsigned } from '@coracle/etcd-protocol'
+import { roleExists, rootRoleNotGranted } from '@coracle/etcd-protocol/errors'
+import type { ClientCommand, CommandGroup } from './client-command.ts'
+import { ignoring, isRefusal } from './failure.ts'
+import { print } from './output.ts'
+import { respond } from './respond.ts'
+
+const enable: ClientCommand = {
+  description: 'Requires a user for every request. Add the user root first; it gets the role root.',
+  formats: [],
+  async run({ etcd }) {
+    try {
+      await etcd.auth.enable()
+    } catch (error) {
+      if (!isRefusal(error, rootRoleNotGranted)) throw error
+      await grantRootRole(etcd)
+      await etcd.auth.enable()
+    }
+    await print(['Authentication Enabled'])
+  },
+}
+
+const disable: ClientCommand = {
+  description: 'Lets every client do everything. Users and roles are kept.',
+  formats: [],
+  async run({ etcd }) {
+    await etcd.auth.disable()
+    await print(['Authentication Disabled'])
+  },
+}
+
+const status: ClientCommand = {
+  description: 'Says whether authentication is enabled.',
+  formats: ['json'],
+  run: (context) =>
+    respond(context, 'etcdserverpb.Auth/AuthStatus', {}, ({ enabled, authRevision }) => ({
+      simple: [`Authentication Status: ${enabled}`, `AuthRevision: ${toUnsigned(authRevision)}`],
+    })),
+}
+
+export const auth: CommandGroup = { commands: { enable, disable, status } }
+
+async function grantRootRole(etcd: EtcdClient): Promise<void> {
+  await etcd.roles.add('root').catch(ignoring(roleExists))
+  await etcd.users.grantRole({ user: 'root', role: 'root' })
+}

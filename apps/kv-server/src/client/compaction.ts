@@ -1,0 +1,17 @@
+/** `coracle compaction`. */
+import type { ClientCommand } from './client-command.ts'
+import { toggle } from './flags.ts'
+import { parseWhole } from './operands.ts'
+import { print } from './output.ts'
+
+export const compaction: ClientCommand<{ readonly physical?: boolean }> = {
+  operands: '<revision>',
+  description: 'Discards the history before the revision, for good. The current keys stay.',
+  formats: [],
+  options: [toggle('physical', 'wait until the member has removed the history from its database')],
+  async run({ etcd, flags: { physical }, operands }) {
+    const revision = parseWhole('revision', operands[0])
+    await etcd.compact(revision, { physical })
+    await print([`compacted revision ${revision}`])
+  },
+}

@@ -1,0 +1,23 @@
+/** `coracle defrag`. */
+import { formatGoDuration } from '../base/text/duration.ts'
+import type { ClientCommand } from './client-command.ts'
+import { askEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
+import { print, printError } from './output.ts'
+
+export const defrag: ClientCommand<ClusterFlag> = {
+  description: 'Returns the space that compaction has freed to the file system, at each endpoint.',
+  formats: [],
+  options: [CLUSTER],
+  async run(context) {
+    let hasFailed = false
+    // One after the other, because a member of etcd serves nothing meanwhile.
+    for (const endpoint of await listEndpoints(context)) {
+      const { error, tookMs } = await askEndpoint(context, endpoint, (one) => one.defragment())
+      const what = `etcd member[${endpoint}]. took ${formatGoDuration(tookMs)}`
+      if (error === null) await print([`Finished defragmenting ${what}`])
+      else printError(`Failed to defragment ${what}. (${error.message})`)
+      hasFailed ||= error !== null
+    }
+    return hasFailed ? 1 : 0
+  },
+}

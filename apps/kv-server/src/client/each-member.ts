@@ -1,0 +1,48 @@
+/** For the commands that concern single members, and so ask each endpoint by itself. */
+import { ClientError, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import type { Option } from 'commander'
+import type { Context } from './client-command.ts'
+import { toggle } from './flags.ts'
+
+export interface ClusterFlag {
+  readonly cluster?: boolean
+}
+
+export const CLUSTER: Option = toggle('cluster', 'all members, and not only those of --endpoints')
+
+export type Answer<Result> = { readonly endpoint: string; readonly tookMs: number } & (
+  | { readonly result: Result; readonly error: null }
+  | { readonly error: ClientError }
+)
+
+export async function listEndpoints(context: Context<ClusterFlag>): Promise<readonly string[]> {
+  if (!context.flags.cluster) return [context.clientOptions.endpoints ?? []].flat()
+  // From what one member knows, so that this also works while the cluster has no quorum.
+  const { members } = await context.etcd.members.list({ serializable: true })
+  return members.flatMap(({ clientUrls }) => clientUrls)
+}
+
+/** Runs `ask` with a client that never turns to another endpoint. */
+export async function askEndpoint<Result>(
+  { clientOptions }: Context<object>,
+  endpoint: string,
+  ask: (member: EtcdClient) => Promise<Result>,
+): Promise<Answer<Result>> {
+  await using member = etcdClient({ ...clientOptions, endpoints: endpoint })
+  const start = performance.now()
+  try {
+    return { endpoint, result: await ask(member), error: null, tookMs: performance.now() - start }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error
+    return { endpoint, error, tookMs: performance.now() - start }
+  }
+}
+
+/** Asks all at once, so that members that are down cost one timeout together. */
+export async function askEach<Result>(
+  context: Context<ClusterFlag>,
+  ask: (member: EtcdClient) => Promise<Result>,
+): Promise<readonly Answer<Result>[]> {
+  const endpoints = await listEndpoints(context)
+  return await Promise.all(endpoints.map((endpoint) => askEndpoint(context, endpoint, ask)))
+}

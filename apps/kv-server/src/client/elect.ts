@@ -1,0 +1,63 @@
+/** `coracle elect`. */
+import { once } from 'node:events'
+import { coordination, observeLeader } from '@coracle/coordination'
+import { UsageError } from '../base/arguments/usage.ts'
+import { stopSignal } from '../base/terminal/stop-signal.ts'
+import { toExitCode } from './child.ts'
+import type { ClientCommand, Context } from './client-command.ts'
+import { toggle } from './flags.ts'
+import { printKey } from './get.ts'
+import { parseQueueName, type QueueName } from './operands.ts'
+import { warn } from './output.ts'
+
+/** That of etcdctl, in seconds. */
+const TTL = 60
+
+export const elect: ClientCommand<{ readonly listen?: boolean }> = {
+  operands: '<name> [proposal]',
+  description: `Waits to become the leader, prints its key and the proposal, and leads until Ctrl-C.
+Exits with 1 if leadership is lost.`,
+  formats: ['json', 'fields'],
+  options: [toggle('listen', 'do not campaign, but print every leader', 'l')],
+  async run(context) {
+    const [path, proposal] = context.operands
+    const election = parseQueueName('an election', path)
+    if ((proposal === undefined) !== (context.flags.listen ?? false))
+      throw new UsageError('elect takes either a proposal or --listen')
+    // Both go on through any outage, so a wrong endpoint must show before they begin.
+    await coordination(context.etcd, { prefix: election.prefix }).leader(election.name)
+    return proposal === undefined
+      ? listen(context, election)
+      : campaign(context, election, proposal)
+  },
+}
+
+async function listen(context: Context<object>, { prefix, name }: QueueName): Promise<number> {
+  for await (const leader of observeLeader(context.etcd, name, { prefix, signal: stopSignal() }))
+    if (leader !== null) await printKey(context, leader.key)
+  return 0
+}
+
+async function campaign(
+  context: Context<object>,
+  { prefix, name }: QueueName,
+  value: string,
+): Promise<number> {
+  const stop = stopSignal()
+  const lost = new AbortController()
+  const { lead } = coordination(context.etcd, {
+    prefix,
+    ttl: TTL,
+    onError: ({ message }) => warn(message),
+  })
+  let hasLed = false
+  await lead(name, { value, signal: AbortSignal.any([stop, lost.signal]) }, async (grant) => {
+    hasLed = true
+    await printKey(context, grant.key)
+    if (!grant.signal.aborted) await once(grant.signal, 'abort')
+    // A script has taken the output for its turn, so this must end, and not campaign again.
+    if (!stop.aborted) lost.abort(grant.signal.reason)
+  })
+  lost.signal.throwIfAborted()
+  return hasLed ? 0 : toExitCode(stop.reason as NodeJS.Signals)
+}

@@ -1,0 +1,183 @@
+/** `coracle lease`. */
+import { setTimeout } from 'node:timers/promises'
+import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { type Int64, toBigInt } from '@coracle/etcd-protocol'
+import { leaseNotFound } from '@coracle/etcd-protocol/errors'
+import type { LeaseTimeToLiveResponse, ResponseHeader } from '@coracle/etcd-protocol/wire'
+import { goQuoted } from '../base/text/escapes.ts'
+import { hexId } from '../base/text/ids.ts'
+import type { ClientCommand, CommandGroup, Context } from './client-command.ts'
+import { isRefusal } from './failure.ts'
+import { toggle } from './flags.ts'
+import { fieldLines, formatJson, joinBytes, type Style } from './formats.ts'
+import { parseId, parseWhole } from './operands.ts'
+import { print } from './output.ts'
+import { formatResponse, respond, type Wording } from './respond.ts'
+
+/** As fractions of the TTL: after an unanswered keep-alive, there is time for two other endpoints. */
+const RENEW_AFTER = 1 / 3
+const ANSWER_WITHIN = 1 / 4
+/** Node's timers overflow after 24 days, and a TTL may be years. */
+const MAX_WAIT_MS = 86_400_000
+
+const grant: ClientCommand = {
+  operands: '<ttl>',
+  description: 'Grants a lease that ends after so many seconds, unless it is kept alive.',
+  formats: ['json', 'fields'],
+  run(context) {
+    const request = { TTL: parseWhole('TTL', context.operands[0]) }
+    return respond(context, 'etcdserverpb.Lease/LeaseGrant', request, ({ header, ID, TTL }) => ({
+      simple: [`lease ${formatId(ID)} granted with TTL(${toBigInt(TTL)}s)`],
+      fields: fieldLines({ ID: idField(ID, context.flags), TTL: toBigInt(TTL) }),
+      json: flatJson(header, `"ID":${toBigInt(ID)},"TTL":${toBigInt(TTL)},"Error":""`),
+    }))
+  },
+}
+
+const revoke: ClientCommand = {
+  operands: '<id>',
+  description: 'Ends a lease, and deletes its keys.',
+  formats: ['json', 'fields'],
+  run(context) {
+    const ID = parseId('lease', context.operands[0])
+    const done = `lease ${formatId(ID)} revoked`
+    return respond(context, 'etcdserverpb.Lease/LeaseRevoke', { ID }, done)
+  },
+}
+
+const timetolive: ClientCommand<{ readonly keys?: boolean }> = {
+  operands: '<id>',
+  description: 'Prints the seconds that a lease has left.',
+  formats: ['json', 'fields'],
+  options: [toggle('keys', 'also print its keys')],
+  run(context) {
+    const request = { ID: parseId('lease', context.operands[0]), keys: context.flags.keys ?? false }
+    return respond(context, 'etcdserverpb.Lease/LeaseTimeToLive', request, (response) =>
+      wordTimeToLive(response, context.flags),
+    )
+  },
+}
+
+const list: ClientCommand = {
+  description: 'Prints the IDs of all leases.',
+  formats: ['json', 'fields'],
+  run: (context) =>
+    respond(context, 'etcdserverpb.Lease/LeaseLeases', {}, ({ header, leases }) => ({
+      simple: [`found ${leases.length} leases`, ...leases.map(({ ID }) => formatId(ID))],
+      fields: leases.flatMap(({ ID }) => fieldLines({ ID: idField(ID, context.flags) })),
+      json: flatJson(
+        header,
+        `"leases":[${leases.map(({ ID }) => `{"id":${toBigInt(ID)}}`).join()}]`,
+      ),
+    })),
+}
+
+const keepAlive: ClientCommand<{ readonly once?: boolean }> = {
+  operands: '<id>',
+  description: 'Renews a lease after each third of its TTL, until Ctrl-C or until it has ended.',
+  formats: ['json', 'fields'],
+  options: [toggle('once', 'renew it once')],
+  async run(context) {
+    const { etcd, flags, operands } = context
+    const ID = parseId('lease', operands[0])
+    try {
+      for await (const ttl of renewals(etcd, toBigInt(ID))) {
+        await printRenewal(context, ID, ttl)
+        if (flags.once) return
+      }
+    } catch (error) {
+      if (flags.once || !isRefusal(error, leaseNotFound)) throw error
+      if (flags.writeOut === 'simple') await print([`lease ${formatId(ID)} expired or revoked.`])
+    }
+  },
+}
+
+export const lease: CommandGroup = {
+  commands: { grant, revoke, timetolive, list, 'keep-alive': keepAlive },
+}
+
+/** Yields the TTL at each renewal. Throws once the lease has ended, or may have. */
+async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<number> {
+  let ttl = await etcd.leases.renew(id)
+  for (;;) {
+    const ttlMs = Math.min(ttl * 1_000, MAX_WAIT_MS)
+    const deadline = performance.now() + ttl * 1_000
+    yield ttl
+    await setTimeout(ttlMs * RENEW_AFTER)
+    ttl = await renewBefore(deadline, () =>
+      etcd.leases.renew(id, { timeoutMs: ttlMs * ANSWER_WITHIN }),
+    )
+  }
+}
+
+async function renewBefore(deadline: number, renew: () => Promise<number>): Promise<number> {
+  for (;;) {
+    try {
+      return await renew()
+    } catch (cause) {
+      const { code } = cause instanceof ClientError ? cause : { code: null }
+      if (code !== Code.DEADLINE_EXCEEDED && code !== Code.UNAVAILABLE) throw cause
+      if (performance.now() < deadline) continue
+      const reason = (cause as ClientError).message
+      throw new Error(`the lease may have expired: no renewal within its TTL: ${reason}`, { cause })
+    }
+  }
+}
+
+async function printRenewal(
+  { etcd, flags }: Context<object>,
+  ID: Int64,
+  ttl: number,
+): Promise<void> {
+  const simple = [`lease ${formatId(ID)} keepalived with TTL(${ttl})`]
+  if (flags.writeOut === 'simple') return print(simple)
+  // A renewal by the client does not tell the header.
+  const { header } = await etcd.raw.call('etcdserverpb.Lease/LeaseTimeToLive', { ID })
+  const wording = {
+    simple,
+    fields: fieldLines({ ID: idField(ID, flags), TTL: String(ttl) }),
+    json: flatJson(header, `"ID":${toBigInt(ID)},"TTL":${ttl}`),
+  }
+  return print(formatResponse('etcdserverpb.LeaseKeepAliveResponse', { header }, wording, flags))
+}
+
+function wordTimeToLive(
+  { header, ID, TTL, grantedTTL, keys }: LeaseTimeToLiveResponse,
+  style: Style & { readonly keys?: boolean },
+): Wording {
+  const [left, granted] = [toBigInt(TTL), toBigInt(grantedTTL)]
+  const spaced = keys.flatMap((key) => [' ', key]).slice(1)
+  const state =
+    left === -1n && granted === 0n
+      ? ['already expired']
+      : [
+          `granted with TTL(${granted}s), remaining(${left}s)`,
+          ...(style.keys ? [', attached keys([', ...spaced, '])'] : []),
+        ]
+  const encoded = keys.length === 0 ? null : keys.map((key) => Buffer.from(key).toString('base64'))
+  return {
+    simple: [joinBytes([`lease ${formatId(ID)} `, ...state])],
+    fields: [
+      ...fieldLines({ ID: idField(ID, style), TTL: left, GrantedTTL: granted }),
+      ...keys.flatMap((key) => fieldLines({ Key: goQuoted(key) })),
+    ],
+    json: flatJson(
+      header,
+      `"id":${toBigInt(ID)},"ttl":${left},"granted-ttl":${granted},"keys":${JSON.stringify(encoded)}`,
+    ),
+  }
+}
+
+/** For leases, etcdctl prints types of its client, in which the header's fields stand among the others. */
+function flatJson(header: ResponseHeader | null, members: string): string {
+  const ofHeader = formatJson('etcdserverpb.ResponseHeader', header ?? {}).slice(1, -1)
+  return `{${ofHeader}${ofHeader === '' ? '' : ','}${members}}`
+}
+
+function formatId(id: Int64): string {
+  return hexId(id).padStart(16, '0')
+}
+
+function idField(id: Int64, { hex }: Style): string | bigint {
+  return hex ? formatId(id) : toBigInt(id)
+}

@@ -1,0 +1,40 @@
+/** One request, and its response in the format that the user has chosen. */
+import type { Bytes } from '@coracle/etcd-client'
+import { type Init, METHODS, type RequestOf } from '@coracle/etcd-protocol'
+import type { Methods, ResponseHeader } from '@coracle/etcd-protocol/wire'
+import type { Context } from './client-command.ts'
+import { formatJson, headerFields, type Style } from './formats.ts'
+import { print } from './output.ts'
+
+/** A response as text. */
+export interface Wording {
+  readonly simple: Iterable<Bytes>
+  /** The lines after those of the header. Default: none. */
+  readonly fields?: Iterable<Bytes>
+  /** Where etcdctl does not print the message as it is. */
+  readonly json?: string
+}
+
+/** Sends the request and prints the response, of which `simple` says the given line or wording. */
+export async function respond<Path extends keyof Methods>(
+  { etcd, flags }: Context<object>,
+  path: Path,
+  request: Init<RequestOf<Path>>,
+  word: string | ((response: Methods[Path]['response']) => Wording),
+): Promise<void> {
+  const response = await etcd.raw.call(path, request)
+  const wording = typeof word === 'string' ? { simple: [word] } : word(response)
+  const method = METHODS.find((each) => `${each.service}/${each.method}` === path)
+  await print(formatResponse(method?.responseType ?? '', response, wording, flags))
+}
+
+export function formatResponse(
+  type: string,
+  response: object,
+  { simple, fields = [], json }: Wording,
+  style: Style,
+): Iterable<Bytes> {
+  const { header = null } = response as { readonly header?: ResponseHeader | null }
+  if (style.writeOut === 'json') return [json ?? formatJson(type, response)]
+  return style.writeOut === 'fields' ? [...headerFields(header, style), ...fields] : simple
+}

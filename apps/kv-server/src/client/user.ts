@@ -1,0 +1,156 @@
+/** `coracle user`. */
+import { Option } from 'commander'
+import { UsageError } from '../base/arguments/usage.ts'
+import { askPassword } from '../base/terminal/password.ts'
+import { readLine } from '../base/terminal/read-line.ts'
+import type { ClientCommand, CommandGroup } from './client-command.ts'
+import { toggle } from './flags.ts'
+import { parseName } from './operands.ts'
+import { print } from './output.ts'
+import { respond } from './respond.ts'
+import { printRole } from './role.ts'
+
+interface Flags {
+  readonly interactive?: boolean
+  readonly newUserPassword?: string
+  readonly noPassword?: boolean
+}
+
+/** What `ask` has found out. A user without a password has an empty one. */
+interface Credentials {
+  readonly name: string
+  readonly newPassword: string
+}
+
+const INTERACTIVE = toggle('interactive', 'if =false, read the password once from standard input')
+
+const add: ClientCommand<Flags, Credentials> = {
+  operands: '<name[:password]>',
+  description: 'Adds a user. Asks for the password if none is given.',
+  formats: ['json', 'fields'],
+  options: [
+    INTERACTIVE,
+    new Option('--new-user-password <password>', 'the password; the name may then have a colon'),
+    toggle('no-password', 'only a client certificate identifies the user'),
+  ],
+  async ask([operand = ''], flags) {
+    if (flags.noPassword) return { name: parseName(operand), newPassword: '' }
+    if (flags.newUserPassword)
+      return { name: parseName(operand), newPassword: flags.newUserPassword }
+    const [name = '', ...rest] = operand.split(':')
+    parseName(name)
+    const newPassword = rest.length > 0 ? rest.join(':') : await readNewPassword(name, flags)
+    return { name, newPassword: checkPassword(newPassword) }
+  },
+  run(context) {
+    const { name, newPassword: password, noPassword = false } = context.flags
+    const request = { name, password, options: { no_password: noPassword } }
+    return respond(context, 'etcdserverpb.Auth/UserAdd', request, `User ${name} created`)
+  },
+}
+
+const passwd: ClientCommand<Flags, Credentials> = {
+  operands: '<name>',
+  description: 'Asks for a new password of the user.',
+  formats: ['json', 'fields'],
+  options: [INTERACTIVE],
+  async ask([operand], flags) {
+    const name = parseName(operand)
+    return { name, newPassword: await readNewPassword(name, flags) }
+  },
+  run(context) {
+    const request = { name: context.flags.name, password: context.flags.newPassword }
+    return respond(context, 'etcdserverpb.Auth/UserChangePassword', request, 'Password updated')
+  },
+}
+
+const remove: ClientCommand = {
+  operands: '<name>',
+  description: 'Deletes a user.',
+  formats: ['json', 'fields'],
+  run(context) {
+    const name = parseName(context.operands[0])
+    return respond(context, 'etcdserverpb.Auth/UserDelete', { name }, `User ${name} deleted`)
+  },
+}
+
+const get: ClientCommand<{ readonly detail?: boolean }> = {
+  operands: '<name>',
+  description: 'Prints the roles of a user.',
+  formats: ['json'],
+  options: [toggle('detail', 'print the permissions of each role')],
+  async run(context) {
+    const name = parseName(context.operands[0])
+    if (!context.flags.detail)
+      return respond(context, 'etcdserverpb.Auth/UserGet', { name }, ({ roles }) => ({
+        simple: [`User: ${name}`, ['Roles:', ...roles].join(' ')],
+      }))
+    const { roles } = await context.etcd.users.get(name)
+    await print([`User: ${name}`])
+    for (const role of roles) {
+      await print([''])
+      await printRole(context, role)
+    }
+  },
+}
+
+const list: ClientCommand = {
+  description: 'Prints the names of all users.',
+  formats: ['json'],
+  run: (context) =>
+    respond(context, 'etcdserverpb.Auth/UserList', {}, ({ users }) => ({ simple: users })),
+}
+
+const grantRole: ClientCommand = {
+  operands: '<user> <role>',
+  description: 'Gives a user the permissions of a role.',
+  formats: ['json', 'fields'],
+  run(context) {
+    const [user, role] = context.operands.map(parseName)
+    const done = `Role ${role} is granted to user ${user}`
+    return respond(context, 'etcdserverpb.Auth/UserGrantRole', { user, role }, done)
+  },
+}
+
+const revokeRole: ClientCommand = {
+  operands: '<user> <role>',
+  description: 'Takes a role from a user.',
+  formats: ['json', 'fields'],
+  run(context) {
+    const [name, role] = context.operands.map(parseName)
+    const done = `Role ${role} is revoked from user ${name}`
+    return respond(context, 'etcdserverpb.Auth/UserRevokeRole', { name, role }, done)
+  },
+}
+
+export const user: CommandGroup = {
+  commands: {
+    add,
+    delete: remove,
+    get,
+    list,
+    passwd,
+    'grant-role': grantRole,
+    'revoke-role': revokeRole,
+  },
+}
+
+async function readNewPassword(name: string, { interactive = true }: Flags): Promise<string> {
+  if (!interactive) {
+    const password = (await readLine())?.toString().trim() ?? ''
+    // etcdctl would keep the first word, and so set a shorter password than was meant.
+    if (/\s/.test(password))
+      throw new UsageError('with --interactive=false, a password cannot contain spaces')
+    return checkPassword(password)
+  }
+  const password = checkPassword(await askPassword(`Password of ${name}: `))
+  if ((await askPassword(`Type password of ${name} again for confirmation: `)) !== password)
+    throw new UsageError('given passwords are different')
+  return password
+}
+
+/** An unset variable of a script must not leave a user with an empty password. */
+function checkPassword(password: string): string {
+  if (password === '') throw new UsageError('empty password')
+  return password
+}
