@@ -1,7 +1,8 @@
 # What .ci/run and .ci/nightly share: the programs that the tests need, and how steps are run.
 #
 # A step that fails does not stop the later ones, so that one run reports every failure. Call
-# `finish` last: it prints the time of each step, and fails if any step has failed.
+# `finish` last: it repeats the end of each failed step's output, prints the time of each step, and
+# fails if any step has failed.
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 exec </dev/null
@@ -21,9 +22,13 @@ pnpm() { npx -y pnpm@12 "$@"; }
 # step NAME COMMAND...: runs the command, and records its outcome and its time.
 step() {
   local name=$1 outcome=ok began=$SECONDS
+  local output="$scratch/output of $name"
   shift
   printf '\n=== %s\n' "$name"
-  "$@" || outcome=FAILED
+  if ! "$@" 2>&1 | tee "$output"; then
+    outcome=FAILED
+    { printf '\n=== failed: %s\n' "$name" && tail -n 60 "$output"; } >>"$scratch/failures"
+  fi
   printf '%6d s  %-6s  %s\n' $((SECONDS - began)) "$outcome" "$name" | tee -a "$scratch/steps"
 }
 
@@ -41,13 +46,14 @@ in_background() {
 
 finish() {
   if [ -n "$background" ]; then
-    step 'wait for the steps in the background' wait "$background"
+    wait "$background" || echo 'the steps in the background were interrupted' >>"$scratch/failures"
     background=
     cat "$scratch/background"
   fi
+  if [ -f "$scratch/failures" ]; then cat "$scratch/failures"; fi
   printf '\n=== all steps, in %d min %d s\n' $((SECONDS / 60)) $((SECONDS % 60))
   cat "$scratch/steps"
-  ! grep -q ' FAILED ' "$scratch/steps"
+  [ ! -f "$scratch/failures" ]
 }
 
 # The tests compare Coracle with these programs, or have them check its files. A program that is
