@@ -9,6 +9,7 @@ import {
 } from './etcd/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
+import { benchLibraries } from './libraries.ts'
 import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
 import { benchSimulation } from './simulation.ts'
@@ -18,6 +19,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   protocol: benchProtocol,
   log: benchGrowingLog,
   node: benchInProcess,
+  libraries: benchLibraries,
   replica: benchReplica,
   simulation: benchSimulation,
   client: benchClient,

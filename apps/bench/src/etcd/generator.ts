@@ -1,9 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { buildGoProgram } from '../go-program.ts'
 import { runClients } from './node-clients.ts'
 import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 
@@ -19,20 +16,11 @@ export async function loadGenerator(): Promise<Generator> {
 
 /** Builds etcd's Go client. */
 export async function goClient(): Promise<Generator<Load | DataSetLoad>> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
-  const program = join(directory, 'client')
-  const dispose = (): Promise<void> => rm(directory, { recursive: true })
-  try {
-    const cwd = fileURLToPath(new URL('../go-client', import.meta.url))
-    await output('go', ['build', '-o', program, '.'], cwd)
-    return {
-      name: 'etcd’s Go client',
-      run: async (load) => JSON.parse(await output(program, flagsOf(load))) as Measured,
-      [Symbol.asyncDispose]: dispose,
-    }
-  } catch (cause) {
-    await dispose()
-    throw new Error('etcd’s client cannot be built: is Go installed?', { cause })
+  const program = await buildGoProgram('go-client')
+  return {
+    name: 'etcd’s Go client',
+    run: async (load) => JSON.parse(await output(program.path, flagsOf(load))) as Measured,
+    [Symbol.asyncDispose]: () => program[Symbol.asyncDispose](),
   }
 }
 
@@ -43,8 +31,8 @@ function flagsOf(load: Load | DataSetLoad): readonly string[] {
   )
 }
 
-async function output(program: string, args: readonly string[], cwd?: string): Promise<string> {
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'], cwd })
+async function output(program: string, args: readonly string[]): Promise<string> {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   let text = ''
   child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()))
   const [code] = (await once(child, 'close')) as [number | null]

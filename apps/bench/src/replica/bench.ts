@@ -2,13 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { figure, type Row } from '../report.ts'
 import { median } from '../statistics.ts'
-import { type Load, startTrio, type Trio } from './trio.ts'
+import { type Load, measureInTurns, MEMBER, startTrio, type Trio } from '../trio.ts'
 
-const MEMBER = fileURLToPath(new URL('replica-member.js', import.meta.url))
 const PYSYNCOBJ = fileURLToPath(new URL('../pysyncobj-member.py', import.meta.url))
-/** The code that runs once per entry needs some 4,000 entries to be compiled. */
-const WARM_UP_ROUNDS = 3
-const ROUNDS = 3
 
 const LOADS: readonly Load[] = [
   { inFlight: 256, pace: 'together' },
@@ -58,10 +54,6 @@ async function pySyncObjRates(
   return best
 }
 
-/** The subjects take turns, so that a change of the machine's speed affects all. */
 async function medianRates(subjects: readonly Trio[], load: Load): Promise<readonly number[]> {
-  const runs = subjects.map((subject) => ({ subject, rates: [] as number[] }))
-  for (let round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++)
-    for (const { subject, rates } of runs) rates.push(await subject.rate(load))
-  return runs.map(({ rates }) => median(rates.slice(WARM_UP_ROUNDS)))
+  return (await measureInTurns(subjects, load)).map(median)
 }

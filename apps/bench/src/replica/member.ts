@@ -15,7 +15,8 @@ interface Subject {
 const PAYLOAD = 'x'.repeat(256)
 
 const [kind, location = '', address = '', ...others] = process.argv.slice(2)
-const options = { location, address, founders: [address, ...others], secret: process.env['SECRET'] }
+const security = kind === 'unencrypted' ? { insecure: true } : { secret: process.env['SECRET'] }
+const options = { location, address, founders: [address, ...others], ...security }
 const { call, status } = await (kind === 'replica' ? replica() : bareNode())
 console.log('ready')
 for await (const line of createInterface(process.stdin)) {

@@ -5,7 +5,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { freeAddresses } from '@coracle/tooling-test-support'
+
+/** The program of a Coracle member: replica/member.ts, when it is built. */
+export const MEMBER: string = fileURLToPath(new URL('replica-member.js', import.meta.url))
+/** The code that runs once per entry needs some 4,000 entries to be compiled. */
+const WARM_UP_ROUNDS = 3
+const ROUNDS = 3
 
 export interface Load {
   readonly inFlight: number
@@ -13,7 +20,7 @@ export interface Load {
   readonly pace: 'together' | 'apart'
 }
 
-/** Three processes that speak the lines of member.ts. */
+/** Three processes that speak the lines of replica/member.ts. */
 export interface Trio extends AsyncDisposable {
   /** The calls per second at the leader, over one second. */
   rate(load: Load): Promise<number>
@@ -58,4 +65,18 @@ export async function startTrio(program: string, args: readonly string[]): Promi
     },
     [Symbol.asyncDispose]: dispose,
   }
+}
+
+/**
+ * The rates of each trio, round by round. They take turns, so that a change of the machine's speed
+ * affects all.
+ */
+export async function measureInTurns(
+  trios: readonly Trio[],
+  load: Load,
+): Promise<readonly (readonly number[])[]> {
+  const runs = trios.map((trio) => ({ trio, rates: [] as number[] }))
+  for (let round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++)
+    for (const { trio, rates } of runs) rates.push(await trio.rate(load))
+  return runs.map(({ rates }) => rates.slice(WARM_UP_ROUNDS))
 }

@@ -1,0 +1,37 @@
+import { buildGoProgram } from './go-program.ts'
+import { figure, type Row } from './report.ts'
+import { median } from './statistics.ts'
+import { measureInTurns, MEMBER, startTrio } from './trio.ts'
+
+const IN_FLIGHT = [1, 16, 256, 4_096]
+
+/**
+ * Proposals at the leader, beside two libraries written in Go. Each runs as three processes, with
+ * fsync and TCP without encryption, and all take turns.
+ */
+export async function* benchLibraries(progress: (what: string) => void): AsyncGenerator<Row> {
+  progress('building hashicorp/raft and dragonboat')
+  await using go = await buildGoProgram('go-libraries')
+  await using coracle = await startTrio(process.execPath, [MEMBER, 'unencrypted'])
+  await using hashicorp = await startTrio(go.path, ['hashicorp'])
+  await using dragonboat = await startTrio(go.path, ['dragonboat'])
+  await using tuned = await startTrio(go.path, ['dragonboat-tuned'])
+  const names = ['hashicorp/raft', 'dragonboat', 'dragonboat for one group']
+  for (const inFlight of IN_FLIGHT) {
+    const load = { inFlight, pace: 'together' } as const
+    const [ours = [], ...peers] = await measureInTurns(
+      [coracle, hashicorp, dragonboat, tuned],
+      load,
+    )
+    const theirs = peers.map(median)
+    const best = peers[theirs.indexOf(Math.max(...theirs))] ?? []
+    const ratio = median(ours.map((rate, round) => rate / (best[round] ?? Number.NaN)))
+    const rates = theirs.map((rate, at) => `${names[at]} ${figure(rate)} /s`)
+    yield {
+      what: `proposals of 256 bytes, ${inFlight} in flight`,
+      value: median(ours),
+      unit: '/s',
+      note: `${figure(ratio)} times the best of ${rates.join(', ')}`,
+    }
+  }
+}
