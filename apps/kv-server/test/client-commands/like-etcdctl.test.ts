@@ -83,7 +83,7 @@ describe.runIf(isInstalled('etcdctl'))('prints what etcdctl prints', { timeout: 
       },
       {
         line: 'txn -w json',
-        input: "\nput b '3 \\n' --prev-kv\nget b\n\n\n",
+        input: "\nput s '3 \\n'\nget s\n\n\n",
         since37: /"succeeded":true,"responses":\[{"Response":{"response_put":.*"value":"MyBcbg=="/,
       },
       { line: 'txn', input: '\nput b 4\n', fails: true },
