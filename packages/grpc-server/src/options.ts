@@ -6,7 +6,7 @@ import { types } from 'node:util'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
-import type { HttpHandler } from './http1/http-exchange.ts'
+import type { HttpHandler } from './stream/http-exchange.ts'
 
 export interface GrpcServerOptions {
   /** The handler of each method, by its path: `/package.Service/Method`. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { requestHead, withOtherTimeout } from '../src/http2/request-head.ts'
+import { requestHead, withOtherTimeout } from '../src/stream/request-head.ts'
 
 function fieldsOf(changes: Readonly<Record<string, string>>): string[] {
   const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': '/a/B' }

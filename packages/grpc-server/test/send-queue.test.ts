@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { SendQueue } from '../src/http2/send-queue.ts'
+import { SendQueue } from '../src/stream/send-queue.ts'
 
 test('a long message does not keep the chunks that were sent', async () => {
   const chunks: WeakRef<Uint8Array>[] = []

@@ -10,7 +10,7 @@ import {
   grpcServer,
   type LongMessage,
 } from '../src/index.ts'
-import { SendQueue } from '../src/http2/send-queue.ts'
+import { SendQueue } from '../src/stream/send-queue.ts'
 import {
   bytes,
   frame,

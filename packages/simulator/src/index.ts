@@ -7,7 +7,7 @@ export {
   type Tally,
   type Violation,
 } from './simulate.ts'
-export { FAULTS, type Fault } from './faults/faults.ts'
+export { FAULTS, type Fault } from './environment/faults.ts'
 export { drawKeyValue } from './workload/key-value.ts'
 export type { Plan } from './plan.ts'
 export type * from './observers/observer.ts'

@@ -3,7 +3,7 @@
  * runner. They throw plain Errors with the expected and the actual value.
  */
 
-import { joined } from '../codec/joined.ts'
+import { joined } from '../joined.ts'
 
 export { joined }
 

@@ -1,5 +1,5 @@
 import { checkBytes, checkInteger } from '../checks.ts'
-import { joined } from '../codec/joined.ts'
+import { joined } from '../joined.ts'
 import type { Closable } from './closable.ts'
 import { RaftError } from '../errors.ts'
 import { checkStateFileName, type StateFiles } from './state-files.ts'

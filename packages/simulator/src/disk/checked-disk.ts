@@ -12,7 +12,7 @@ import {
 } from '@coracle/raft-core'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import { CheckedStorage } from './checked-storage.ts'
 import { HEALTHY, type DiskConditions } from './conditions.ts'
 import { DiskFailure } from './content.ts'

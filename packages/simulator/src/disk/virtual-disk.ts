@@ -10,7 +10,7 @@ import {
 } from '@coracle/raft-core'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import { HEALTHY, type DiskConditions } from './conditions.ts'
 import { Content } from './content.ts'
 import type { Disk, DiskHooks } from './disk.ts'

@@ -2,7 +2,7 @@ import { checkStateFileName, type StateFiles, StorageError } from '@coracle/raft
 import { Writer } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import { type DiskConditions, HEALTHY } from './conditions.ts'
 import { DiskFailure } from './content.ts'
 

@@ -3,7 +3,7 @@
  * appended while the others committed less than it did, and compacted that.
  */
 import { failSimulation } from '../environment/fail-simulation.ts'
-import type { Clients } from '../workload/clients.ts'
+import type { Clients } from '../cluster/clients.ts'
 import type { IsolationParts } from './leader-isolation.ts'
 
 export interface DivergenceParts extends IsolationParts {

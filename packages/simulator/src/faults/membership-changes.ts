@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Random } from '../environment/random.ts'
 import { didNotHappen } from '../observers/observer.ts'
 import type { Plan } from '../plan.ts'
-import type { Fault } from './faults.ts'
+import type { Fault } from '../environment/faults.ts'
 
 interface PlannedChange {
   readonly fault: Fault

@@ -11,7 +11,7 @@ import type {
 import { crc32, encodeMessage } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import type { Network, Endpoint } from './network.ts'
 import type { TestedNetwork, TransportWorld } from './under-test.ts'
 import type { NetworkConditions } from './virtual-network.ts'

@@ -10,7 +10,7 @@ import type {
 import { decodeMessage, encodeMessage, type Ends } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import type { Network, Endpoint } from './network.ts'
 import { encodeAsLaterVersion, unknownMessage, withoutReceipts } from './other-versions.ts'
 import { SnapshotStream } from './snapshot-stream.ts'

@@ -13,7 +13,7 @@ import type {
   RaftEvent,
   Term,
 } from '@coracle/raft-core'
-import type { Fault } from '../faults/faults.ts'
+import type { Fault } from '../environment/faults.ts'
 import type { AnyWorkload } from '../workload/workload.ts'
 
 /** An operation of the clients' history, and the number of its command; 0 for reads. */

@@ -1,7 +1,7 @@
 import { checkLinearizability } from '@coracle/linearizability'
 import type { Recorded } from '../observers/observer.ts'
 import type { Property } from '../observers/observer.ts'
-import { numberOf } from '../workload/observed-machine.ts'
+import { numberOf } from '../machine/observed-machine.ts'
 
 /** Nearly every history takes a few thousand steps. The others are left to the other properties. */
 const MAX_STEPS = 200_000

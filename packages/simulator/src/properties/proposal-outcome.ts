@@ -1,6 +1,6 @@
 import type { Position } from '@coracle/raft-core'
 import { didNotHappen, type Property } from '../observers/observer.ts'
-import { numberOf } from '../workload/observed-machine.ts'
+import { numberOf } from '../machine/observed-machine.ts'
 
 /**
  * A proposal has one outcome. If it was acknowledged, it is applied once, at the position that the answer

@@ -5,7 +5,7 @@ import type { Random } from '../environment/random.ts'
 import { plannedTimes, reconfigure } from '../faults/reconfiguration.ts'
 import type { MembershipHistory } from '../observers/membership-history.ts'
 import type { Plan } from '../plan.ts'
-import type { Clients } from '../workload/clients.ts'
+import type { Clients } from '../cluster/clients.ts'
 import { chooseSurvivors, type AppliedHistory, recoverOn } from './quorum-loss.ts'
 
 /** Progress of the recovery phase. */

@@ -5,7 +5,7 @@
  */
 import { checkBytes } from '../../checks.ts'
 import { crc32 } from '../../codec/crc32.ts'
-import { joined } from '../../codec/joined.ts'
+import { joined } from '../../joined.ts'
 import type { HeldSnapshot } from '../../contracts/transport.ts'
 import type { Position } from '../../types.ts'
 

@@ -1,6 +1,6 @@
 /** The open streams of a connection, and the states of the others (RFC 9113, section 5.1). */
 import { ResetStreams } from './reset-streams.ts'
-import type { Http2Stream } from './http2-stream.ts'
+import type { Http2Stream } from '../stream/http2-stream.ts'
 
 export class OpenStreams {
   /**

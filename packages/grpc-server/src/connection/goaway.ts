@@ -2,8 +2,8 @@
  * Graceful shutdown of a connection with two GOAWAY frames, so that no call is lost (RFC 9113,
  * section 6.8): the first announces the shutdown, the second names the last stream that is served.
  */
-import { ErrorCode, FrameType } from './frames.ts'
-import type { WriteBuffer } from './write-buffer.ts'
+import { ErrorCode, FrameType } from '../http2/frames.ts'
+import type { WriteBuffer } from '../http2/write-buffer.ts'
 
 const LAST_STREAM_ID = 0x7fff_ffff
 /**

@@ -12,16 +12,16 @@ import {
   protocolError,
   uint31At,
   uint32At,
-} from './frames.ts'
+} from '../http2/frames.ts'
 import type { GracefulShutdown } from './goaway.ts'
-import { HeaderBlocks } from './header-blocks.ts'
-import type { Http2Stream } from './http2-stream.ts'
+import { HeaderBlocks } from '../http2/header-blocks.ts'
+import type { Http2Stream } from '../stream/http2-stream.ts'
 import type { OpenStreams } from './open-streams.ts'
-import { ReceiveWindow } from './receive-window.ts'
-import type { RequestHead } from './request-head.ts'
+import { ReceiveWindow } from '../stream/receive-window.ts'
+import type { RequestHead } from '../stream/request-head.ts'
 import { RequestDecoder } from './request-decoder.ts'
 import type { Sender } from './sender.ts'
-import { readSettings } from './settings.ts'
+import { readSettings } from '../http2/settings.ts'
 
 /** The connection's flow-control window, as a multiple of a stream's. */
 const WINDOWS_PER_CONNECTION = 4

@@ -2,7 +2,7 @@ import { beginSnapshot, type Command, type LogIndex, type StateMachine } from '@
 import { checkBytes, checkMethods } from '@coracle/raft-core/checks'
 import type { Random } from '../environment/random.ts'
 import { Fingerprint } from '../observers/fingerprint.ts'
-import type { TestedMachine } from './workload.ts'
+import type { TestedMachine } from '../workload/workload.ts'
 
 /** The prefix of every command: its number, which makes each command unique. */
 const NUMBER_BYTES = 4

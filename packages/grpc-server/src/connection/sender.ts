@@ -6,9 +6,9 @@ import type { Duplex } from 'node:stream'
 import { PREFIX_BYTES } from '../grpc/message-reader.ts'
 import { isLong, lengthOf, type OutgoingMessage } from '../grpc/outgoing-message.ts'
 import { encodeStatusMessage, type Status } from '../grpc/status.ts'
-import type { GrpcStream } from '../grpc/grpc-stream.ts'
+import type { GrpcStream } from '../stream/grpc-stream.ts'
 import { HpackEncoder } from '../hpack/hpack-encoder.ts'
-import type { Fields } from '../http1/http-response.ts'
+import type { Fields } from '../stream/http-response.ts'
 import {
   DEFAULT_FRAME_BYTES,
   DEFAULT_WINDOW_BYTES,
@@ -17,10 +17,10 @@ import {
   FrameType,
   Http2Error,
   MAX_WINDOW_BYTES,
-} from './frames.ts'
-import type { Http2Stream } from './http2-stream.ts'
-import { WriteBuffer } from './write-buffer.ts'
-import type { Refusal } from './request-head.ts'
+} from '../http2/frames.ts'
+import type { Http2Stream } from '../stream/http2-stream.ts'
+import { WriteBuffer } from '../http2/write-buffer.ts'
+import type { Refusal } from '../stream/request-head.ts'
 
 /**
  * At this multiple of the socket limit, the server stops reading: further requests would only add

@@ -2,7 +2,7 @@
  * A cache of decoded request heads per connection. Once the HPACK table of a client is filled, it
  * repeats a few header blocks byte by byte, so that most requests need no decoding.
  */
-import type { RequestHead } from './request-head.ts'
+import type { RequestHead } from '../stream/request-head.ts'
 
 /** Longer blocks are unlikely to be repeated. */
 const MAX_BLOCK_BYTES = 512

@@ -3,7 +3,7 @@
  * can change the HPACK table.
  */
 import { HpackDecoder } from '../hpack/hpack-decoder.ts'
-import { ErrorCode } from './frames.ts'
+import { ErrorCode } from '../http2/frames.ts'
 import { RequestHeadCache } from './request-head-cache.ts'
 import {
   areTrailers,
@@ -11,7 +11,7 @@ import {
   type RequestHead,
   requestHead,
   withOtherTimeout,
-} from './request-head.ts'
+} from '../stream/request-head.ts'
 
 export class RequestDecoder {
   readonly #decoder: HpackDecoder

@@ -1,21 +1,21 @@
 /** One gRPC call on an HTTP/2 stream. */
 import { ErrorCode } from '../http2/frames.ts'
-import type { Http2Stream, StreamConnection } from '../http2/http2-stream.ts'
-import { ReceiveWindow } from '../http2/receive-window.ts'
-import type { RequestHead } from '../http2/request-head.ts'
-import { SendQueue } from '../http2/send-queue.ts'
-import { checkFunction, checkMessage, checkStatus } from './arguments.ts'
-import type { DuplexCall, Handler, Receiver } from './call.ts'
+import type { Http2Stream, StreamConnection } from './http2-stream.ts'
+import { ReceiveWindow } from './receive-window.ts'
+import type { RequestHead } from './request-head.ts'
+import { SendQueue } from './send-queue.ts'
+import { checkFunction, checkMessage, checkStatus } from '../grpc/arguments.ts'
+import type { DuplexCall, Handler, Receiver } from '../grpc/call.ts'
 import {
   isCompressed,
   MessageReader,
   messageLength,
   PREFIX_BYTES,
   viewOf,
-} from './message-reader.ts'
-import { decodeBinary } from './metadata.ts'
-import type { OutgoingMessage } from './outgoing-message.ts'
-import { Code, GrpcError, type Status, statusOf } from './status.ts'
+} from '../grpc/message-reader.ts'
+import { decodeBinary } from '../grpc/metadata.ts'
+import type { OutgoingMessage } from '../grpc/outgoing-message.ts'
+import { Code, GrpcError, type Status, statusOf } from '../grpc/status.ts'
 
 /** The connection as seen by a gRPC call. */
 export interface GrpcConnection extends StreamConnection {

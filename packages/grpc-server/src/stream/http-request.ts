@@ -1,7 +1,7 @@
 /** An HTTP request received over HTTP/2. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
-import type { HttpHead } from '../http2/request-head.ts'
+import type { HttpHead } from './request-head.ts'
 import type { HttpRequest } from './http-exchange.ts'
 
 /**

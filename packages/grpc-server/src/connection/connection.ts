@@ -5,21 +5,27 @@ import type { Deadlines } from '../grpc/deadlines.ts'
 import type { OutgoingMessage } from '../grpc/outgoing-message.ts'
 import type { Routes } from '../grpc/routes.ts'
 import { Code, type Status } from '../grpc/status.ts'
-import { type GrpcConnection, GrpcStream } from '../grpc/grpc-stream.ts'
-import type { HttpHandler } from '../http1/http-exchange.ts'
-import type { Fields } from '../http1/http-response.ts'
-import { type HttpConnection, HttpStream } from '../http1/http-stream.ts'
+import { type GrpcConnection, GrpcStream } from '../stream/grpc-stream.ts'
+import type { HttpHandler } from '../stream/http-exchange.ts'
+import type { Fields } from '../stream/http-response.ts'
+import { type HttpConnection, HttpStream } from '../stream/http-stream.ts'
 import { FloodGuard } from '../limits/flood-guard.ts'
 import { Keepalive } from '../limits/keepalive.ts'
 import type { GrpcLimits } from '../options.ts'
-import { DEFAULT_WINDOW_BYTES, ErrorCode, FrameReader, FrameType, Http2Error } from './frames.ts'
+import {
+  DEFAULT_WINDOW_BYTES,
+  ErrorCode,
+  FrameReader,
+  FrameType,
+  Http2Error,
+} from '../http2/frames.ts'
 import { GracefulShutdown } from './goaway.ts'
-import type { Http2Stream } from './http2-stream.ts'
+import type { Http2Stream } from '../stream/http2-stream.ts'
 import { IncomingFrames } from './incoming-frames.ts'
 import { OpenStreams } from './open-streams.ts'
-import type { RequestHead } from './request-head.ts'
+import type { RequestHead } from '../stream/request-head.ts'
 import { Sender } from './sender.ts'
-import { writeSettings } from './settings.ts'
+import { writeSettings } from '../http2/settings.ts'
 
 /** Shared by all connections of a server. */
 export interface ConnectionContext {

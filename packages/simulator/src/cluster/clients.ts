@@ -1,12 +1,12 @@
 import type { Operation } from '@coracle/linearizability'
 import type { Consistency, LogIndex, NodeId } from '@coracle/raft-core'
-import type { Cluster } from '../cluster/cluster.ts'
+import type { Cluster } from './cluster.ts'
 import { failSimulation } from '../environment/fail-simulation.ts'
 import type { Random } from '../environment/random.ts'
 import { didNotHappen, type Recorded } from '../observers/observer.ts'
 import type { Plan } from '../plan.ts'
-import { numbered } from './observed-machine.ts'
-import type { AnyWorkload, Load } from './workload.ts'
+import { numbered } from '../machine/observed-machine.ts'
+import type { AnyWorkload, Load } from '../workload/workload.ts'
 
 export interface ClientsParts {
   readonly cluster: Cluster
