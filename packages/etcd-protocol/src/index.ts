@@ -7,7 +7,8 @@
 export { Code } from './code.ts'
 export { type Freeze, freezeId, freezeOf } from './freeze.ts'
 export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
-export type { Init, RequestOf, ResponseOf } from './init.ts'
+export type { Init } from './init.ts'
+export type { RequestOf, ResponseOf } from './schema.ts'
 export {
   fromBigInt,
   type Halves,

@@ -98,3 +98,9 @@ export function fieldNumber<Name extends keyof Messages>(
   if (found === undefined) throw new TypeError(`${message} has no field ${field}`)
   return found.number
 }
+
+/** The request type of a method. */
+export type RequestOf<Path extends keyof Methods> = Methods[Path]['request']
+
+/** The response type of a method. */
+export type ResponseOf<Path extends keyof Methods> = Init<Methods[Path]['response']>
