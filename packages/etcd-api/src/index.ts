@@ -28,7 +28,7 @@ export {
 export type { InProcessClient } from './server/in-process/client.ts'
 export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
 export { createEtcdServices, type EtcdServices } from './services/services.ts'
-export type { AutoCompaction } from './services/maintenance/auto-compaction.ts'
+export type { AutoCompaction } from './services/options/auto-compaction.ts'
 export type { Call, DuplexCall, Receiver } from './services/call/call.ts'
 export type { Rpc } from './services/context/method.ts'
 export type { Forward, ForwardedAnswer, ForwardedCall } from './services/options/forwarding.ts'
@@ -36,15 +36,14 @@ export { describeMembers, type MemberInfo } from './services/cluster/members.ts'
 export type { MethodSchema } from '@coracle/etcd-protocol'
 export type { EtcdError } from '@coracle/etcd-protocol/errors'
 export type { AuthEnvironment } from './services/options/environment.ts'
-export {
-  checkJwtKeys,
-  JWT_METHODS,
-  type JwtMethod,
-  type JwtOptions,
-} from './services/access/jwt-tokens.ts'
-export type { EtcdAuthOptions, EtcdLimits, EtcdNode } from './services/options/settings.ts'
+export { checkJwtKeys } from './services/access/jwt-tokens.ts'
+export { JWT_METHODS, type JwtMethod, type JwtOptions } from './services/options/jwt.ts'
+export type { EtcdAuthOptions } from './services/options/auth.ts'
+export type { EtcdLimits } from './services/options/limits.ts'
+export type { EtcdNode } from './services/options/node.ts'
 export type { EtcdServicesOptions } from './services/options/options.ts'
-export { etcdMetrics, type EtcdMetrics } from './services/metrics/etcd-metrics.ts'
+export { etcdMetrics } from './services/metrics/etcd-metrics.ts'
+export type { EtcdMetrics } from './services/options/metrics.ts'
 export { clusterId, type EtcdId, memberId, memberIdOf, nodeIdOf } from './protocol/ids.ts'
 export {
   decodeSnapshotInfo,

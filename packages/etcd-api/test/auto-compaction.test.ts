@@ -6,7 +6,11 @@ import {
   type KvStateMachine,
 } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
-import { type AutoCompaction, autoCompactor } from '../src/services/maintenance/auto-compaction.ts'
+import { autoCompactor } from '../src/services/maintenance/auto-compaction.ts'
+import {
+  type AutoCompaction,
+  checkAutoCompaction,
+} from '../src/services/options/auto-compaction.ts'
 import type { ServiceContext } from '../src/services/context/context.ts'
 import { stagedTime } from './staged-time.ts'
 
@@ -125,7 +129,7 @@ test.each([
   { mode: 'periodic', retentionMs: 1.5 },
   { mode: 'revision', retention: 0 },
 ] satisfies AutoCompaction[])('%j is invalid', (policy) => {
-  expect(() => stage(policy)).toThrow(RangeError)
+  expect(() => checkAutoCompaction(policy)).toThrow(RangeError)
 })
 
 test('a cluster that follows another one does not compact by itself', async () => {

@@ -21,7 +21,11 @@ import { type Gateway, jsonGateway } from './gateway/gateway.ts'
 import { handlerOf } from './grpc/grpc-adapter.ts'
 import type { AccessOptions } from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
-import { type EtcdServicesOptions, resolveOptions } from '../services/options/options.ts'
+import {
+  type EtcdServicesOptions,
+  type ResolvedOptions,
+  resolveOptions,
+} from '../services/options/options.ts'
 import { stopped as serverStopped, timeout } from '../protocol/errors.ts'
 import { type EtcdServices, type MemberServices, memberServices } from '../services/services.ts'
 
@@ -144,12 +148,13 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   checkOptional(options, { jsonGateway: 'boolean' })
   const services = memberServices(options)
   const { endpoints } = services
-  const { environment } = resolveOptions(options)
+  const resolved = resolveOptions(options)
+  const { environment } = resolved
   const scheduler = taskScheduler(environment)
-  const gateway = options.jsonGateway === false ? null : gatewayOf(services, options)
+  const gateway = options.jsonGateway === false ? null : gatewayOf(services, resolved)
   const http = httpServer({ ...options, gateway, endpoints })
   const endpointsOnly = httpServer({ gateway: null, endpoints })
-  const limits = grpcLimits(options)
+  const limits = grpcLimits(options, resolved)
   const servers: GrpcServer[] = []
   const ended = new AbortController()
   const carrier = new InProcessCarrier(services.rpcs, scheduler, ended.signal)
@@ -238,18 +243,17 @@ function handlersOf(
 
 function gatewayOf(
   { rpcs, traffic, checkCaller }: MemberServices,
-  options: EtcdServerOptions,
+  { limits, environment }: ResolvedOptions,
 ): Gateway {
-  const { limits, environment } = resolveOptions(options)
   const maxMessageBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES
   const { maxTxnOps } = limits
   return jsonGateway({ rpcs, traffic, maxMessageBytes, maxTxnOps, checkCaller, environment })
 }
 
-function grpcLimits(options: EtcdServerOptions): Partial<GrpcLimits> {
+function grpcLimits(options: EtcdServerOptions, { limits }: ResolvedOptions): Partial<GrpcLimits> {
   const { keepaliveMinTimeMs = 5_000, listenHttp = [] } = options
   return {
-    maxMessageBytes: resolveOptions(options).limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+    maxMessageBytes: limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
     maxConcurrentStreams: options.maxConcurrentStreams ?? 0xffff_ffff,
     keepaliveIntervalMs: options.keepaliveIntervalMs ?? 7_200_000,
     keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? 20_000,

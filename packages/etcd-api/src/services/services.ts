@@ -17,7 +17,7 @@ import { ownerQueue } from './concurrency/owner-queue.ts'
 import { healthService } from './grpc/health-service.ts'
 import { reflectionService } from './grpc/reflection-service.ts'
 import { debugVarsEndpoint } from './endpoints/debug-vars.ts'
-import type { Endpoint } from '../server/http/endpoints.ts'
+import type { Endpoint } from './endpoints/endpoint.ts'
 import { healthEndpoints } from './endpoints/health.ts'
 import { metricsEndpoint } from './endpoints/metrics.ts'
 import { versionEndpoint } from './endpoints/version.ts'
@@ -103,7 +103,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const memberData = removeMemberData(context)
   const quotaMonitor = monitorQuota(context)
   const watchSessions = new Set<WatchSession>()
-  const inspection = inspectionService(context, { ...options, calls, registry, watchSessions })
+  const inspection = inspectionService(context, { calls, registry, watchSessions })
   const methods: Record<string, Record<string, Method>> = {
     'etcdserverpb.KV': kvService(context),
     'etcdserverpb.Lease': leases.methods,

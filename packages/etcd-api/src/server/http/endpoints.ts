@@ -1,27 +1,6 @@
-/** HTTP endpoints besides the gateway, with one response per GET. */
-import type { Call } from '../../services/call/call.ts'
+/** Serves the endpoints besides the gateway, such as `/health`. */
+import { type Endpoint, type EndpointResponse, text } from '../../services/endpoints/endpoint.ts'
 import { HttpCall, type Exchange } from '../gateway/http-call.ts'
-
-export interface EndpointResponse {
-  readonly status: number
-  readonly type: string
-  readonly body: string
-}
-
-export type Endpoint = (request: {
-  readonly query: URLSearchParams
-  readonly call: Call
-}) => EndpointResponse | Promise<EndpointResponse>
-
-const TEXT = 'text/plain; charset=utf-8'
-
-export function text(status: number, body: string): EndpointResponse {
-  return { status, type: TEXT, body }
-}
-
-export function json(status: number, body: object): EndpointResponse {
-  return { status, type: 'application/json', body: JSON.stringify(body) }
-}
 
 /** The endpoints that accept HEAD, as in Prometheus's handler for Go. etcd's own endpoints reject it. */
 const WITH_HEAD: ReadonlySet<string> = new Set(['/metrics'])

@@ -7,7 +7,8 @@ import type { Socket } from 'node:net'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import type { Gateway } from '../gateway/gateway.ts'
 import { type AccessOptions, accessControl } from './access-control.ts'
-import { type Endpoint, serveEndpoint } from './endpoints.ts'
+import type { Endpoint } from '../../services/endpoints/endpoint.ts'
+import { serveEndpoint } from './endpoints.ts'
 import { upgradableRequest } from './upgradable-request.ts'
 
 export interface HttpServerOptions extends AccessOptions {

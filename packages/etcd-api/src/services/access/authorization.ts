@@ -9,7 +9,7 @@
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { Leadership } from '../call/leadership.ts'
-import type { ResolvedOptions } from '../options/settings.ts'
+import type { ResolvedOptions } from '../options/options.ts'
 import * as errors from '../../protocol/errors.ts'
 import { EtcdError, kvError } from '../../protocol/errors.ts'
 import type { Check, Rule } from './method-permissions.ts'

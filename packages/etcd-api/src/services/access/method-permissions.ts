@@ -6,7 +6,7 @@ import { intervalOf } from '@coracle/etcd-client'
 import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-machine'
-import type { EtcdLimits } from '../options/settings.ts'
+import type { EtcdLimits } from '../options/limits.ts'
 import {
   deleteRangeRequest,
   isReadOnly,

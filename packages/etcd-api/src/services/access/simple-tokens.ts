@@ -19,7 +19,7 @@ import {
 } from '@coracle/kv-state-machine'
 import type { Environment } from '@coracle/raft-core'
 import type { Call, Cancellable } from '../call/call.ts'
-import type { EtcdNode } from '../options/settings.ts'
+import type { EtcdNode } from '../options/node.ts'
 import { kvError } from '../../protocol/errors.ts'
 import type { AuthEnvironment } from '../options/environment.ts'
 import type { Tokens } from './tokens.ts'

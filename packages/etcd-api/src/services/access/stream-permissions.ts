@@ -8,7 +8,7 @@
 import type { Auth, Identity, KeyInterval } from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
 import type { Cancellable } from '../call/call.ts'
-import type { ResolvedOptions } from '../options/settings.ts'
+import type { ResolvedOptions } from '../options/options.ts'
 
 /** An authenticated caller. */
 export interface Caller {

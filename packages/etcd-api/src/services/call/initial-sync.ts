@@ -6,7 +6,7 @@
  * new watch would receive all of history. As in etcd, requests wait until then.
  */
 import type { Cancellable } from './call.ts'
-import type { EtcdNode } from '../options/settings.ts'
+import type { EtcdNode } from '../options/node.ts'
 
 export interface InitialSync {
   /** This member has applied entries before, or has caught up since it started. */

@@ -1,6 +1,6 @@
 /** The leader and the term as this member knows them, cached so that requests need not query the node. */
 import type { Environment, NodeId, NodeStatus, Term } from '@coracle/raft-core'
-import type { EtcdNode } from '../options/settings.ts'
+import type { EtcdNode } from '../options/node.ts'
 
 export interface Leadership extends AsyncDisposable {
   readonly term: Term

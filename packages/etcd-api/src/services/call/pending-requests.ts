@@ -12,7 +12,7 @@ import * as errors from '../../protocol/errors.ts'
 import type { EtcdError, FailureContext } from '../../protocol/errors.ts'
 import type { Cancellable } from './call.ts'
 import type { Leadership } from './leadership.ts'
-import type { EtcdLimits } from '../options/settings.ts'
+import type { EtcdLimits } from '../options/limits.ts'
 
 export interface ClusterRequest<Answer> {
   readonly call: Cancellable

@@ -19,7 +19,8 @@ import {
   pendingRequests,
   type RequestCounts,
 } from '../call/pending-requests.ts'
-import type { EtcdNode, ResolvedOptions } from '../options/settings.ts'
+import type { EtcdNode } from '../options/node.ts'
+import type { ResolvedOptions } from '../options/options.ts'
 
 export interface ServiceContext extends AsyncDisposable {
   readonly options: ResolvedOptions

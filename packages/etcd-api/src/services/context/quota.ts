@@ -4,7 +4,7 @@
  */
 import type { PutRequest, RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
 import type { ServiceContext } from './context.ts'
-import type { EtcdLimits } from '../options/settings.ts'
+import type { EtcdLimits } from '../options/limits.ts'
 import * as errors from '../../protocol/errors.ts'
 import { raiseAlarm } from './alarms.ts'
 

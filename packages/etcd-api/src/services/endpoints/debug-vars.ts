@@ -2,7 +2,7 @@
 import type { NodeId, RaftNode } from '@coracle/raft-core'
 import { limitOf } from '../metrics/process-metrics.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
-import { type Endpoint, json } from '../../server/http/endpoints.ts'
+import { type Endpoint, json } from './endpoint.ts'
 
 export function debugVarsEndpoint(node: Pick<RaftNode, 'status'>): Endpoint {
   return () => {

@@ -3,7 +3,7 @@ import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { HealthCounts } from '../metrics/health-metrics.ts'
 import { unexpected } from '../../protocol/errors.ts'
-import { type EndpointResponse, type Endpoint, json, text } from '../../server/http/endpoints.ts'
+import { type EndpointResponse, type Endpoint, json, text } from './endpoint.ts'
 
 /** Resolves with the problem, or with null if the check succeeds. */
 type Check = (context: ServiceContext, call: Call) => Promise<string | null>

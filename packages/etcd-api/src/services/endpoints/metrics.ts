@@ -1,6 +1,6 @@
 /** /metrics, in Prometheus's text format. */
 import type { Registry } from 'prom-client'
-import type { Endpoint } from '../../server/http/endpoints.ts'
+import type { Endpoint } from './endpoint.ts'
 
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
 const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm

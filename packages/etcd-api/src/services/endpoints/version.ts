@@ -1,6 +1,6 @@
 /** /version: the compatible version of etcd. All parts are numeric, because clients parse them. */
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from '../../protocol/version.ts'
-import { type Endpoint, json } from '../../server/http/endpoints.ts'
+import { type Endpoint, json } from './endpoint.ts'
 
 export function versionEndpoint(): Endpoint {
   const cluster = ETCD_VERSION.replace(/\d+$/, '0')

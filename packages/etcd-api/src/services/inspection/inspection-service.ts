@@ -7,7 +7,6 @@ import type { LeaderCalls } from '../context/leader-calls.ts'
 import { type Method, type Rpc, unary } from '../context/method.ts'
 import { membersOf } from '../cluster/cluster-service.ts'
 import { moveLeader, statusOf } from '../maintenance/maintenance-service.ts'
-import type { EtcdServicesOptions } from '../options/options.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
 import type { WatchSession } from '../watch/watch-session.ts'
@@ -22,10 +21,7 @@ export interface InspectionService extends Disposable {
   record(rpc: Rpc): Rpc
 }
 
-interface InspectionParts extends Pick<
-  EtcdServicesOptions,
-  'serverVersion' | 'statistics' | 'tickMs'
-> {
+interface InspectionParts {
   readonly calls: LeaderCalls
   readonly registry: Registry
   readonly watchSessions: ReadonlySet<WatchSession>
@@ -39,8 +35,8 @@ export function inspectionService(
   context: ServiceContext,
   parts: InspectionParts,
 ): InspectionService {
-  const { node, environment } = context.options
-  const { calls, registry, watchSessions, serverVersion, statistics, tickMs } = parts
+  const { node, environment, serverVersion, statistics, tickMs } = context.options
+  const { calls, registry, watchSessions } = parts
   const activity = statistics ? new Activity(environment, (call) => clientOf(context, call)) : null
   const fsyncs = statistics ? recentFsyncs(registry, environment) : null
   const methods = {

@@ -16,7 +16,7 @@ import {
   migrationOf,
 } from '@coracle/kv-state-machine'
 import type { Term } from '@coracle/raft-core'
-import type { ResolvedOptions } from '../options/settings.ts'
+import type { ResolvedOptions } from '../options/options.ts'
 import { type DueQueue, dueQueue } from './due-queue.ts'
 import type { LeaseDeadlines, TimedLease } from './lease-deadlines.ts'
 

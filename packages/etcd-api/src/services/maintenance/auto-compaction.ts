@@ -6,31 +6,15 @@
 import { encodeCommand, isFromEtcd } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../context/context.ts'
 import { isCopy } from '../context/following.ts'
+import { type AutoCompaction, CHECKS_PER_RETENTION } from '../options/auto-compaction.ts'
 
-/** The history to retain: a period, or a number of revisions. */
-export type AutoCompaction =
-  | {
-      readonly mode: 'periodic'
-      readonly retentionMs: number
-      /** Whether a cluster that was restored from data of etcd keeps all history, as etcd does. Default: false. */
-      readonly unlessFromEtcd?: boolean
-    }
-  | { readonly mode: 'revision'; readonly retention: number }
-
-/** Frequent small compactions disturb other requests less than rare large ones. */
-const CHECKS_PER_RETENTION = 10
 /** The interval of etcd's revision mode. */
 const REVISION_INTERVAL_MS = 300_000
 
-/** Throws what {@link autoCompactor} would, before anything has started. */
-export function checkAutoCompaction(policy: AutoCompaction): void {
-  targetOf(policy)
-}
-
-/** Compacts periodically until disposal. Throws a RangeError for an invalid retention. */
+/** Compacts periodically until disposal. */
 export function autoCompactor(context: ServiceContext, policy: AutoCompaction): Disposable {
   const { environment, stateMachine } = context.options
-  const target = targetOf(policy)
+  const target = policy.mode === 'periodic' ? byAge(policy.retentionMs) : byCount(policy.retention)
   let isRunning = false
   const compact = async (revision: number): Promise<void> => {
     isRunning = true
@@ -62,10 +46,6 @@ interface Target {
 
 /** Keeps a period: compacts up to the revision at its start. */
 function byAge(retentionMs: number): Target {
-  if (!(retentionMs >= CHECKS_PER_RETENTION && Number.isSafeInteger(retentionMs)))
-    throw new RangeError(
-      `retentionMs must be a whole number of at least ${CHECKS_PER_RETENTION}, not ${retentionMs}`,
-    )
   const seen: { readonly at: number; readonly revision: number }[] = []
   return {
     intervalMs: Math.floor(retentionMs / CHECKS_PER_RETENTION),
@@ -80,13 +60,5 @@ function byAge(retentionMs: number): Target {
 }
 
 function byCount(retention: number): Target {
-  if (!(Number.isSafeInteger(retention) && retention >= 1))
-    throw new RangeError(`retention must be a whole number of at least 1, not ${retention}`)
   return { intervalMs: REVISION_INTERVAL_MS, next: (_now, revision) => revision - retention }
-}
-
-function targetOf(policy: AutoCompaction): Target {
-  if (policy?.mode === 'periodic') return byAge(policy.retentionMs)
-  if (policy?.mode === 'revision') return byCount(policy.retention)
-  throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
 }

@@ -1,7 +1,7 @@
 /** Metrics of the Raft node, with names of this project. */
 import type { MessageType, RaftEvent, Trace } from '@coracle/raft-core'
 import type { Registry } from 'prom-client'
-import type { EtcdNode } from '../options/settings.ts'
+import type { EtcdNode } from '../options/node.ts'
 import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
 
 /** Counts of trace events. Most events occur with every message, so handling one only increments a number. */

@@ -1,7 +1,7 @@
 /** The duration of applied commands and range requests, as in etcd 3.5 and 3.6. */
 import type { KvWork } from '@coracle/kv-state-machine'
 import type { Registry } from 'prom-client'
-import type { ResolvedOptions } from '../options/settings.ts'
+import type { ResolvedOptions } from '../options/options.ts'
 import { gauge } from './collect.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { doubling } from './histograms.ts'

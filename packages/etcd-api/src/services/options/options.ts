@@ -1,28 +1,15 @@
 /** The options of the services, and their defaults. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { type Environment, type Peer, systemEnvironment } from '@coracle/raft-core'
-import { checkMethods, checkObject, checkOptional, wrongType } from '@coracle/raft-core/checks'
-import { systemAuthEnvironment } from './environment.ts'
-import type { Forward } from './forwarding.ts'
-import type { EtcdAuthOptions, EtcdLimits, EtcdNode, ResolvedOptions } from './settings.ts'
-import { type AutoCompaction, checkAutoCompaction } from '../maintenance/auto-compaction.ts'
-import type { EtcdMetrics } from '../metrics/etcd-metrics.ts'
+import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { checkId, type EtcdId } from '../../protocol/ids.ts'
-
-const DEFAULT_LIMITS: EtcdLimits = {
-  maxRequestBytes: 1_572_864,
-  maxTxnOps: 128,
-  quotaBackendBytes: 2 * 1024 ** 3,
-  requestTimeoutMs: 7_000,
-  maxPendingRequests: 50_000,
-  maxPendingBytes: 256 << 20,
-  maxWatchQueueBytes: 1 << 20,
-  watchProgressIntervalMs: 600_000,
-  electionTimeoutMs: 1_000,
-}
-
-/** Minimum values other than 1. */
-const MINIMUMS: Partial<EtcdLimits> = { quotaBackendBytes: 0, watchProgressIntervalMs: 100 }
+import { type EtcdAuthOptions, resolveAuth } from './auth.ts'
+import { type AutoCompaction, checkAutoCompaction } from './auto-compaction.ts'
+import type { Forward } from './forwarding.ts'
+import { type EtcdLimits, resolveLimits } from './limits.ts'
+import type { EtcdMetrics } from './metrics.ts'
+import type { EtcdNode } from './node.ts'
+import { checkWholeNumber } from './whole-number.ts'
 
 export interface EtcdServicesOptions {
   readonly node: EtcdNode
@@ -87,17 +74,34 @@ export interface EtcdServicesOptions {
   readonly environment?: Environment
 }
 
+/**
+ * What every service finds in `context.options`: all options as they were given, and in place of
+ * those that have a default, or beside them, the value that applies.
+ */
+export interface ResolvedOptions extends Omit<EtcdServicesOptions, 'forward'> {
+  readonly clusterId: EtcdId
+  readonly memberId: EtcdId
+  readonly peerUrls: (peer: Peer) => readonly string[]
+  readonly strictReconfigCheck: boolean
+  readonly maxLearners: number
+  readonly forward: Forward | null
+  readonly defragment: () => Promise<void>
+  readonly isDiskFull: () => boolean
+  readonly limits: EtcdLimits
+  readonly electionTimeoutMs: number
+  readonly auth: Required<EtcdAuthOptions>
+  readonly environment: Environment
+}
+
 /** Applies the defaults. Throws a TypeError or RangeError that names an invalid option. */
 export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
   checkTypes(options)
   const { node, stateMachine, cluster, member, environment = systemEnvironment() } = options
   const limits = resolveLimits(options.limits ?? {})
   const { electionTimeoutMs = limits.electionTimeoutMs } = options
-  if (!Number.isSafeInteger(electionTimeoutMs) || electionTimeoutMs < 1)
-    throw new RangeError(
-      `electionTimeoutMs must be a whole number of at minimum 1, not ${electionTimeoutMs}`,
-    )
+  checkWholeNumber('electionTimeoutMs', electionTimeoutMs, 1)
   return {
+    ...options,
     node,
     stateMachine,
     clusterId: cluster.id,
@@ -127,32 +131,6 @@ function checkTypes(options: EtcdServicesOptions): void {
   for (const name of ['limits', 'auth', 'metrics'] as const) checkObject(name, options[name] ?? {})
   if (autoCompaction !== undefined) checkAutoCompaction(autoCompaction)
   if (environment) checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
-}
-
-function resolveAuth(options: EtcdAuthOptions): Required<EtcdAuthOptions> {
-  const { tokens = 'simple', tokenTtlMs = 300_000, bcryptCost = 10 } = options
-  const { clientCertificates = false, environment = systemAuthEnvironment() } = options
-  checkOptional(options, { clientCertificates: 'boolean' })
-  if (tokens !== 'simple' && typeof tokens !== 'object')
-    throw wrongType('auth.tokens', "'simple' or the options of JWT", tokens)
-  if (!Number.isSafeInteger(tokenTtlMs) || tokenTtlMs < 1)
-    throw new RangeError(`tokenTtlMs must be a whole number of at minimum 1, not ${tokenTtlMs}`)
-  if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31)
-    throw new RangeError(`bcryptCost must be a whole number from 4 to 31, not ${bcryptCost}`)
-  return { tokens, tokenTtlMs, bcryptCost, clientCertificates, environment }
-}
-
-function resolveLimits(limits: Partial<EtcdLimits>): EtcdLimits {
-  const resolved: Record<string, number> = { ...DEFAULT_LIMITS }
-  for (const name of Object.keys(DEFAULT_LIMITS) as (keyof EtcdLimits)[]) {
-    const value = limits[name]
-    if (value === undefined) continue
-    const minimum = MINIMUMS[name] ?? 1
-    if (!Number.isSafeInteger(value) || value < minimum)
-      throw new RangeError(`${name} must be a whole number of at minimum ${minimum}, not ${value}`)
-    resolved[name] = value
-  }
-  return resolved as unknown as EtcdLimits
 }
 
 function checkMaxLearners(value: number): number {

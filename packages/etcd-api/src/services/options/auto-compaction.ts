@@ -1,0 +1,23 @@
+/** The option of automatic compaction. */
+import { checkWholeNumber } from './whole-number.ts'
+
+/** The history to retain: a period, or a number of revisions. */
+export type AutoCompaction =
+  | {
+      readonly mode: 'periodic'
+      readonly retentionMs: number
+      /** Whether a cluster that was restored from data of etcd keeps all history, as etcd does. Default: false. */
+      readonly unlessFromEtcd?: boolean
+    }
+  | { readonly mode: 'revision'; readonly retention: number }
+
+/** Frequent small compactions disturb other requests less than rare large ones. */
+export const CHECKS_PER_RETENTION = 10
+
+/** Throws a TypeError for an unknown mode, and a RangeError for an invalid retention. */
+export function checkAutoCompaction(policy: AutoCompaction): void {
+  if (policy?.mode === 'periodic')
+    checkWholeNumber('retentionMs', policy.retentionMs, CHECKS_PER_RETENTION)
+  else if (policy?.mode === 'revision') checkWholeNumber('retention', policy.retention, 1)
+  else throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
+}

@@ -1,0 +1,33 @@
+/** The options of signed tokens. */
+
+/** The signing methods with the kind of key (and curve) that each requires. */
+export const KEYS = {
+  RS256: 'rsa',
+  RS384: 'rsa',
+  RS512: 'rsa',
+  PS256: 'rsa',
+  PS384: 'rsa',
+  PS512: 'rsa',
+  ES256: 'ec prime256v1',
+  ES384: 'ec secp384r1',
+  ES512: 'ec secp521r1',
+  HS256: 'secret',
+  HS384: 'secret',
+  HS512: 'secret',
+  EdDSA: 'ed25519',
+} as const
+
+export type JwtMethod = keyof typeof KEYS
+
+/** All signing methods, in the order of the standard. */
+export const JWT_METHODS: readonly JwtMethod[] = Object.keys(KEYS) as JwtMethod[]
+
+export interface JwtOptions {
+  readonly method: JwtMethod
+  /** PEM. Default: the public key of `privateKey`. Not for the HS methods. */
+  readonly publicKey?: Uint8Array
+  /** PEM, or the secret of the HS methods. Without it, tokens are verified but not issued. */
+  readonly privateKey?: Uint8Array
+  /** Token lifetime in milliseconds, rounded to seconds. Default 5 minutes. */
+  readonly ttlMs?: number
+}

@@ -1,0 +1,62 @@
+/** The limits of a member, and their defaults. */
+import { checkWholeNumber } from './whole-number.ts'
+
+export interface EtcdLimits {
+  /** The maximum request size in bytes, as etcd's `--max-request-bytes`. Default 1.5 MiB. */
+  readonly maxRequestBytes: number
+  /**
+   * The maximum number of comparisons or operations in a list of a transaction, as etcd's
+   * `--max-txn-ops`. Default 128.
+   */
+  readonly maxTxnOps: number
+  /**
+   * The backend quota in bytes of live data, as etcd's `--quota-backend-bytes`: writes that exceed it
+   * are rejected. 0 for no quota. Default 2 GiB.
+   */
+  readonly quotaBackendBytes: number
+  /** The request timeout in milliseconds. Default 7000: etcd's 5 s and two election timeouts. */
+  readonly requestTimeoutMs: number
+  /** The maximum number of pending requests; further ones are rejected. Default 50000. */
+  readonly maxPendingRequests: number
+  /** The maximum size of all pending commands in bytes; further ones are rejected. Default 256 MiB. */
+  readonly maxPendingBytes: number
+  /**
+   * The maximum send queue of a watch stream in bytes; beyond it, backpressure applies, and the watch
+   * catches up from history. Default 1 MiB.
+   */
+  readonly maxWatchQueueBytes: number
+  /**
+   * The interval of progress notifications for idle watchers that request them, in milliseconds, as
+   * etcd's `--watch-progress-notify-interval`; each stream adds up to a tenth as jitter. At least
+   * 100. Default 10 minutes.
+   */
+  readonly watchProgressIntervalMs: number
+  /** @deprecated Use the option `electionTimeoutMs` beside `limits`, which takes precedence. */
+  readonly electionTimeoutMs: number
+}
+
+const DEFAULT_LIMITS: EtcdLimits = {
+  maxRequestBytes: 1_572_864,
+  maxTxnOps: 128,
+  quotaBackendBytes: 2 * 1024 ** 3,
+  requestTimeoutMs: 7_000,
+  maxPendingRequests: 50_000,
+  maxPendingBytes: 256 << 20,
+  maxWatchQueueBytes: 1 << 20,
+  watchProgressIntervalMs: 600_000,
+  electionTimeoutMs: 1_000,
+}
+
+/** Minimum values other than 1. */
+const MINIMUMS: Partial<EtcdLimits> = { quotaBackendBytes: 0, watchProgressIntervalMs: 100 }
+
+export function resolveLimits(limits: Partial<EtcdLimits>): EtcdLimits {
+  const resolved: Record<string, number> = { ...DEFAULT_LIMITS }
+  for (const name of Object.keys(DEFAULT_LIMITS) as (keyof EtcdLimits)[]) {
+    const value = limits[name]
+    if (value === undefined) continue
+    checkWholeNumber(name, value, MINIMUMS[name] ?? 1)
+    resolved[name] = value
+  }
+  return resolved as unknown as EtcdLimits
+}
