@@ -29,6 +29,8 @@ catalog:
   croner: ^11.2.0
   d3-hierarchy: ^3.1.3
   damerau-levenshtein: ^1.0.8
+  # The next major version needs Node 22.
+  dependency-cruiser: ^17.4.3
   diff: ^10.0.1
   dockerfile-ast: ^0.7.1
   esbuild: ^0.27.7

@@ -2,6 +2,7 @@ import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { findWrongImports } from '../imports.js'
 import { bin, run } from '../steps.js'
 
 const root = new URL('../../..', import.meta.url).pathname
@@ -102,5 +103,50 @@ describe('the arrows between packages', () => {
     expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
       'leaves the package',
     )
+  })
+})
+
+describe('the imports within a package', () => {
+  let count = 0
+
+  async function check(files: Record<string, string>, name = 'x'): Promise<string> {
+    // A folder of its own, because dependency-cruiser remembers what it has read.
+    const base = `imports-${count++}`
+    const sources = `packages/${name}/src`
+    for (const [path, text] of Object.entries(files))
+      await write(`${base}/${sources}/${path}`, text)
+    const wrong = await findWrongImports(join(workspace, base), [sources])
+    return wrong.join('\n').replaceAll(`${sources}/`, '')
+  }
+
+  const ONE_WAY = {
+    'top/a/x.ts': `import '../b/deep/x.ts'`,
+    'top/a/deep/y.ts': '',
+    'top/b/deep/x.ts': '',
+  }
+
+  test('may go one way', async () => {
+    expect(await check(ONE_WAY)).toBe('')
+  })
+
+  test.each([
+    `import '../a/deep/y.ts'`,
+    `import type { Y } from '../a/deep/y.ts'`,
+    `export const load = () => import('../a/deep/y.ts')`,
+  ])('may not close a cycle of folders at any depth: %s', async (source) => {
+    expect(await check({ ...ONE_WAY, 'top/b/y.ts': source })).toContain(
+      'top/b/y.ts imports top/a/deep/y.ts',
+    )
+  })
+
+  test('follow the order of the folders where there is one', async () => {
+    const files = {
+      'kv/a.ts': `import '../watch/b.ts'`,
+      'watch/b.ts': '',
+      'new/c.ts': `import '../kv/a.ts'`,
+    }
+    const wrong = await check(files, 'kv-state-machine')
+    expect(wrong).toContain('kv/a.ts imports watch/b.ts: that is not below kv')
+    expect(wrong).toContain('new/c.ts imports kv/a.ts: its folder has no place')
   })
 })

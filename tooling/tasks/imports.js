@@ -1,0 +1,109 @@
+/** Checks that imports within each package and app go one way, type imports and lazy ones included. */
+import { posix } from 'node:path'
+import { cruise } from 'dependency-cruiser'
+
+/** Where the manual promises an order: the folders from the bottom up. */
+const ORDERS = {
+  'packages/kv-state-machine/src': [
+    'bytes',
+    'tasks',
+    'engine',
+    'engine/files',
+    'engine/index',
+    'engine/log',
+    'engine/mvcc',
+    'engine/checkpoint',
+    'engine/cleaning',
+    'engine/transfer',
+    'commands',
+    'cluster',
+    'lease',
+    'kv',
+    'watch',
+    'auth',
+    'migration',
+    'snapshot',
+    'machine',
+    'salvage',
+    '.',
+  ],
+}
+
+/**
+ * @param {string} baseDir The root of the workspace.
+ * @param {string[]} sources The folders of sources, relative to it.
+ * @returns {Promise<string[]>} A description of each violation.
+ */
+export async function findWrongImports(baseDir, sources) {
+  const { output } = await cruise(sources, {
+    baseDir,
+    includeOnly: '^(packages|apps)/[^/]+/src/',
+    tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
+    validate: true,
+    ruleSet: { forbidden: Object.entries(ORDERS).flatMap(toRules) },
+  })
+  if (typeof output === 'string') throw new TypeError('dependency-cruiser returned no graph')
+  return [
+    ...output.summary.violations.map(({ from, to, rule }) => `${from} imports ${to}: ${rule.name}`),
+    ...findCycles(toArrows(output.modules)),
+  ]
+}
+
+/** @param {[string, string[]]} order */
+function toRules([root, folders]) {
+  const filesIn = (some) => some.map((folder) => `^${posix.join(root, folder)}/[^/]+$`)
+  const within = `^${root}/`
+  const unlisted = 'its folder has no place in tooling/tasks/imports.js'
+  return [
+    ...folders.map((folder, at) => ({
+      name: `that is not below ${folder}`,
+      from: { path: filesIn([folder]) },
+      to: { path: within, pathNot: filesIn(folders.slice(0, at + 1)) },
+    })),
+    { name: unlisted, from: { path: within, pathNot: filesIn(folders) }, to: {} },
+  ]
+}
+
+/**
+ * Lifts each import to the two entries of one folder between which it runs: `a/b/x.ts` importing
+ * `a/c/d/y.ts` is an arrow from `a/b` to `a/c`. dependency-cruiser's own rule for folders does not
+ * lift the target, and so misses a cycle that enters a folder by a subfolder.
+ *
+ * @returns {Map<string, Map<string, string>>} For each arrow, an import that makes it.
+ */
+function toArrows(modules) {
+  const arrows = new Map()
+  const imported = new Set(modules.flatMap((each) => each.dependencies.map((to) => to.resolved)))
+  for (const { source, dependencies } of modules) {
+    // An entry point stands above all folders, wherever it lies.
+    if (source.endsWith('/index.ts') && !imported.has(source)) continue
+    for (const { resolved } of dependencies) {
+      const paths = [source.split('/'), resolved.split('/')]
+      const depth = paths[0].findIndex((name, at) => name !== paths[1][at]) + 1
+      const [from, to] = paths.map((path) => path.slice(0, depth).join('/'))
+      arrows.set(from, (arrows.get(from) ?? new Map()).set(to, `${source} imports ${resolved}`))
+    }
+  }
+  return arrows
+}
+
+/** @param {Map<string, Map<string, string>>} arrows */
+function* findCycles(arrows) {
+  const seen = new Set()
+  /** `path` leads to `from`; an arrow back into it closes a cycle. */
+  function* visit(from, path) {
+    if (seen.has(from)) return
+    seen.add(from)
+    for (const [to, reason] of arrows.get(from) ?? []) {
+      const steps = [...path, { from, reason }]
+      const start = steps.findIndex((step) => step.from === to)
+      if (start < 0) yield* visit(to, steps)
+      else
+        yield [`a cycle through ${to}:`, ...steps.slice(start).map((step) => step.reason)].join(
+          '\n  ',
+        )
+    }
+  }
+  for (const from of arrows.keys()) yield* visit(from, [])
+}
