@@ -1,6 +1,6 @@
 import { keyValue, type KeyValueInput, type KeyValueOutput } from '@coracle/linearizability'
 import {
-  type Compare,
+  type CompareTarget,
   durableKvStateMachine,
   encodeCommand,
   type KvCommand,
@@ -9,8 +9,6 @@ import {
   kvStateMachine,
   type KvStateMachine,
   type MaybePromise,
-  type Operation,
-  type RangeRequest,
   type RangeResult,
 } from '@coracle/kv-state-machine'
 import type { Command, LogIndex, StateMachine } from '@coracle/raft-core'
@@ -18,7 +16,6 @@ import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simula
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
-const NO_BYTES = new Uint8Array(0)
 
 /** A few commands fill segments and files, as millions do in production. */
 const SMALL = {
@@ -51,7 +48,7 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
       return input.type === 'append' ? { ...input, type: 'put' } : input
     },
     isRead: ({ type }) => type === 'get',
-    encode: (input) => encodeCommand(commandOf(input)),
+    encode: encodeInput,
     model: keyValue(),
   }
 }
@@ -78,7 +75,7 @@ function subjectOf(
   return {
     durableIndex: 0,
     apply: (commands) => apply(commands, []),
-    query: ({ key }) => outputOf(machine.range(rangeOf(key))),
+    query: ({ key }) => outputOf(machine.range({ key: encoder.encode(key) })),
     digest: () => machine.hash().toString(16),
     snapshot: () => machine.snapshot(),
     restore: (chunks) => machine.restore(chunks),
@@ -98,63 +95,31 @@ function lastOutputOf(results: readonly KvResult[]): KeyValueOutput {
   return outputOf(results.at(-1) as KvResult)
 }
 
-function commandOf(input: KeyValueInput): KvCommand {
+function encodeInput(input: KeyValueInput): Uint8Array {
   const key = encoder.encode(input.key)
+  const read = { type: 'range', request: { key } } as const
+  const write = (value: string) =>
+    ({ type: 'put', request: { key, value: encoder.encode(value), prevKv: true } }) as const
   switch (input.type) {
     case 'put':
     case 'append':
-      return { type: 'put', request: putOf(key, input.value) }
+      return encodeCommand(write(input.value))
     case 'delete':
-      return { type: 'delete-range', request: { key, rangeEnd: NO_BYTES, prevKv: true } }
+      return encodeCommand({ type: 'delete-range', request: { key, prevKv: true } })
     case 'get':
+      return encodeCommand({ type: 'txn', request: { compare: [], success: [read], failure: [] } })
     case 'compare-and-set': {
-      const read: Operation = { type: 'range', request: rangeOf(input.key) }
-      if (input.type === 'get')
-        return { type: 'txn', request: { compare: [], success: [read], failure: [] } }
-      const write: Operation = { type: 'put', request: putOf(key, input.to) }
-      const compare = [holds(key, input.from)]
-      return { type: 'txn', request: { compare, success: [read, write], failure: [read] } }
+      const compare = [{ key, operator: 'equal', target: toTarget(input.from) }] as const
+      const success = [read, write(input.to)]
+      return encodeCommand({ type: 'txn', request: { compare, success, failure: [read] } })
     }
   }
 }
 
-function putOf(key: Uint8Array, value: string) {
-  return {
-    key,
-    value: encoder.encode(value),
-    lease: 0n,
-    prevKv: true,
-    ignoreValue: false,
-    ignoreLease: false,
-  } as const
-}
-
-function holds(key: Uint8Array, value: string | null): Compare {
+function toTarget(value: string | null): CompareTarget {
   return value === null
-    ? { key, rangeEnd: NO_BYTES, operator: 'equal', target: { type: 'version', value: 0 } }
-    : {
-        key,
-        rangeEnd: NO_BYTES,
-        operator: 'equal',
-        target: { type: 'value', value: encoder.encode(value) },
-      }
-}
-
-function rangeOf(key: string): RangeRequest {
-  return {
-    key: encoder.encode(key),
-    rangeEnd: NO_BYTES,
-    limit: 0,
-    revision: 0,
-    sortOrder: 'none',
-    sortTarget: 'key',
-    keysOnly: false,
-    countOnly: false,
-    minModRevision: 0,
-    maxModRevision: 0,
-    minCreateRevision: 0,
-    maxCreateRevision: 0,
-  }
+    ? { type: 'version', value: 0 }
+    : { type: 'value', value: encoder.encode(value) }
 }
 
 /** The previous value. */

@@ -54,14 +54,7 @@ function stage(policy: AutoCompaction): Stage {
     },
     put() {
       const key = new TextEncoder().encode('k')
-      const request = {
-        key,
-        value: key,
-        lease: 0n,
-        prevKv: false,
-        ignoreValue: false,
-        ignoreLease: false,
-      }
+      const request = { key, value: key }
       apply(encodeCommand({ type: 'put', request }))
     },
     async pass(ms) {

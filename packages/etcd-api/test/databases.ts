@@ -1,10 +1,5 @@
 /** Databases in memory, and a state with something of everything that they hold. */
-import {
-  type AuthRequest,
-  encodeCommand,
-  type KvCommand,
-  type KvStateMachine,
-} from '@coracle/kv-state-machine'
+import { type AuthRequest, encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import type { EtcdDatabaseFile } from '../src/index.ts'
 import { text } from './harness.ts'
 
@@ -21,18 +16,16 @@ export function inMemory(bytes: Uint8Array): EtcdDatabaseFile {
   }
 }
 
-const EMPTY = new Uint8Array(0)
-
-const NO_OPTIONS = { prevKv: false, ignoreValue: false, ignoreLease: false }
+type Command = Parameters<typeof encodeCommand>[0]
 
 /** A command, and an operation of a transaction. */
-export function put(key: string, value: string, lease = 0n): Extract<KvCommand, { type: 'put' }> {
-  const request = { key: text(key), value: text(value), lease, ...NO_OPTIONS }
+export function put(key: string, value: string, lease = 0n): Extract<Command, { type: 'put' }> {
+  const request = { key: text(key), value: text(value), lease }
   return { type: 'put', request } as const
 }
 
 function deletion(key: string) {
-  const request = { key: text(key), rangeEnd: EMPTY, prevKv: false }
+  const request = { key: text(key) }
   return { type: 'delete-range', request } as const
 }
 
@@ -47,7 +40,7 @@ const PASSWORD = '$2a$04$K1DyWtWk1cFvHaqPIBmjNuZK1Fi8Wph3qPeHOWSJ3RKVGsQdEeJ7C'
 /** History before and after a compaction, leases, users, roles and an alarm. Authentication stays off. */
 export function fillWithEverything(stateMachine: KvStateMachine): void {
   const rewritten = Array.from({ length: 40 }, (_, i) => put(`key/${i % 7}`, `value ${i}`))
-  const commands: readonly KvCommand[] = [
+  const commands: readonly Command[] = [
     { type: 'lease-grant', request: { id: 12_345n, ttl: 600 } },
     { type: 'lease-grant', request: { id: -7n, ttl: 900 } },
     ...rewritten,

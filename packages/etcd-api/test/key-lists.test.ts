@@ -1,6 +1,6 @@
 /** Keys only are encoded from the index; whole pairs, which they must match, are sent from their records. */
 import { codecsOf } from '@coracle/etcd-protocol'
-import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
 
@@ -11,13 +11,12 @@ const LONG_PREFIX = 'p'.repeat(20_000)
 
 let harness: Harness
 
-function apply(command: KvCommand): void {
+function apply(command: Parameters<typeof encodeCommand>[0]): void {
   harness.stateMachine.apply([{ index: 1, term: 1, data: encodeCommand(command) }])
 }
 
 function put(key: string, lease = 0n): void {
-  const flags = { prevKv: false, ignoreValue: false, ignoreLease: false }
-  apply({ type: 'put', request: { key: text(key), value: text('v'), lease, ...flags } })
+  apply({ type: 'put', request: { key: text(key), value: text('v'), lease } })
 }
 
 function remove(key: string, end = ''): void {

@@ -54,11 +54,8 @@ describe('lease expiry', () => {
     await using cluster = await led()
     await grant(cluster, 1, 2)
     const { stateMachine } = cluster.member('a')
-    const request = { key: text('k'), value: text('v'), lease: 1n, prevKv: false }
-    const command = { ...request, ignoreValue: false, ignoreLease: false }
-    stateMachine.apply([
-      { index: 2, term: 1, data: encodeCommand({ type: 'put', request: command }) },
-    ])
+    const request = { key: text('k'), value: text('v'), lease: 1n }
+    stateMachine.apply([{ index: 2, term: 1, data: encodeCommand({ type: 'put', request }) }])
     expect(stateMachine.keyCount).toBe(1)
     await cluster.pass(2_000 + LOOK_MS)
     expect(stateMachine.keyCount).toBe(0)

@@ -26,14 +26,7 @@ let onTurn = (): void => {}
 let harness: Harness
 
 function put(stateMachine: KvStateMachine, key: string, value: Uint8Array, lease = 0n): void {
-  const request = {
-    key: text(key),
-    value,
-    lease,
-    prevKv: false,
-    ignoreValue: false,
-    ignoreLease: false,
-  }
+  const request = { key: text(key), value, lease }
   stateMachine.apply([{ index: 1, term: 1, data: encodeCommand({ type: 'put', request }) }])
 }
 
@@ -63,16 +56,7 @@ beforeAll(async () => {
 afterAll(() => harness[Symbol.asyncDispose]())
 
 function pairsOf(stateMachine: KvStateMachine, from: string, to: string): RangeResult {
-  const request = { key: text(from), rangeEnd: text(to) }
-  const all = { limit: 0, revision: 0, sortOrder: 'none', sortTarget: 'key' } as const
-  const off = { keysOnly: false, countOnly: false, minModRevision: 0, maxModRevision: 0 }
-  const result = stateMachine.range({
-    ...request,
-    ...all,
-    ...off,
-    minCreateRevision: 0,
-    maxCreateRevision: 0,
-  })
+  const result = stateMachine.range({ key: text(from), rangeEnd: text(to) })
   if (result.type === 'failure') throw new Error(result.code)
   return result
 }

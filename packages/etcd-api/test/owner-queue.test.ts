@@ -23,16 +23,6 @@ function queue(): readonly QueueEntry[] {
   const result = harness.stateMachine.range({
     key: text('l/'),
     rangeEnd: text('l0'),
-    limit: 0,
-    revision: 0,
-    sortOrder: 'none',
-    sortTarget: 'key',
-    keysOnly: false,
-    countOnly: false,
-    minModRevision: 0,
-    maxModRevision: 0,
-    minCreateRevision: 0,
-    maxCreateRevision: 0,
   })
   if (result.type !== 'range') throw new Error(result.type)
   return result.kvs

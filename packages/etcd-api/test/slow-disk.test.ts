@@ -29,10 +29,9 @@ let stall = Promise.resolve()
 beforeAll(async () => {
   const { signal } = new AbortController()
   await stateMachine.loadSnapshot({ signal })
-  const plain = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
   const success = PAIRS.map(({ key, value }) => ({
     type: 'put' as const,
-    request: { ...plain, key: text(key), value: text(value) },
+    request: { key: text(key), value: text(value) },
   }))
   const position = { index: 1, term: 1 }
   stateMachine.apply([

@@ -11,8 +11,7 @@ const range = { key: text('a') }
 
 /** A put of another member. */
 function putAt(index: number, name: string): Command {
-  const nothing = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
-  const request = { key: text(name), value: text('1'), ...nothing }
+  const request = { key: text(name), value: text('1') }
   return { index, term: 1, data: encodeCommand({ type: 'put', request }) }
 }
 

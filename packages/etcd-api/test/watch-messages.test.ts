@@ -45,14 +45,7 @@ test('watchers of the same change share the encoded bytes, each with its own id'
   const apply = (keys: readonly string[]): void => {
     const success = keys.map((key) => ({
       type: 'put' as const,
-      request: {
-        key: text(key),
-        value: text('v'),
-        lease: 0n,
-        prevKv: false,
-        ignoreValue: false,
-        ignoreLease: false,
-      },
+      request: { key: text(key), value: text('v') },
     }))
     const data = encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } })
     harness.stateMachine.apply([{ index: 1, term: 1, data }])

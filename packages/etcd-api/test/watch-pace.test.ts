@@ -75,14 +75,7 @@ function open(services: EtcdServices): SlowClient {
 }
 
 function putDirectly(stateMachine: KvStateMachine, key: string, bytes: number): void {
-  const request = {
-    key: text(key),
-    value: new Uint8Array(bytes),
-    lease: 0n,
-    prevKv: false,
-    ignoreValue: false,
-    ignoreLease: false,
-  }
+  const request = { key: text(key), value: new Uint8Array(bytes) }
   const data = encodeCommand({ type: 'put', request })
   stateMachine.apply([{ index: 1, term: 1, data }])
 }

@@ -1,6 +1,6 @@
 /** The events of a deletion with many keys. */
 import { codecOf } from '@coracle/etcd-protocol'
-import { encodeCommand, type KvCommand } from '@coracle/kv-state-machine'
+import { encodeCommand } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
@@ -52,7 +52,7 @@ beforeEach(async () => {
     },
   })
   for (let at = 0; at < KEYS; at++) {
-    const request = { key: text(`k${at}`), value: text('v'), lease: 0n, ...AS_IT_IS }
+    const request = { key: text(`k${at}`), value: text('v') }
     apply({ type: 'put', request })
   }
 })
@@ -62,10 +62,9 @@ afterEach(async () => {
   await harness[Symbol.asyncDispose]()
 })
 
-const AS_IT_IS = { prevKv: false, ignoreValue: false, ignoreLease: false }
 const ALL = { key: text('k'), range_end: text('l') }
 
-function apply(command: KvCommand): void {
+function apply(command: Parameters<typeof encodeCommand>[0]): void {
   harness.stateMachine.apply([{ index: 1, term: 1, data: encodeCommand(command) }])
 }
 
@@ -156,7 +155,7 @@ test('precedes all later messages, and is sent once per watcher of a stream', as
   expect(client.call.isPaused).toBe(true)
   client.ask({ progress_request: {} })
   client.ask({ cancel_request: { watch_id: 0 } })
-  apply({ type: 'put', request: { key: text('k'), value: text('v'), lease: 0n, ...AS_IT_IS } })
+  apply({ type: 'put', request: { key: text('k'), value: text('v') } })
   expect(client.take()).toEqual([])
   const messages: Message[] = []
   while (turns.length > 0) {

@@ -24,12 +24,17 @@ test.each<[string, string, unknown]>([
   ['set', 'the type of a command must be one of put', put],
   ['put', 'key must be a Uint8Array, not string', { ...put, key: 'k' }],
   ['put', 'value must be a Uint8Array, not ArrayBuffer', { ...put, value: key.buffer }],
+  ['put', 'value must be a Uint8Array, not undefined', { key }],
   ['put', 'a lease must be a bigint', { ...put, lease: 0 }],
-  ['delete-range', 'rangeEnd must be', { key }],
+  ['delete-range', 'rangeEnd must be', { key, rangeEnd: null }],
   ['txn', 'failure must be an array', { compare: [], success: [] }],
   ['txn', 'operator must be one of', comparing('==', { type: 'mod', value: 1 })],
   ['txn', 'target.value must be a number', comparing('equal', { type: 'mod', value: null })],
-  ['txn', 'sortOrder must be', { ...txn, success: [{ type: 'range', request: interval }] }],
+  [
+    'txn',
+    'sortOrder must be',
+    { ...txn, success: [{ type: 'range', request: { key, sortOrder: 'up' } }] },
+  ],
   ['compact', 'request must be an object', 5],
   ['compact', 'revision must be a number', { revision: null }],
   ['lease-revoke', 'a lease must be a bigint', { id: '7', renewal: 0 }],
@@ -47,9 +52,62 @@ test.each<[string, string, unknown]>([
   expect(encode).toThrow(message)
 })
 
-test('a missing flag is false', () => {
-  const { request } = decodeCommand(encodeCommand({ type: 'put', request: put } as never))
-  expect(request).toEqual({ ...put, prevKv: false, ignoreValue: false, ignoreLease: false })
+test('fields that are left out are 0, false or empty', () => {
+  const target = { type: 'version', value: 0 } as const
+  const encoded = encodeCommand({
+    type: 'txn',
+    request: {
+      compare: [{ key, operator: 'equal', target }],
+      success: [
+        { type: 'put', request: { key, value: key } },
+        { type: 'delete-range', request: { key } },
+        { type: 'range', request: { key } },
+        { type: 'txn', request: txn },
+      ],
+      failure: [],
+    },
+  })
+  const filters = {
+    minModRevision: 0,
+    maxModRevision: 0,
+    minCreateRevision: 0,
+    maxCreateRevision: 0,
+  }
+  const range = { limit: 0, revision: 0, sortOrder: 'none', sortTarget: 'key', ...filters }
+  expect(decodeCommand(encoded).request).toMatchObject({
+    compare: [{ ...interval, operator: 'equal', target }],
+    success: [
+      { request: { ...put, prevKv: false, ignoreValue: false, ignoreLease: false } },
+      { request: { ...interval, prevKv: false } },
+      { request: { ...interval, ...range, keysOnly: false, countOnly: false } },
+      { request: txn },
+    ],
+    failure: [],
+  })
+})
+
+test('a key is enough to read it and to watch its next changes', () => {
+  const store = kvStateMachine()
+  const write = (written: Uint8Array): unknown =>
+    store.apply([
+      {
+        index: 1,
+        term: 1,
+        data: encodeCommand({ type: 'put', request: { key: written, value: key } }),
+      },
+    ])
+  write(key)
+  const batches: unknown[] = []
+  using stream = store.watchStream({ schedule() {} })
+  stream.watch({ key }, { events: (batch) => batches.push(batch), compacted() {} })
+  write(key)
+  write(Uint8Array.of(1, 1))
+  expect(batches).toMatchObject([{ revision: 3, events: [{ type: 'put', prevKv: null }] }])
+  const found = { kvs: [{ key, value: key, version: 2 }] }
+  expect(store.range({ key })).toMatchObject(found)
+  expect(store.readTxn({ ...txn, success: [{ type: 'range', request: { key } }] })).toMatchObject({
+    results: [found],
+  })
 })
 
 test.each([ownCommand, attributeCommand, decodeCommand])('%o takes an encoded command', (call) => {
@@ -65,9 +123,7 @@ test('a malformed read, watch or observer is refused at the call', () => {
   expect(() => store.lease(7 as never)).toThrow('must be a bigint')
   expect(() => store.followLeases({} as never)).toThrow('observer.renewed must be')
   const stream = store.watchStream({ schedule() {} })
-  expect(() => stream.watch({ ...interval, startRevision: 0 } as never, {} as never)).toThrow(
-    'sink.events must be',
-  )
+  expect(() => stream.watch({ key }, {} as never)).toThrow('sink.events must be')
   stream.close?.()
   expect(store.watchCounts().streams).toBe(0)
 })

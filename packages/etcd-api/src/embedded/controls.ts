@@ -66,7 +66,7 @@ async function reset(member: Member): Promise<void> {
     await execute(member, [{ type: 'auth', request: { type: 'disable' } }])
   const { auth } = stateMachine
   await execute(member, [
-    { type: 'delete-range', request: { ...ALL_KEYS, prevKv: false } },
+    { type: 'delete-range', request: ALL_KEYS },
     ...stateMachine.leases().map(({ id }) => revocation(id)),
     ...auth
       .userNames()
@@ -100,14 +100,16 @@ function revocation(id: bigint): KvCommand {
   return { type: 'lease-revoke', request: { id, renewal: 0 } }
 }
 
+type Command = Parameters<typeof encodeCommand>[0]
+
 const COMMANDS_AT_ONCE = 500
 
 /** Applies the commands in the name of root. */
 async function execute(
   { node, stateMachine }: Member,
-  commands: readonly KvCommand[],
+  commands: readonly Command[],
 ): Promise<void> {
-  const apply = async (command: KvCommand): Promise<void> => {
+  const apply = async (command: Command): Promise<void> => {
     const { enabled, revision } = stateMachine.auth
     const bytes = encodeCommand(command)
     const { result } = await node.propose(

@@ -1,13 +1,26 @@
 /**
- * The types of requests, for callers in plain JavaScript: a string or an ArrayBuffer in place of bytes
- * would stand for another key. Each check throws a TypeError that names the field. A missing flag is
- * false.
+ * Completes requests with their defaults, and checks their types for callers in plain JavaScript: a
+ * string or an ArrayBuffer in place of bytes would stand for another key. Each check throws a TypeError
+ * that names the field.
+ *
+ * A complete request is a new literal with the fields in the order of the decoder's, so that the code
+ * behind it sees one hidden class, whatever the caller wrote.
  */
 import { checkArray, checkBytes, checkObject, wrongType } from '@coracle/raft-core/checks'
+import type {
+  CompareInit,
+  DeleteRangeInit,
+  Init,
+  OperationInit,
+  PutInit,
+  RangeInit,
+  TxnInit,
+} from './inits.ts'
 import type {
   Compare,
   CompareOperator,
   CompareTarget,
+  DeleteRangeRequest,
   KeyInterval,
   Operation,
   PutRequest,
@@ -36,39 +49,70 @@ export const TARGETS: readonly CompareTarget['type'][] = [
   'lease',
 ]
 
-export function requireInterval(interval: KeyInterval): void {
-  checkBytes('key', interval?.key)
-  checkBytes('rangeEnd', interval.rangeEnd)
-}
+const NO_BYTES = new Uint8Array(0)
 
-export function requirePut(request: PutRequest): void {
+export function completePut(request: PutInit): PutRequest {
   checkBytes('key', request?.key)
-  checkBytes('value', request.value)
-  requireLease(request.lease)
+  const { key, value, lease = 0n } = request
+  const { prevKv = false, ignoreValue = false, ignoreLease = false } = request
+  checkBytes('value', value)
+  requireLease(lease)
+  return { key, value, lease, prevKv, ignoreValue, ignoreLease }
 }
 
-export function requireRange(request: RangeRequest): void {
-  requireInterval(request)
-  requireOneOf('sortOrder', request.sortOrder, SORT_ORDERS)
-  requireOneOf('sortTarget', request.sortTarget, SORT_TARGETS)
-  requireNumber('limit', request.limit)
-  requireNumber('revision', request.revision)
-  requireNumber('minModRevision', request.minModRevision)
-  requireNumber('maxModRevision', request.maxModRevision)
-  requireNumber('minCreateRevision', request.minCreateRevision)
-  requireNumber('maxCreateRevision', request.maxCreateRevision)
+export function completeDeleteRange(request: DeleteRangeInit): DeleteRangeRequest {
+  const rangeEnd = completeRangeEnd(request)
+  return { key: request.key, rangeEnd, prevKv: request.prevKv ?? false }
+}
+
+export function completeRange(request: RangeInit): RangeRequest {
+  const rangeEnd = completeRangeEnd(request)
+  const { sortOrder = 'none', sortTarget = 'key' } = request
+  requireOneOf('sortOrder', sortOrder, SORT_ORDERS)
+  requireOneOf('sortTarget', sortTarget, SORT_TARGETS)
+  return {
+    key: request.key,
+    rangeEnd,
+    limit: completeNumber('limit', request.limit),
+    revision: completeNumber('revision', request.revision),
+    sortOrder,
+    sortTarget,
+    keysOnly: request.keysOnly ?? false,
+    countOnly: request.countOnly ?? false,
+    minModRevision: completeNumber('minModRevision', request.minModRevision),
+    maxModRevision: completeNumber('maxModRevision', request.maxModRevision),
+    minCreateRevision: completeNumber('minCreateRevision', request.minCreateRevision),
+    maxCreateRevision: completeNumber('maxCreateRevision', request.maxCreateRevision),
+  }
 }
 
 /** Throws a RangeError if transactions are nested deeper than {@link MAX_TXN_DEPTH}. */
-export function requireTxn(request: TxnRequest, depth: number = 1): void {
+export function completeTxn(request: TxnInit, depth: number = 1): TxnRequest {
   if (depth > MAX_TXN_DEPTH)
     throw new RangeError(`transactions are nested deeper than ${MAX_TXN_DEPTH}`)
   checkArray('compare', request?.compare)
-  checkArray('success', request.success)
-  checkArray('failure', request.failure)
-  for (const compare of request.compare) requireCompare(compare)
-  for (const operation of request.success) requireOperation(operation, depth)
-  for (const operation of request.failure) requireOperation(operation, depth)
+  const { compare, success, failure } = request
+  checkArray('success', success)
+  checkArray('failure', failure)
+  const complete = (operation: OperationInit): Operation => completeOperation(operation, depth)
+  return {
+    compare: compare.map(completeCompare),
+    success: success.map(complete),
+    failure: failure.map(complete),
+  }
+}
+
+/** Checks the key too. Without an end, the interval is that single key. */
+export function completeRangeEnd(interval: Init<KeyInterval, 'key'>): Uint8Array {
+  checkBytes('key', interval?.key)
+  const { rangeEnd = NO_BYTES } = interval
+  checkBytes('rangeEnd', rangeEnd)
+  return rangeEnd
+}
+
+export function completeNumber(name: string, value: number = 0): number {
+  requireNumber(name, value)
+  return value
 }
 
 export function requireLease(id: bigint): void {
@@ -90,27 +134,28 @@ export function requireOneOf<Name extends string>(
   return at
 }
 
-function requireOperation(operation: Operation, depth: number): void {
+function completeOperation(operation: OperationInit, depth: number): Operation {
   requireOneOf('the type of an operation', operation?.type, OPERATIONS)
   switch (operation.type) {
     case 'range':
-      return requireRange(operation.request)
+      return { type: 'range', request: completeRange(operation.request) }
     case 'put':
-      return requirePut(operation.request)
+      return { type: 'put', request: completePut(operation.request) }
     case 'delete-range':
-      return requireInterval(operation.request)
+      return { type: 'delete-range', request: completeDeleteRange(operation.request) }
     case 'txn':
-      return requireTxn(operation.request, depth + 1)
+      return { type: 'txn', request: completeTxn(operation.request, depth + 1) }
   }
 }
 
-function requireCompare(compare: Compare): void {
-  requireInterval(compare)
-  const { operator, target } = compare
+function completeCompare(compare: CompareInit): Compare {
+  const rangeEnd = completeRangeEnd(compare)
+  const { key, operator, target } = compare
   requireOneOf('operator', operator, OPERATORS)
   checkObject('target', target)
   requireOneOf('target.type', target.type, TARGETS)
   if (target.type === 'value') checkBytes('target.value', target.value)
   else if (target.type === 'lease') requireLease(target.value)
   else requireNumber('target.value', target.value)
+  return { key, rangeEnd, operator, target }
 }

@@ -1,21 +1,22 @@
 import { checkArray, checkBytes, checkObject } from '@coracle/raft-core/checks'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import {
+  completeDeleteRange,
+  completePut,
+  completeTxn,
   MAX_TXN_DEPTH,
   OPERATIONS,
   OPERATORS,
-  requireInterval,
   requireLease,
   requireNumber,
   requireOneOf,
-  requirePut,
-  requireTxn,
   SORT_ORDERS,
   SORT_TARGETS,
   TARGETS,
 } from './arguments.ts'
 import { readAuthRequest, writeAuthRequest } from './auth-codec.ts'
 import type { Identity } from './auth-types.ts'
+import type { CommandInit } from './inits.ts'
 import { BytePool } from '../bytes/byte-pool.ts'
 import type {
   Alarm,
@@ -72,23 +73,22 @@ const KEYS_ONLY = 1
 const COUNT_ONLY = 2
 
 /**
- * Encodes a command for the log. Throws a RangeError if a number is not a safe integer, or if
- * transactions are nested deeper than {@link MAX_TXN_DEPTH}; a TypeError if it is malformed.
+ * Encodes a command for the log. Puts, deletions, ranges and comparisons may leave out fields that are
+ * 0, false or empty. Throws a RangeError if a number is not a safe integer, or if transactions are
+ * nested deeper than {@link MAX_TXN_DEPTH}; a TypeError if it is malformed.
  */
-export function encodeCommand(command: KvCommand): Uint8Array {
-  if (command?.type === 'put') return encodePut(command.request)
+export function encodeCommand(command: CommandInit): Uint8Array {
+  if (command?.type === 'put') return encodePut(completePut(command.request))
   const writer = new Writer(128)
   writer.u8(FORMAT)
   writer.u8(requireOneOf('the type of a command', command?.type, COMMANDS))
   checkObject('request', command.request)
   switch (command.type) {
     case 'delete-range':
-      requireInterval(command.request)
-      writeDeleteRange(writer, command.request)
+      writeDeleteRange(writer, completeDeleteRange(command.request))
       break
     case 'txn':
-      requireTxn(command.request)
-      writeTxn(writer, command.request)
+      writeTxn(writer, completeTxn(command.request))
       break
     case 'compact':
       requireNumber('revision', command.request.revision)
@@ -220,7 +220,6 @@ const pool = new BytePool()
 
 /** Like {@link writePut}, but faster: this is the path of every plain put. */
 function encodePut(request: PutRequest): Uint8Array {
-  requirePut(request)
   const { key, value, lease } = request
   const leaseBytes = lease === 0n ? 0 : 8
   const bytes = pool.take(3 + leaseBytes + 4 + key.byteLength + 4 + value.byteLength)

@@ -2,7 +2,8 @@
  * Requests and results of the key-value store, with etcd's names.
  *
  * Revisions, versions and counts are safe integers. Lease ids use all 64 bits and are bigint. As on
- * etcd's wire, a missing number is 0 and missing bytes are empty, so no field is optional.
+ * etcd's wire, a missing number is 0 and missing bytes are empty, so every field has a value.
+ * Callers may leave such fields out (`inits.ts`).
  */
 import type { Lease } from '../engine/index/leases.ts'
 import type { KeyInterval } from '../engine/key-interval.ts'

@@ -1,15 +1,14 @@
 import type { Command, StateMachine } from '@coracle/raft-core'
 import type { Access } from '../auth/auth-access.ts'
 import type { Auth, AuthObserver, Identity } from '../commands/auth-types.ts'
+import type { RangeInit, TxnInit } from '../commands/inits.ts'
 import type {
   Alarm,
   KvFailure,
   KvResult,
   Lease,
   MemberAttributes,
-  RangeRequest,
   RangeResult,
-  TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
 import type { DiskHealth } from '../engine/files/disk-health.ts'
@@ -45,14 +44,14 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   apply(commands: readonly Command[]): readonly KvResult[]
 
   /**
-   * Reads an interval. Fails with FUTURE_REVISION or COMPACTED. Values are views of the store: do
-   * not modify them.
+   * Reads an interval; all fields but `key` may be left out. Fails with FUTURE_REVISION or COMPACTED.
+   * Values are views of the store: do not modify them.
    */
-  range(request: RangeRequest): RangeResult | KvFailure
+  range(request: RangeInit): RangeResult | KvFailure
   /**
    * Executes a read-only transaction. Throws a TypeError if a branch contains anything but ranges.
    */
-  readTxn(request: TxnRequest): TxnResult | KvFailure
+  readTxn(request: TxnInit): TxnResult | KvFailure
   /** A frozen view of the whole state, for conversion to other formats. */
   contents(): KvContents
   /**

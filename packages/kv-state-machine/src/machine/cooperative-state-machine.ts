@@ -1,12 +1,6 @@
 import type { Command, StateMachine } from '@coracle/raft-core'
-import type {
-  KvFailure,
-  KvResult,
-  RangeRequest,
-  RangeResult,
-  TxnRequest,
-  TxnResult,
-} from '../commands/types.ts'
+import type { RangeInit, TxnInit } from '../commands/inits.ts'
+import type { KvFailure, KvResult, RangeResult, TxnResult } from '../commands/types.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import type { KvInspection } from '../kv/inspection.ts'
 import type { KvContents } from '../snapshot/contents.ts'
@@ -38,8 +32,8 @@ export interface TxnReading extends Omit<TxnResult, 'results'> {
  * applied command, and a read sees a single revision.
  */
 export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
-  range(request: RangeRequest, cancellable?: Cancellable): MaybePromise<RangeReading | KvFailure>
-  readTxn(request: TxnRequest, cancellable?: Cancellable): MaybePromise<TxnReading | KvFailure>
+  range(request: RangeInit, cancellable?: Cancellable): MaybePromise<RangeReading | KvFailure>
+  readTxn(request: TxnInit, cancellable?: Cancellable): MaybePromise<TxnReading | KvFailure>
   hash(cancellable?: Cancellable): MaybePromise<number>
   hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /**
@@ -61,8 +55,8 @@ export interface StateMachineTasks {
   /** The total number of changes so far. */
   changes(): number
   apply(command: Command): KvResult | IoTask<KvResult>
-  range(request: RangeRequest, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
-  readTxn(request: TxnRequest, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
+  range(request: RangeInit, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
+  readTxn(request: TxnInit, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
   hash(): IoTask<number>
   hashKv(revision: number): IoTask<KvHash | KvFailure>
   /** Null if the revision was not compacted since this member started. */

@@ -1,8 +1,9 @@
-import { requireNumber, requireRange, requireTxn } from '../commands/arguments.ts'
+import { completeRange, completeTxn, requireNumber } from '../commands/arguments.ts'
 import type { AuthStore } from '../auth/auth-store.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { failure } from '../commands/failure.ts'
-import type { KvFailure, RangeRequest, TxnRequest } from '../commands/types.ts'
+import type { RangeInit, TxnInit } from '../commands/inits.ts'
+import type { KvFailure } from '../commands/types.ts'
 import type { KeyValue } from '../engine/key-value.ts'
 import type { Unpin } from '../engine/log/pins.ts'
 import { countedSnapshot, type Counts } from '../engine/mvcc/counts.ts'
@@ -110,8 +111,8 @@ export class Reads {
    * Most ranges are planned in one batch, on the store itself. The others start again on a frozen
    * view, because the store changes between the batches.
    */
-  *range<Kvs>(request: RangeRequest, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
-    requireRange(request)
+  *range<Kvs>(init: RangeInit, answer: Answer<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
+    const request = completeRange(init)
     const done = this.#workObservers.begin(RANGE)
     let result: RangeOf<Kvs> | null = null
     let unpin: Unpin | null = null
@@ -134,8 +135,8 @@ export class Reads {
   }
 
   /** As {@link range}. */
-  *readTxn<Kvs>(request: TxnRequest, answer: Answer<Kvs>): IoTask<TxnOf<RangeOf<Kvs>> | KvFailure> {
-    requireTxn(request)
+  *readTxn<Kvs>(init: TxnInit, answer: Answer<Kvs>): IoTask<TxnOf<RangeOf<Kvs>> | KvFailure> {
+    const request = completeTxn(init)
     if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
     let counted = { ranges: 0 }
     const unpins: Unpin[] = []

@@ -8,15 +8,14 @@ import { BytePool } from '../bytes/byte-pool.ts'
 import { type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
 import { requireLease } from '../commands/arguments.ts'
 import type { AuthObserver, Identity } from '../commands/auth-types.ts'
+import type { RangeInit, TxnInit } from '../commands/inits.ts'
 import type {
   Alarm,
   KvFailure,
   KvResult,
   Lease,
   MemberAttributes,
-  RangeRequest,
   RangeResult,
-  TxnRequest,
   TxnResult,
 } from '../commands/types.ts'
 import type { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
@@ -180,11 +179,11 @@ export class KvMachine implements KvStateMachine {
     return this.#returned.takePins()
   }
 
-  range(request: RangeRequest): RangeResult | KvFailure {
+  range(request: RangeInit): RangeResult | KvFailure {
     return finish(this.#reads.range(request, allPairs))
   }
 
-  readTxn(request: TxnRequest): TxnResult | KvFailure {
+  readTxn(request: TxnInit): TxnResult | KvFailure {
     return finish(this.#reads.readTxn(request, allPairs))
   }
 

@@ -14,7 +14,8 @@ import {
   writeLeaseGrant,
   writeStrings,
 } from '../commands/command-codec.ts'
-import type { LeaseGrantRequest, Operation } from '../commands/types.ts'
+import type { OperationInit } from '../commands/inits.ts'
+import type { LeaseGrantRequest } from '../commands/types.ts'
 
 /**
  * Enters a phase, unless the migration has another epoch or the store another revision.
@@ -43,7 +44,7 @@ export interface MigrationReplay {
   /** The revision that the store must have if there are `revisions`. */
   readonly after: number
   /** The puts and deletions of each of the next revisions. */
-  readonly revisions: readonly (readonly Operation[])[]
+  readonly revisions: readonly (readonly OperationInit[])[]
   /** Leases to remove. One with keys stays. */
   readonly ended: readonly bigint[]
 }
@@ -111,7 +112,7 @@ export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand | null 
   }
 }
 
-function encodeRevision(success: readonly Operation[]): Uint8Array {
+function encodeRevision(success: readonly OperationInit[]): Uint8Array {
   return ownCommand(encodeCommand({ type: 'txn', request: { compare: [], success, failure: [] } }))
 }
 

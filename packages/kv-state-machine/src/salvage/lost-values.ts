@@ -17,19 +17,6 @@ export const LOST_VALUE: Uint8Array = new TextEncoder().encode(
 
 const NO_PAIR = { value: new Uint8Array(0), createRevision: 0, version: 0, lease: 0n } as const
 
-const UNFILTERED = {
-  limit: 0,
-  revision: 0,
-  sortOrder: 'none',
-  sortTarget: 'key',
-  keysOnly: false,
-  countOnly: false,
-  minModRevision: 0,
-  maxModRevision: 0,
-  minCreateRevision: 0,
-  maxCreateRevision: 0,
-} as const
-
 export function deletionOf(
   { key, modRevision }: Pick<KeyValue, 'key' | 'modRevision'>,
   sub: number,
@@ -45,7 +32,7 @@ export function comparesLost(
 ): boolean {
   return comparesOf(command).some(({ key, rangeEnd, target: { type } }) => {
     if (type !== 'value' && type !== 'mod') return false
-    const found = store.range({ ...UNFILTERED, key, rangeEnd })
+    const found = store.range({ key, rangeEnd })
     if (found.type === 'failure') return false
     return found.kvs.some((kv) => isLost(kv) && (type === 'value' || undated.has(keyOf(kv.key))))
   })

@@ -8,6 +8,7 @@
  * paused) reads the missed changes from the history in batches, so that a slow watcher costs no
  * memory.
  */
+import type { Init } from '../commands/inits.ts'
 import type { KeyInterval, KeyValue } from '../commands/types.ts'
 
 export interface WatchRequest extends KeyInterval {
@@ -82,8 +83,8 @@ export interface WatchStream extends Disposable {
    * has it.
    */
   requestBookmark?(listener: (revision: number) => void): void
-  /** Starts a watcher. Its sink is not called before this returns. */
-  watch(request: WatchRequest, sink: WatchSink): Watcher
+  /** Starts a watcher; all fields but `key` may be left out. Its sink is not called before this returns. */
+  watch(request: Init<WatchRequest, 'key'>, sink: WatchSink): Watcher
   /** The same as disposal. Every stream of this package has it. */
   close?(): void
   /**

@@ -1,5 +1,6 @@
 import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
-import { requireInterval, requireNumber } from '../commands/arguments.ts'
+import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
+import type { Init } from '../commands/inits.ts'
 import { type Bounds, boundsOf } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
 import type { Watcher, WatchEvent, WatchRequest, WatchSink, WatchStream } from './watch.ts'
@@ -51,9 +52,8 @@ export class Stream implements WatchStream {
     else listener(bookmark)
   }
 
-  watch(request: WatchRequest, sink: WatchSink): Watcher {
-    requireInterval(request)
-    requireNumber('startRevision', request.startRevision)
+  watch(init: Init<WatchRequest, 'key'>, sink: WatchSink): Watcher {
+    const request = completeWatch(init)
     checkMethods('sink', sink, ['events', 'compacted'])
     if (this.#isDisposed) throw new TypeError('cannot watch: the watch stream is disposed')
     const watch = new Watch(this, request, sink)
@@ -94,6 +94,13 @@ export class Stream implements WatchStream {
     for (const watch of this.watches) watch.cancel()
     this.hub.removeStream(this)
   }
+}
+
+function completeWatch(request: Init<WatchRequest, 'key'>): WatchRequest {
+  const rangeEnd = completeRangeEnd(request)
+  const startRevision = completeNumber('startRevision', request.startRevision)
+  const { key, prevKv = false, noPut = false, noDelete = false } = request
+  return { key, rangeEnd, startRevision, prevKv, noPut, noDelete }
 }
 
 export class Watch implements Watcher {

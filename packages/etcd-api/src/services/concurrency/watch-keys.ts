@@ -25,18 +25,15 @@ export async function* watchKeys(
     wake()
   }
   using stream = stateMachine.watchStream({ schedule: (turn) => environment.schedule(turn) })
-  stream.watch(
-    { ...request, prevKv: false, noPut: false, noDelete: false },
-    {
-      events(batch) {
-        received.push(...batch.events)
-        stream.pause()
-        wake()
-      },
-      compacted: () => fail(errors.compacted),
-      failed: (error) => fail(errors.retryable(error)),
+  stream.watch(request, {
+    events(batch) {
+      received.push(...batch.events)
+      stream.pause()
+      wake()
     },
-  )
+    compacted: () => fail(errors.compacted),
+    failed: (error) => fail(errors.retryable(error)),
+  })
   call.onceOver(() => fail(errors.canceled))
   context.streams.add({
     metadata: (name) => call.metadata(name),

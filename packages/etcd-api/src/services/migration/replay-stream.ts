@@ -1,7 +1,7 @@
 /** coracle.Migration/Replay: each batch of the source's revisions becomes one command. */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
-import type { LeaseGrantRequest, MigrationReplay, Operation } from '@coracle/kv-state-machine'
+import type { LeaseGrantRequest, MigrationReplay } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../context/context.ts'
 import type { DuplexHandler } from '../context/method.ts'
 import { quota } from '../context/quota.ts'
@@ -46,12 +46,13 @@ export function replayStream(
 
 /** The encoded size of a lease, and of an event without key and value. */
 const ITEM_BYTES = 16
-const NO_END = new Uint8Array(0)
+
+type Change = MigrationReplay['revisions'][number][number]
 
 class Batch implements MigrationReplay {
   readonly type = 'replay'
   readonly granted: LeaseGrantRequest[] = []
-  readonly revisions: Operation[][] = []
+  readonly revisions: Change[][] = []
   readonly ended: bigint[] = []
   after = 0
   bytes = 0
@@ -80,10 +81,10 @@ class Batch implements MigrationReplay {
     const lease = toBigInt(kv.lease)
     this.revisions.at(-1)?.push(
       type === wire.Event_EventType.DELETE
-        ? { type: 'delete-range', request: { key, rangeEnd: NO_END, prevKv: false } }
+        ? { type: 'delete-range', request: { key } }
         : {
             type: 'put',
-            request: { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false },
+            request: { key, value, lease },
           },
     )
     this.bytes += key.length + value.length
