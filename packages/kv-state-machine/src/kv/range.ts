@@ -60,7 +60,7 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   const more = selection.length > limit
   if (more || !isInOrder) selection = yield* selection.pick(yield* order(selection, request, limit))
   if (!keysOnly) return plan(selection, more, total)
-  return plan(yield* selection.listKeys(new KeyList(of.log, of.readRevision)), more, total)
+  return plan(yield* selection.listKeys(new KeyList(of)), more, total)
 }
 
 /** Whether the index and the columns may not suffice to plan a range. */

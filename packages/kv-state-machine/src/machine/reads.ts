@@ -152,7 +152,7 @@ export class Reads {
       if (plan.type === 'failure') return plan
       // The store may change while an earlier range waits for the disk.
       for (const { found } of plan.results.slice(1)) {
-        if (found instanceof KeyList) this.#freezeKeys()
+        if (found instanceof KeyList) found.freeze()
         else unpins.push(found.pins.pin(found.segments))
       }
       const results: RangeOf<Kvs>[] = []
@@ -165,10 +165,7 @@ export class Reads {
 
   /** A few pairs are fetched now. Many are fetched while they are sent. */
   *#answer({ found }: RangePlan, call: Cancellable | undefined): IoTask<Pairs> {
-    const isFetchedNow = isShort(found)
-    // Among many deleted keys, even a few take several batches, between which the index changes.
-    if (found instanceof KeyList && (!isFetchedNow || found.batchCount > 1)) this.#freezeKeys()
-    if (isFetchedNow) return yield* found.pairs()
+    if (isShort(found)) return yield* found.pairs()
     const pairs = this.views.open(found)
     call?.onceOver?.(pairs.pin())
     return pairs

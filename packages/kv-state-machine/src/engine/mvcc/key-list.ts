@@ -27,12 +27,23 @@ interface Batch {
   keyBytes: number
 }
 
+/** The store itself, or a view of it, which is frozen already. */
+export interface KeySource {
+  readonly log: LogView
+  /** The revision of reads that specify none. */
+  readonly readRevision: number
+  freezeKeys?(): unknown
+}
+
 const NO_VALUE = new Uint8Array(0)
 const pool = new BytePool()
 
 /**
  * The plan of a read without values: runs of entries in the index, so that a whole page costs as much as
- * one key. It is valid while the store does not change, or if the store is frozen before it does.
+ * one key.
+ *
+ * The store changes its pages in place until it is frozen, and copies them afterwards. A list that is
+ * read at once spares it that copying; one that lives longer takes its view with {@link freeze}.
  */
 export class KeyList {
   length = 0
@@ -40,10 +51,22 @@ export class KeyList {
   /** The size of the highest revision. Every revision is padded to it, so that measuring looks none up. */
   readonly #revisionBytes: number
   readonly #batches: Batch[] = []
+  /** Null once the list is frozen, so that it retains only the pages that it lists. */
+  #source: KeySource | null
 
-  constructor({ segments, firsts, end }: LogView, revision: number) {
+  constructor(source: KeySource) {
+    const { segments, firsts, end } = source.log
+    this.#source = source
     this.#log = { segments, firsts, end }
-    this.#revisionBytes = varintBytes(revision)
+    this.#revisionBytes = varintBytes(source.readRevision)
+  }
+
+  /** From now on, changes of the store do not show in the list. Idempotent. */
+  freeze(): void {
+    if (this.#source === null) return
+    assert(this.#source.log.end === this.#log.end, 'keys are frozen before the store changes')
+    this.#source.freezeKeys?.()
+    this.#source = null
   }
 
   /** Adds the keys that exist in the slots [from, to). */
@@ -62,6 +85,8 @@ export class KeyList {
   }
 
   *pairs(): Task<KeyValue[]> {
+    // Among many deleted keys, even a few take several batches, between which the index changes.
+    if (this.batchCount > 1) this.freeze()
     const pairs: KeyValue[] = []
     for (let at = 0; at < this.batchCount; at++) {
       if (at > 0) yield

@@ -95,6 +95,11 @@ abstract class View<Plan extends Selection | KeyList> implements ReadView {
 
 /** Keys need no file. */
 class ViewOfKeys extends View<KeyList> {
+  constructor(keys: KeyList, source: ReadSource) {
+    keys.freeze()
+    super(keys, source)
+  }
+
   pin(): Unpin {
     return () => {}
   }

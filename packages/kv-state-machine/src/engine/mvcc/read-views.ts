@@ -23,7 +23,6 @@ export class ReadViews {
     this.#source = source
   }
 
-  /** The store of a {@link KeyList} must be frozen. */
   open(plan: Selection | KeyList): PlannedPairs {
     if (this.#views.length >= this.#pruneAt) {
       this.#views = this.#views.filter(({ view: each }) => each.deref() !== undefined)

@@ -7,18 +7,15 @@ import type { Task } from '../../tasks/task.ts'
 import type { Page } from '../index/page.ts'
 import { newestOf, pageOf, rank, type Root, scanPages } from '../index/tree.ts'
 import type { Bounds, Key } from '../key.ts'
-import { endOfRevision, type LogView, newestBefore } from '../log/change-log.ts'
+import { endOfRevision, newestBefore } from '../log/change-log.ts'
 import type { Pins } from '../log/pins.ts'
 import { isLive, NO_REF, type Sequence, sequenceOf } from '../ref.ts'
-import { KeyList } from './key-list.ts'
+import { KeyList, type KeySource } from './key-list.ts'
 import { Selection } from './selection.ts'
 
-export interface Readable {
+export interface Readable extends KeySource {
   readonly root: Root
-  readonly log: LogView
   readonly pins: Pins
-  /** The revision of reads that specify none. */
-  readonly readRevision: number
   readonly compactRevision: number
 }
 
@@ -63,7 +60,7 @@ export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
 
 /** The keys that exist in an interval now, in order, at most `limit`. */
 export function* listKeys(of: Readable, bounds: Bounds, limit: number): Task<KeyList> {
-  const keys = new KeyList(of.log, of.readRevision)
+  const keys = new KeyList(of)
   yield* scannedPages(of.root, bounds, (page, from, to) => {
     if (page.live === 0) return 1
     if (keys.length + to - from <= limit) keys.addNewest(page, from, to)
