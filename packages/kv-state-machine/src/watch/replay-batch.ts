@@ -40,6 +40,7 @@ export class ReplayBatch {
       let full: WatchEvent | null = null
       this.#byKey.forEach(change.key, (watch) => {
         visits += 1
+        // The window is shared, and may begin before this watcher does.
         if (change.main < watch.next || watch.excludes(change.isDelete)) return
         this.#events
           .get(watch)
@@ -55,10 +56,13 @@ export class ReplayBatch {
   deliver(revision: number, isSynced: boolean): void {
     for (const [watch, events] of this.#events) {
       // A watcher notified earlier in this loop may have paused the stream.
-      if (!watch.isReading || watch.next > revision + 1) continue
+      if (!watch.isReading) continue
+      // A scanner that is ahead of this window must not go back.
+      if (watch.next > revision + 1) continue
+      // The state comes first, because the sink may pause, cancel or ask for a bookmark.
       watch.next = revision + 1
       if (isSynced) watch.catchUp()
-      if (events.length > 0) watch.sink.events({ revision, events })
+      if (events.length > 0) watch.deliver({ revision, events })
     }
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from '@coracle/raft-core'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { IoTask } from '../tasks/task.ts'
 import {
@@ -44,6 +45,9 @@ const STEPS_PER_CHANGE = 16
  * Windows alternate between two choices. The scanner that is furthest behind reaches the others, so
  * that all make one pass together. Round-robin, over streams and over the watchers within each,
  * ensures that none waits for the whole history of another.
+ *
+ * One batch is under way at a time, and it ends with a whole revision. A watcher advances only when its
+ * batch is delivered, so a batch can be dropped at any point: the next one reads the same changes again.
  */
 export class Replay implements TurnWork {
   readonly #hub: Published
@@ -102,7 +106,9 @@ export class Replay implements TurnWork {
 
   /** Reads a batch for a watcher, and returns the cost. */
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
+    assert(watch.isReading, 'only a watcher that is behind and not paused reads the history')
     const { store, published } = this.#hub
+    // The changes of the compacted revision itself remain, so a watcher may start there, as in etcd.
     if (watch.next < store.compactRevision) {
       watch.cancel()
       watch.sink.compacted(store.compactRevision)
@@ -117,6 +123,7 @@ export class Replay implements TurnWork {
       maxBytes: this.#pace.batchBytes,
     }
     if (this.#scanners.has(watch)) {
+      // The window begins too late for a scanner that is further behind: it would miss changes.
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
@@ -131,6 +138,7 @@ export class Replay implements TurnWork {
       : planInterval(store, bounds, span)
     const cost = Math.floor(steps / STEPS_PER_CHANGE)
     if (window !== null) return cost + (yield* this.#read(watch, ReplayBatch.of(watch), window))
+    // The interval is too busy for the index. From its next batch on, the watcher scans the log.
     this.#scanners.add(watch)
     this.#scannersByKey.add(bounds, watch)
     return cost
@@ -144,6 +152,7 @@ export class Replay implements TurnWork {
     // Compaction removes prevKv: a revision must have it in all events or in none.
     const isValid = (): boolean =>
       this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
+    // Unless the window is cut, it has all that concerns its watchers up to here, even if it is empty.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
@@ -156,6 +165,7 @@ export class Replay implements TurnWork {
       if (!isValid()) return changesPerTurn
       const count = batch.collect(changes)
       if (count === changes.length && !window.isCut) break
+      // The batch ends early. A client resumes by revision, so the rest of the last one must go with it.
       const last = changes[count - 1] as FetchedChange
       revision = last.main
       const rest = { from: last.sequence + 1, to: store.endOfRevision(revision) }
@@ -164,8 +174,11 @@ export class Replay implements TurnWork {
       if (!isValid()) return changesPerTurn
       window = this.#planRest(leader, { ...rest, maxChanges: changesPerTurn, maxBytes: batchBytes })
     }
+    // While the disk was read, the hub may have published more, or begun the next revision without these
+    // watchers. Then they stay behind for another batch.
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
+    // A full window uses up the turn. Another costs its share of the changes or of the bytes.
     if (!isAll || first.isCut) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }

@@ -1,3 +1,4 @@
+import { assert } from '@coracle/raft-core'
 import { FETCH_BYTES } from '../engine/log/record-list.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { Sequence } from '../engine/ref.ts'
@@ -29,6 +30,13 @@ import { type Hub, Stream, type Watch } from './watcher.ts'
  * A watcher is *behind* (etcd: unsynced) if it needs revisions that were already published: it
  * gets them from {@link Replay}, from `next` on. All other watchers have received everything
  * published.
+ *
+ * That no watcher misses an event or gets one twice rests on three rules:
+ * 1. Revisions are published whole and in order: `#published <= #collecting <= store.revision`, and
+ *    only the revision `#collecting` has events that are collected but not delivered.
+ * 2. The replay reads up to `#published`, and the hub beyond it, so they never deliver the same revision.
+ * 3. A watcher is synced only at the start of a revision. One that would join in the middle is left
+ *    behind, and reads that revision from the history.
  */
 export class WatchHub implements Hub, Published, TurnWork {
   readonly #pace: ReplayPace
@@ -163,6 +171,7 @@ export class WatchHub implements Hub, Published, TurnWork {
 
   add(watch: Watch): void {
     if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
+    // While a command is published, readers do not see it yet. So for this watcher it is in the future.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
@@ -188,6 +197,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#replaying.wake()
   }
 
+  /** Counts everything as published without reading it: nobody watches, or all are left to the replay. */
   #skip(): void {
     this.#discardCollected()
     this.#published = this.#store.revision
@@ -195,6 +205,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#position = this.#store.end
   }
 
+  /** Goes back to the start of the first revision that is not published. */
   #restartCollecting(): void {
     this.#discardCollected()
     this.#collecting = this.#published
@@ -210,6 +221,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#matched.length = 0
   }
 
+  /** The restored store is older than what was published. Watchers that are ahead of it wait for it. */
   #rewind(published: number): void {
     this.#published = this.#store.revision
     for (const stream of this.#streams) {
@@ -227,6 +239,8 @@ export class WatchHub implements Hub, Published, TurnWork {
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
     // Compaction removes prevKv: a revision must have it in all events or in none.
     if (compactRevision !== this.#compacted) this.#restartCollecting()
+    // The fetch may wait for the disk, and a sink may start watchers. After either, the window counts
+    // only if nothing has moved the position or changed what an event must contain.
     const epoch = this.#epoch
     let from = this.#position
     const isValid = (): boolean =>
@@ -251,6 +265,7 @@ export class WatchHub implements Hub, Published, TurnWork {
         yield
         cost = 0
       }
+      // Only the first change of the next revision shows that a revision is complete.
       if (isValid() && change.main !== this.#collecting) this.#deliver(this.#collecting)
       if (!isValid()) return
       this.#collecting = change.main
@@ -288,6 +303,7 @@ export class WatchHub implements Hub, Published, TurnWork {
     this.#index.forEach(key, (watch) => {
       if (watch.isBehind || main < watch.next || watch.excludes(isDelete)) return
       const { stream } = watch
+      // A slow client costs no memory: its events stay in the history, and it rereads all of this revision.
       if (stream.isPaused) return watch.fallBehind(main)
       count += 1
       const events = watch.prevKv
@@ -307,8 +323,10 @@ export class WatchHub implements Hub, Published, TurnWork {
    * sent together.
    */
   #deliver(revision: number): void {
+    assert(revision >= this.#published, 'revisions are published in order')
     this.#published = revision
     this.#collecting = revision
+    // No bookmark is given meanwhile: it would overtake the events of the watchers that come later.
     this.#isPublishing = true
     let batch: WatchBatch = { revision, events: [] }
     for (const stream of this.#matched) {
@@ -322,7 +340,7 @@ export class WatchHub implements Hub, Published, TurnWork {
         if (batch.events !== events) batch = { revision, events }
         // A watcher notified earlier in this loop may have paused the stream.
         if (stream.isPaused) watch.fallBehind(revision)
-        else watch.sink.events(batch)
+        else watch.deliver(batch)
       }
     }
     this.#isPublishing = false

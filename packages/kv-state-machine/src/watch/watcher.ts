@@ -1,9 +1,17 @@
+import { assert } from '@coracle/raft-core'
 import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
 import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
 import type { Init } from '../commands/inits.ts'
 import { type Bounds, boundsOf } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
-import type { Watcher, WatchEvent, WatchRequest, WatchSink, WatchStream } from './watch.ts'
+import type {
+  WatchBatch,
+  Watcher,
+  WatchEvent,
+  WatchRequest,
+  WatchSink,
+  WatchStream,
+} from './watch.ts'
 
 /** The hub as seen by a stream and its watchers. */
 export interface Hub {
@@ -103,6 +111,10 @@ function completeWatch(request: Init<WatchRequest, 'key'>): WatchRequest {
   return { key, rangeEnd, startRevision, prevKv, noPut, noDelete }
 }
 
+/**
+ * A watcher is served by exactly one side at a time: by the hub while it is synced, by the replay while
+ * it is behind. It changes sides only between two revisions, and `next` tells the new side where to go on.
+ */
 export class Watch implements Watcher {
   readonly stream: Stream
   readonly sink: WatchSink
@@ -110,7 +122,10 @@ export class Watch implements Watcher {
   readonly prevKv: boolean
   /** The first revision requested, or 0; no bookmark is valid below it. */
   start: number
-  /** The next revision to deliver. */
+  /**
+   * It needs no revision below this one. While it is behind, this is exactly where it reads on. The hub
+   * does not advance it: a synced watcher has had all that was published.
+   */
   next: number = 0
   /** Whether it must read history from `next` on. */
   isBehind: boolean = false
@@ -123,6 +138,8 @@ export class Watch implements Watcher {
   /** The next watcher of the stream with events of the revision being published. */
   nextMatch: Watch | null = null
   readonly #excluded: 'none' | 'puts' | 'deletes' | 'all'
+  /** The revision of the last batch that its sink was given. */
+  #received = 0
 
   constructor(stream: Stream, request: WatchRequest, sink: WatchSink) {
     this.stream = stream
@@ -155,6 +172,14 @@ export class Watch implements Watcher {
     return this.#excluded === 'all' || (this.#excluded === 'deletes') === isDelete
   }
 
+  /** All events pass here, whichever side has collected them. */
+  deliver(batch: WatchBatch): void {
+    const first = batch.events[0] as WatchEvent
+    assert(first.kv.modRevision > this.#received, 'a watcher receives each revision once, in order')
+    this.#received = batch.revision
+    this.sink.events(batch)
+  }
+
   takeNextMatch(): Watch | null {
     const next = this.nextMatch
     this.nextMatch = null
@@ -165,6 +190,7 @@ export class Watch implements Watcher {
   waitFor(revision: number): void {
     this.catchUp()
     this.next = Math.max(this.next, revision)
+    // A bookmark below what it has received would make its client ask for those events again.
     this.start = Math.max(this.start, revision - 1)
   }
 
@@ -176,6 +202,7 @@ export class Watch implements Watcher {
     this.stream.hub.refresh(this.stream)
   }
 
+  /** The hub serves it from the next revision that it collects. */
   catchUp(): void {
     this.isBehind = false
     this.stream.behind.delete(this)

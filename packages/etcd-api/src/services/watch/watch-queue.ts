@@ -1,5 +1,9 @@
-/** The send queue of a watch stream, with backpressure: a slow client pauses its watchers. */
+/**
+ * The send queue of a watch stream, with backpressure: a slow client pauses its watchers. They then fall
+ * behind, and catch up from the store's history, so the queue never drops an event and stays near its limit.
+ */
 import type { Task, TaskScheduler } from '@coracle/kv-state-machine'
+import { assert } from '@coracle/raft-core'
 import type { DuplexCall } from '../call/call.ts'
 import type { EventCounts } from '../metrics/watch-metrics.ts'
 import { type Encoded, lengthOf } from '../../protocol/encoded.ts'
@@ -63,6 +67,8 @@ export class WatchQueue {
 
   /** Encodes and sends large messages. Later sends wait for them, and the watchers are paused. */
   sendLong(messages: Task<readonly Encoded[]>, events: number): void {
+    // A second one would replace the list of what waits for the first, and those responses would be lost.
+    assert(this.#deferred === null, 'watchers are paused while a large message is encoded')
     this.#deferred = []
     this.#pause()
     this.#make(messages, events).catch((error: unknown) => this.#call.end(unexpected(error)))
@@ -129,6 +135,7 @@ export class WatchQueue {
   }
 
   #maybeResume(): void {
+    // Resuming just below the limit would make the watchers fall behind again after a single message.
     const isFull = this.#bytes > this.#options.maxBytes / 2
     if (!this.#isPaused || this.#deferred !== null || this.#isInSequence || isFull) return
     this.#isPaused = false

@@ -12,6 +12,7 @@ import type {
   WatchSink,
   WatchStream,
 } from '@coracle/kv-state-machine'
+import { assert } from '@coracle/raft-core'
 import type { StreamPermission } from '../access/stream-permissions.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
@@ -159,6 +160,7 @@ class Session implements WatchSession {
       },
       subscription,
     )
+    // The store calls no sink before `watch` returns, so this precedes even the events of the past.
     this.respond(revision, { watch_id: fromBigInt(id), created: true })
     if (request.progress_notify) this.#report()
   }
@@ -246,6 +248,7 @@ class Subscription implements WatchSink {
   }
 
   events(batch: WatchBatch): void {
+    assert(this.watcher !== null, 'events come after the creation of a watch, and before its end')
     if (!this.permission.holds) return this.#session.interrupt()
     this.#isIdle = false
     const { messages, counts, queue } = this.#session.outlet
@@ -285,6 +288,7 @@ class Subscription implements WatchSink {
   notifyProgress(): void {
     const wasIdle = this.#isIdle
     this.#isIdle = true
+    // A watcher that is catching up has none: its client would resume beyond events that it has not had.
     const bookmark = this.watcher?.bookmark ?? null
     if (!this.#progressNotify || !wasIdle || bookmark === null) return
     this.#session.respond(bookmark, { watch_id: fromBigInt(this.#id) })
