@@ -1,6 +1,6 @@
 import { METHODS, type MethodSchema } from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ruleOf } from '../src/services/access/method-permissions.ts'
+import { findRule } from '../src/services/access/method-permissions.ts'
 import { type Guarded, type Outcome, outcomeOf, refusalIn, startGuarded } from './guarded.ts'
 import { text } from './harness.ts'
 
@@ -245,8 +245,8 @@ describe('every method of etcd', () => {
   const names = METHODS.map(({ service, method }) => `${service}/${method}`)
 
   test('has a permission rule', () => {
-    for (const schema of METHODS) expect(ruleOf(schema)).toHaveProperty('when')
-    expect(() => ruleOf({ ...schemaOf('KV/Put'), method: 'New' })).toThrow(TypeError)
+    for (const schema of METHODS) expect(findRule(schema)).toHaveProperty('when')
+    expect(() => findRule({ ...schemaOf('KV/Put'), method: 'New' })).toThrow(TypeError)
   })
 
   test('is in the table below', () => {

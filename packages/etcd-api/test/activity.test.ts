@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Call } from '../src/services/call/call.ts'
 import type { Rpc } from '../src/services/context/method.ts'
 import { Activity } from '../src/services/inspection/activity.ts'
-import { LoadTable, prefixOf } from '../src/services/inspection/load-table.ts'
+import { LoadTable, toCountedPrefix } from '../src/services/inspection/load-table.ts'
 import { stagedTime } from './staged-time.ts'
 
 function recording() {
@@ -75,5 +75,10 @@ test.each([
 })
 
 test('keys are counted by their first three parts', () => {
-  expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(prefixOf)).toEqual(['/a/b/c/', 'a/', '/a', 'a'])
+  expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(toCountedPrefix)).toEqual([
+    '/a/b/c/',
+    'a/',
+    '/a',
+    'a',
+  ])
 })

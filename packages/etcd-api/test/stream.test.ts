@@ -5,7 +5,7 @@ import { taskScheduler } from '@coracle/kv-state-machine'
 import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { createEtcdServices } from '../src/index.ts'
-import { handlerOf } from '../src/server/grpc/grpc-adapter.ts'
+import { toGrpcHandler } from '../src/server/grpc/grpc-adapter.ts'
 import { startHarness, text } from './harness.ts'
 
 /** A client with room for a single message. */
@@ -44,7 +44,7 @@ test('backpressure: a stream waits for a slow client instead of buffering', asyn
   await using services = createEtcdServices(parts)
   const rpc = services.rpcs.get('/etcdserverpb.KV/RangeStream')
   if (rpc === undefined) throw new Error('there is no RangeStream')
-  const rangeStream = handlerOf(rpc, {
+  const rangeStream = toGrpcHandler(rpc, {
     traffic: { received: 0, sent: 0 },
     scheduler: taskScheduler(systemEnvironment()),
   })

@@ -2,7 +2,7 @@ import { codecOf } from '@coracle/etcd-protocol'
 import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
 import { createEtcdServices, type EtcdServices } from '../src/index.ts'
-import { type Encoded, lengthOf } from '../src/protocol/encoded.ts'
+import { type Encoded, countBytes } from '../src/protocol/encoded.ts'
 import { FakeCall } from './fake-call.ts'
 import { type Harness, plain, type RawDuplex, startHarness, text } from './harness.ts'
 
@@ -20,7 +20,7 @@ class SlowClient {
   constructor() {
     const write = this.call.write.bind(this.call)
     this.call.write = (message, taken) => {
-      this.#waitingBytes += lengthOf(message as Encoded)
+      this.#waitingBytes += countBytes(message as Encoded)
       this.mostBytes = Math.max(this.mostBytes, this.#waitingBytes)
       return write(message, taken)
     }

@@ -32,25 +32,25 @@ export interface EtcdDatabaseStatus {
  */
 export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvContents> {
   const { buckets } = await openDatabase(file)
-  const keys = bucketOf(buckets, 'key')
+  const keys = requireBucket(buckets, 'key')
   const meta = await smallBucket(buckets, 'meta')
   const auth = await smallBucket(buckets, 'auth')
   const last = await keys.last()
-  const compactRevision = Math.max(...compactionsOf(meta))
+  const compactRevision = Math.max(...readCompactions(meta))
   return {
     revision: Math.max(last === null ? 1 : decodeChangeKey(last.key).main, compactRevision),
     compactRevision,
     auth: {
       enabled: auth.get('authEnabled')?.[0] === 1,
       revision: decodeNumber(auth.get('authRevision') ?? ONE),
-      roles: await all(entriesOf(buckets, 'authRoles'), ([, value]) => decodeRole(value)),
-      users: await all(entriesOf(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
+      roles: await all(readEntries(buckets, 'authRoles'), ([, value]) => decodeRole(value)),
+      users: await all(readEntries(buckets, 'authUsers'), ([, value]) => decodeUser(value)),
     },
-    alarms: (await all(entriesOf(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
+    alarms: (await all(readEntries(buckets, 'alarm'), ([key]) => decodeAlarm(key))).flat(),
     // A backup of this server names no members.
     isFromEtcd: (await smallBucket(buckets, 'members')).size > 0,
     async leases() {
-      const leases = await all(entriesOf(buckets, 'lease'), ([, value], at) =>
+      const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),
       )
       // Keys are unsigned, and ids are not.
@@ -72,9 +72,9 @@ export async function describeEtcdDatabase(file: EtcdDatabaseFile): Promise<Etcd
   checkObject('file', file)
   await checkBolt(file.source, file)
   const { buckets, sizeBytes } = await openDatabase(file)
-  bucketOf(buckets, 'key')
+  requireBucket(buckets, 'key')
   const meta = await smallBucket(buckets, 'meta')
-  const liveKeys = new LiveKeys(compactionsOf(meta))
+  const liveKeys = new LiveKeys(readCompactions(meta))
   let revision = 0
   let hash = 0
   for (const [name, bucket] of buckets) {
@@ -110,14 +110,14 @@ async function openDatabase(
   return { buckets, sizeBytes }
 }
 
-function bucketOf(buckets: Buckets, name: BucketName): BoltBucket {
+function requireBucket(buckets: Buckets, name: BucketName): BoltBucket {
   const bucket = buckets.get(name)
   if (bucket === undefined) throw new RangeError(`not a database of etcd: no bucket "${name}"`)
   return bucket
 }
 
 /** Empty if the bucket is missing: some came with later versions of etcd. */
-async function* entriesOf(buckets: Buckets, name: string): AsyncGenerator<Entry> {
+async function* readEntries(buckets: Buckets, name: string): AsyncGenerator<Entry> {
   const bucket = buckets.get(name)
   if (bucket === undefined) return
   for await (const entries of bucket.entries())
@@ -129,7 +129,7 @@ async function smallBucket(
   name: BucketName,
 ): Promise<ReadonlyMap<string, Uint8Array>> {
   return new Map(
-    await all(entriesOf(buckets, name), ([key, value]) => [text.decode(key), value.slice()]),
+    await all(readEntries(buckets, name), ([key, value]) => [text.decode(key), value.slice()]),
   )
 }
 
@@ -137,7 +137,7 @@ async function smallBucket(
  * The finished compaction, and the one that was begun last; -1 without one. If they differ, etcd was
  * stopped between them, and finishes the second one at its next start.
  */
-function compactionsOf(meta: ReadonlyMap<string, Uint8Array>): readonly [number, number] {
+function readCompactions(meta: ReadonlyMap<string, Uint8Array>): readonly [number, number] {
   const revisionAt = (key: string): number => {
     const value = meta.get(key)
     return value === undefined ? -1 : decodeChangeKey(value).main

@@ -7,8 +7,8 @@ import { type InProcessClient, inProcessClient } from '../server/in-process/clie
 import type { Member } from './member.ts'
 import { MovableClock } from './movable-clock.ts'
 
-/** What an endpoint is to a client on the network. */
-export interface Seat {
+/** Holds whichever run of a member is current, so that its clients outlive a restart. */
+export interface MemberSlot {
   readonly name: string
   /** Null while it is stopped. */
   readonly member: Member | null
@@ -23,8 +23,8 @@ export class Clients {
     this.#clock = new MovableClock(environment)
   }
 
-  connect(seats: readonly Seat[], options: ClientOptions = {}): InProcessClient {
-    return inProcessClient(this.#carrier(seats), { ...options, environment: this.#clock })
+  connect(slots: readonly MemberSlot[], options: ClientOptions = {}): InProcessClient {
+    return inProcessClient(this.#carrier(slots), { ...options, environment: this.#clock })
   }
 
   /** Resolves when the keep-alives that fell due have been answered, and their leases know it. */
@@ -38,19 +38,19 @@ export class Clients {
     this.#ended.abort(stopped)
   }
 
-  #carrier(seats: readonly Seat[]): Carrier {
-    const endpoint = seats.map(({ name }) => name).join(', ')
+  #carrier(slots: readonly MemberSlot[]): Carrier {
+    const endpoint = slots.map(({ name }) => name).join(', ')
     let turn = 0
-    let current: { seat: Seat; member: Member; connection: Connection } | null = null
+    let current: { slot: MemberSlot; member: Member; connection: Connection } | null = null
     const choose = (): typeof current => {
-      for (let tried = 0; tried < seats.length; tried++) {
-        const seat = seats[turn++ % seats.length] as Seat
-        const { member } = seat
+      for (let tried = 0; tried < slots.length; tried++) {
+        const slot = slots[turn++ % slots.length] as MemberSlot
+        const { member } = slot
         if (member === null) continue
-        const connection = this.#connection(seat.name, member, () => {
+        const connection = this.#connection(slot.name, member, () => {
           if (current?.connection === connection) current = null
         })
-        return { seat, member, connection }
+        return { slot, member, connection }
       }
       return null
     }
@@ -58,7 +58,7 @@ export class Clients {
       endpoint,
       ended: this.#ended.signal,
       ready() {
-        if (current === null || current.seat.member !== current.member) current = choose()
+        if (current === null || current.slot.member !== current.member) current = choose()
         return current?.connection ?? null
       },
       connect: () => Promise.reject(new NotSentError(`cannot connect to ${endpoint} (stopped)`)),

@@ -9,7 +9,7 @@ import {
 import { checkInteger } from '@coracle/raft-core/checks'
 import { kvError } from '../protocol/errors.ts'
 import type { InProcessClient } from '../server/in-process/client.ts'
-import type { Clients, Seat } from './clients.ts'
+import type { Clients, MemberSlot } from './clients.ts'
 import type { Member } from './member.ts'
 
 export interface Controls {
@@ -32,7 +32,7 @@ export interface Controls {
 
 export function controls(
   clients: Clients,
-  seats: readonly Seat[],
+  slots: readonly MemberSlot[],
   findLeader: () => Promise<Member>,
 ): Controls {
   const ages = new LeaseAges()
@@ -42,8 +42,8 @@ export function controls(
     return leader
   }
   return {
-    client: clients.connect(seats),
-    connect: (options) => clients.connect(seats, options),
+    client: clients.connect(slots),
+    connect: (options) => clients.connect(slots, options),
     reset: async () => await reset(await upToDate()),
     async advanceTime(ms) {
       checkInteger('ms', ms)

@@ -6,7 +6,7 @@ import type { ForwardedAnswer, ForwardedCall } from '../services/options/forward
 import { sleep } from '../services/call/sleep.ts'
 import { clusterId, type EtcdId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import {
-  clientUrlsOf,
+  toClientUrls,
   CLUSTER_TOKEN,
   ELECTION_TICKS,
   type EmbeddedOptions,
@@ -15,7 +15,7 @@ import {
 } from './member.ts'
 
 /** What a member keeps across restarts. */
-export interface GroupSeat {
+export interface GroupSlot {
   readonly id: EtcdId
   readonly name: string
   readonly peerUrl: string
@@ -34,10 +34,10 @@ const SETTLE_TICKS = 100 * ELECTION_TICKS
 
 /** Changes are made one after the other, and each resolves when the members have settled. */
 export class MemberGroup {
-  readonly seats: readonly GroupSeat[]
+  readonly slots: readonly GroupSlot[]
   readonly #options: GroupOptions
   readonly #network: MemoryNetwork
-  #sides: readonly (readonly GroupSeat[])[]
+  #sides: readonly (readonly GroupSlot[])[]
   #lastChange: Promise<unknown> = Promise.resolve()
   #closed: Promise<void> | undefined
 
@@ -45,18 +45,18 @@ export class MemberGroup {
     const { environment, listen = [] } = options
     this.#options = options
     this.#network = memoryNetwork({ environment })
-    this.seats = Array.from({ length: size }, (_, index) => {
+    this.slots = Array.from({ length: size }, (_, index) => {
       const name = `infra${index + 1}`
       const peerUrl = `http://${name}:2380`
       const id = memberId([peerUrl], CLUSTER_TOKEN)
       return { id, name, peerUrl, disk: memoryDisk(), clientUrls: listen, member: null, parts: [] }
     })
-    this.#sides = [this.seats]
+    this.#sides = [this.slots]
   }
 
-  async leader(): Promise<GroupSeat> {
+  async leader(): Promise<GroupSlot> {
     await this.#change(() => {})
-    const leader = this.seats.find(({ member }) => member?.node.status().role === 'leader')
+    const leader = this.slots.find(({ member }) => member?.node.status().role === 'leader')
     if (leader === undefined)
       throw new Error(
         'there is no leader without a majority: restart members, or heal the partition',
@@ -64,15 +64,15 @@ export class MemberGroup {
     return leader
   }
 
-  stop(seat: GroupSeat): Promise<void> {
-    return this.#change(() => stop(seat))
+  stop(slot: GroupSlot): Promise<void> {
+    return this.#change(() => stop(slot))
   }
 
-  restart(seat: GroupSeat): Promise<void> {
-    return this.#change(() => stop(seat).then(() => this.#start(seat)))
+  restart(slot: GroupSlot): Promise<void> {
+    return this.#change(() => stop(slot).then(() => this.#start(slot)))
   }
 
-  partition(cutOff: readonly GroupSeat[]): Promise<void> {
+  partition(cutOff: readonly GroupSlot[]): Promise<void> {
     return this.#change(() => this.#cut(cutOff))
   }
 
@@ -80,13 +80,13 @@ export class MemberGroup {
   restore(): Promise<void> {
     return this.#change(async () => {
       this.#cut([])
-      for (const seat of this.seats) if (seat.member === null) await this.#start(seat)
+      for (const slot of this.slots) if (slot.member === null) await this.#start(slot)
     })
   }
 
   close(): Promise<void> {
     const stopAll = async (): Promise<void> => {
-      for (const seat of this.seats) await stop(seat)
+      for (const slot of this.slots) await stop(slot)
     }
     return (this.#closed ??= this.#change(stopAll))
   }
@@ -98,30 +98,30 @@ export class MemberGroup {
     await change
   }
 
-  async #start(seat: GroupSeat): Promise<void> {
-    const storage = seat.disk.open()
-    const transport = this.#network.transport(nodeIdOf(seat.id))
+  async #start(slot: GroupSlot): Promise<void> {
+    const storage = slot.disk.open()
+    const transport = this.#network.transport(nodeIdOf(slot.id))
     const membership = bootstrapMembership(
-      this.seats.map(({ id, peerUrl }) => ({ id: nodeIdOf(id), address: peerUrl })),
+      this.slots.map(({ id, peerUrl }) => ({ id: nodeIdOf(id), address: peerUrl })),
     )
-    seat.parts = [transport, storage]
-    seat.member = await startMember(
+    slot.parts = [transport, storage]
+    slot.member = await startMember(
       { membership, storage, transport, tickMs: TICK_MS },
       {
         ...this.#options,
-        cluster: { id: clusterId(this.seats.map(({ id }) => id)) },
-        member: { id: seat.id },
-        listen: seat.clientUrls,
+        cluster: { id: clusterId(this.slots.map(({ id }) => id)) },
+        member: { id: slot.id },
+        listen: slot.clientUrls,
         electionTimeoutMs: TICK_MS * ELECTION_TICKS,
         shutdownTimeoutMs: TICK_MS,
-        forward: (call) => this.#forward(seat, call),
+        forward: (call) => this.#forward(slot, call),
       },
     )
-    seat.clientUrls = clientUrlsOf(seat.member)
+    slot.clientUrls = toClientUrls(slot.member)
   }
 
   async #forward(
-    from: GroupSeat,
+    from: GroupSlot,
     { leader, path, request }: ForwardedCall,
   ): Promise<ForwardedAnswer | null> {
     const to = this.#sides
@@ -130,9 +130,9 @@ export class MemberGroup {
     return (await to?.member?.server.answerForwarded(path, request)) ?? null
   }
 
-  #cut(cutOff: readonly GroupSeat[]): void {
+  #cut(cutOff: readonly GroupSlot[]): void {
     this.#sides = [true, false].map((isCutOff) =>
-      this.seats.filter((seat) => cutOff.includes(seat) === isCutOff),
+      this.slots.filter((slot) => cutOff.includes(slot) === isCutOff),
     )
     this.#network.heal()
     this.#network.partition(...this.#sides.map((side) => side.map(({ id }) => nodeIdOf(id))))
@@ -147,15 +147,15 @@ export class MemberGroup {
   }
 }
 
-async function stop(seat: GroupSeat): Promise<void> {
-  const { member, parts } = seat
-  seat.member = null
-  seat.parts = []
+async function stop(slot: GroupSlot): Promise<void> {
+  const { member, parts } = slot
+  slot.member = null
+  slot.parts = []
   await member?.close()
   for (const part of parts) await part[Symbol.asyncDispose]()
 }
 
-function isSettled(side: readonly GroupSeat[]): boolean {
+function isSettled(side: readonly GroupSlot[]): boolean {
   const statuses = side
     .flatMap(({ member }) => member?.node.status() ?? [])
     .filter(({ removed }) => !removed)

@@ -73,7 +73,7 @@ export async function startMember(parts: NodeParts, options: ServerParts): Promi
   }
 }
 
-export function clientUrlsOf({ server }: Member): readonly string[] {
+export function toClientUrls({ server }: Member): readonly string[] {
   return server.addresses.map((address) =>
     address.startsWith('unix') ? address : `http://${address}`,
   )
@@ -81,7 +81,7 @@ export function clientUrlsOf({ server }: Member): readonly string[] {
 
 /** Publishes name and client URLs for the member list. Resolves when a leader has committed them. */
 export async function publish(member: Member, name: string): Promise<void> {
-  const request = { id: member.node.id, name, clientUrls: clientUrlsOf(member) }
+  const request = { id: member.node.id, name, clientUrls: toClientUrls(member) }
   await member.node.propose(encodeCommand({ type: 'publish-member', request }))
   member.server.endInitialSync()
 }

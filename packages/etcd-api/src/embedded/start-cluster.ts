@@ -6,7 +6,7 @@ import type { InProcessClient } from '../server/in-process/client.ts'
 import { Clients } from './clients.ts'
 import { type Controls, controls } from './controls.ts'
 import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
-import { type GroupSeat, MemberGroup } from './member-group.ts'
+import { type GroupSlot, MemberGroup } from './member-group.ts'
 
 export interface StartClusterOptions extends EmbeddedOptions {
   /** The number of members, from 1 to 9. Default 3. */
@@ -68,33 +68,33 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<E
   const group = new MemberGroup(size, { ...options, environment })
   try {
     await group.restore()
-    for (const { member, name } of group.seats) await publish(member as Member, name)
-    return faceOf(group, new Clients(environment))
+    for (const { member, name } of group.slots) await publish(member as Member, name)
+    return toEmbeddedCluster(group, new Clients(environment))
   } catch (error) {
     await group.close()
     throw error
   }
 }
 
-function faceOf(group: MemberGroup, clients: Clients): EmbeddedCluster {
-  const { seats } = group
-  const members = seats.map((seat): ClusterMember => ({
-    id: seat.id,
-    name: seat.name,
-    endpoints: seat.clientUrls,
-    client: clients.connect([seat]),
+function toEmbeddedCluster(group: MemberGroup, clients: Clients): EmbeddedCluster {
+  const { slots } = group
+  const members = slots.map((slot): ClusterMember => ({
+    id: slot.id,
+    name: slot.name,
+    endpoints: slot.clientUrls,
+    client: clients.connect([slot]),
     get isRunning() {
-      return seat.member !== null
+      return slot.member !== null
     },
-    stop: () => group.stop(seat),
-    restart: () => group.restart(seat),
+    stop: () => group.stop(slot),
+    restart: () => group.restart(slot),
   }))
-  const seatOf = (member: ClusterMember): GroupSeat => {
-    const seat = seats[members.indexOf(member)]
-    if (seat === undefined) throw new TypeError('members must be taken from cluster.members')
-    return seat
+  const findSlot = (member: ClusterMember): GroupSlot => {
+    const slot = slots[members.indexOf(member)]
+    if (slot === undefined) throw new TypeError('members must be taken from cluster.members')
+    return slot
   }
-  const shared = controls(clients, seats, async () => (await group.leader()).member as Member)
+  const shared = controls(clients, slots, async () => (await group.leader()).member as Member)
   const close = (): Promise<void> => {
     clients.end()
     return group.close()
@@ -103,10 +103,10 @@ function faceOf(group: MemberGroup, clients: Clients): EmbeddedCluster {
     ...shared,
     members: [...members],
     endpoints: members.flatMap(({ endpoints }) => endpoints),
-    leader: async () => members[seats.indexOf(await group.leader())] as ClusterMember,
+    leader: async () => members[slots.indexOf(await group.leader())] as ClusterMember,
     async partition(cutOff) {
       checkArray('members', cutOff)
-      await group.partition(cutOff.map(seatOf))
+      await group.partition(cutOff.map(findSlot))
     },
     heal: () => group.partition([]),
     reset: () => group.restore().then(() => shared.reset()),

@@ -91,13 +91,13 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
     )
     steps.unshift(() => member.close())
     await publish(member, 'default')
-    const seats = [{ name: 'in-process', member }]
+    const slots = [{ name: 'in-process', member }]
     let stopped: Promise<void> | undefined
     const close = (): Promise<void> => (stopped ??= stop())
     return {
       ...member.server,
-      ...controls(clients, seats, () => Promise.resolve(member)),
-      client: releasedClient((how) => clients.connect(seats, how)),
+      ...controls(clients, slots, () => Promise.resolve(member)),
+      client: releasedClient((how) => clients.connect(slots, how)),
       close,
       [Symbol.asyncDispose]: close,
     }

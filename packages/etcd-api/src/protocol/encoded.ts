@@ -8,7 +8,7 @@ export function isEncoded(message: object): message is Encoded {
   return message instanceof Uint8Array || Array.isArray(message)
 }
 
-export function lengthOf(encoded: Encoded): number {
+export function countBytes(encoded: Encoded): number {
   if (encoded instanceof Uint8Array) return encoded.length
   let length = 0
   for (const part of encoded) length += part.length
@@ -18,7 +18,7 @@ export function lengthOf(encoded: Encoded): number {
 /** Concatenates the parts. */
 export function joined(encoded: Encoded): Uint8Array {
   if (encoded instanceof Uint8Array) return encoded
-  const whole = new Uint8Array(lengthOf(encoded))
+  const whole = new Uint8Array(countBytes(encoded))
   let at = 0
   for (const part of encoded) {
     whole.set(part, at)

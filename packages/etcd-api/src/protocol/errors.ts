@@ -15,7 +15,7 @@ export function unimplemented(service: string, method: string): EtcdError {
 /** For malformed requests. */
 export function malformed(reason: unknown): EtcdError {
   // The codec throws a RangeError for truncated bytes.
-  const detail = reason instanceof RangeError ? 'unexpected EOF' : messageOf(reason)
+  const detail = reason instanceof RangeError ? 'unexpected EOF' : describeError(reason)
   return refusal(Code.INTERNAL, `grpc: error unmarshalling request: ${detail}`)
 }
 
@@ -127,9 +127,9 @@ export function retryable(error: unknown): EtcdError {
 export function unexpected(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error
   if (error instanceof PairsGoneError) return etcd.responseExpired
-  return refusal(Code.UNKNOWN, `etcdserver: ${messageOf(error)}`)
+  return refusal(Code.UNKNOWN, `etcdserver: ${describeError(error)}`)
 }
 
-function messageOf(error: unknown): string {
+function describeError(error: unknown): string {
   return error instanceof Error ? error.message : 'unknown error'
 }

@@ -69,31 +69,31 @@ export function deleteRangeRequest(request: wire.DeleteRangeRequest): kv.DeleteR
  * `maxOps` operations; a nested transaction may have as many as the longest list around it leaves.
  */
 export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
-  const converted = txnOf(request, maxOps)
+  const converted = toTxn(request, maxOps)
   errors.throwIf(checkTxn(converted, { maxOps }))
   return converted
 }
 
 /** Throws `tooManyOperations`, `emptyKey` and the errors of its operations. */
-function txnOf(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
+function toTxn(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
   const { compare, success, failure } = request
   const longest = Math.max(compare.length, success.length, failure.length)
   if (longest > maxOps) throw errors.tooManyOperations
   for (const each of compare) if (each.key.length === 0) throw errors.emptyKey
   return {
-    compare: compare.flatMap(compareOf),
-    success: success.map((operation) => operationOf(operation, maxOps - longest)),
-    failure: failure.map((operation) => operationOf(operation, maxOps - longest)),
+    compare: compare.flatMap(toCompares),
+    success: success.map((operation) => toOperation(operation, maxOps - longest)),
+    failure: failure.map((operation) => toOperation(operation, maxOps - longest)),
   }
 }
 
-function operationOf(operation: wire.RequestOp, maxOps: number): kv.Operation {
+function toOperation(operation: wire.RequestOp, maxOps: number): kv.Operation {
   if (operation.request_range)
     return { type: 'range', request: rangeRequest(operation.request_range) }
   if (operation.request_put) return { type: 'put', request: putRequest(operation.request_put) }
   if (operation.request_delete_range)
     return { type: 'delete-range', request: deleteRangeRequest(operation.request_delete_range) }
-  if (operation.request_txn) return { type: 'txn', request: txnOf(operation.request_txn, maxOps) }
+  if (operation.request_txn) return { type: 'txn', request: toTxn(operation.request_txn, maxOps) }
   throw errors.keyNotFound
 }
 
@@ -104,10 +104,10 @@ const OPERATORS: readonly kv.CompareOperator[] = ['equal', 'greater', 'less', 'n
  * value of a missing key; an unknown target compares as equal. Comparisons that are always true are
  * omitted, and those that are always false become "version less than 0".
  */
-function compareOf(compare: wire.Compare): kv.Compare[] {
+function toCompares(compare: wire.Compare): kv.Compare[] {
   const interval = { key: compare.key, rangeEnd: bytes(compare.range_end) }
   const operator = OPERATORS[compare.result]
-  const target = targetOf(compare)
+  const target = toCompareTarget(compare)
   const noVersion: kv.CompareTarget = { type: 'version', value: 0 }
   if (operator === undefined)
     return target?.type === 'value' ? [{ ...interval, operator: 'greater', target: noVersion }] : []
@@ -116,7 +116,7 @@ function compareOf(compare: wire.Compare): kv.Compare[] {
 }
 
 /** The union member for the target; 0 or empty if a different member is set. */
-function targetOf(compare: wire.Compare): kv.CompareTarget | null {
+function toCompareTarget(compare: wire.Compare): kv.CompareTarget | null {
   const { VERSION, CREATE, MOD, VALUE, LEASE } = wire.Compare_CompareTarget
   switch (compare.target) {
     case VERSION:

@@ -74,7 +74,7 @@ export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Prom
 }
 
 /** The long response inside a transaction's response, with its field name. */
-export function longPartOf(
+export function findLongPart(
   response: Init<ResponseOp>,
 ): [name: keyof ResponseOp, part: LongResponse] | null {
   for (const [name, part] of Object.entries(response))

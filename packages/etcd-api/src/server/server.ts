@@ -18,7 +18,7 @@ import { InProcessCarrier } from './in-process/in-process-carrier.ts'
 import { releasedClient } from './in-process/released-client.ts'
 import type { EtcdClient } from '../deprecated.ts'
 import { type Gateway, jsonGateway } from './gateway/gateway.ts'
-import { handlerOf } from './grpc/grpc-adapter.ts'
+import { toGrpcHandler } from './grpc/grpc-adapter.ts'
 import type { AccessOptions } from './http/access-control.ts'
 import { httpServer } from './http/http-server.ts'
 import {
@@ -151,7 +151,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const resolved = resolveOptions(options)
   const { environment } = resolved
   const scheduler = taskScheduler(environment)
-  const gateway = options.jsonGateway === false ? null : gatewayOf(services, resolved)
+  const gateway = options.jsonGateway === false ? null : createGateway(services, resolved)
   const http = httpServer({ ...options, gateway, endpoints })
   const endpointsOnly = httpServer({ gateway: null, endpoints })
   const limits = grpcLimits(options, resolved)
@@ -173,8 +173,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   }
   try {
     const { listen, listenHttp = [], listenMetrics = [] } = options
-    const handlers = handlersOf(services, scheduler)
-    const secure = securityOf(options)
+    const handlers = toGrpcHandlers(services, scheduler)
+    const secure = pickTlsOptions(options)
     const admitted = { ...secure, ...(options.admit === undefined ? {} : { admit: options.admit }) }
     return {
       client: releasedClient((how) => inProcessClient(carrier, { ...how, environment })),
@@ -225,7 +225,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   }
 }
 
-function securityOf({ tls, checkClient, onRefused }: EtcdServerOptions) {
+function pickTlsOptions({ tls, checkClient, onRefused }: EtcdServerOptions) {
   return {
     ...(tls === undefined ? {} : { tls }),
     ...(checkClient === undefined ? {} : { checkClient }),
@@ -233,15 +233,15 @@ function securityOf({ tls, checkClient, onRefused }: EtcdServerOptions) {
   }
 }
 
-function handlersOf(
+function toGrpcHandlers(
   { rpcs, traffic }: EtcdServices,
   scheduler: TaskScheduler,
 ): Record<string, Handler> {
   const options = { traffic, scheduler }
-  return Object.fromEntries([...rpcs].map(([path, rpc]) => [path, handlerOf(rpc, options)]))
+  return Object.fromEntries([...rpcs].map(([path, rpc]) => [path, toGrpcHandler(rpc, options)]))
 }
 
-function gatewayOf(
+function createGateway(
   { rpcs, traffic, checkCaller }: MemberServices,
   { limits, environment }: ResolvedOptions,
 ): Gateway {

@@ -7,7 +7,7 @@ import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './context/context.ts'
 import type { ForwardedAnswer } from './options/forwarding.ts'
 import { leaderCalls } from './context/leader-calls.ts'
-import { type Method, type Rpc, rpcOf } from './context/method.ts'
+import { type Method, type Rpc, toRpc } from './context/method.ts'
 import { clusterService } from './cluster/cluster-service.ts'
 import { removeMemberData } from './cluster/removed-members.ts'
 import { electionService } from './concurrency/election-service.ts'
@@ -122,7 +122,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   for (const schema of METHODS) {
     const method = methods[schema.service]?.[schema.method]
     const path = `/${schema.service}/${schema.method}`
-    const rpc = measured(rpcOf(schema, method, context))
+    const rpc = measured(toRpc(schema, method, context))
     internal.set(path, rpc)
     rpcs.set(path, timed(counted.count(inspection.record(rpc))))
   }

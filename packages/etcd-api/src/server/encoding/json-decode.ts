@@ -15,7 +15,7 @@ import {
   type Int64,
 } from '@coracle/etcd-protocol'
 import { JsonError } from './json-splitter.ts'
-import { digitsOf, isString } from './json-text.ts'
+import { toDigits, isString } from './json-text.ts'
 
 /** Throws a {@link JsonError} for JSON that does not match the schema. */
 export type JsonDecoder<Message> = (json: unknown) => Message
@@ -25,7 +25,7 @@ const MAX_DEPTH = 100
 
 /** The decoder for the message with this full name. */
 export function jsonDecoder<Message extends object>(name: string): JsonDecoder<Message> {
-  const plan = planOf(name)
+  const plan = planFields(name)
   return (json) => decodeMessage(plan, json, 0) as Message
 }
 
@@ -51,7 +51,7 @@ interface Plan {
 const plans = new Map<string, Plan>()
 
 /** Created on first use, because message types can be recursive. */
-function planOf(type: string): Plan {
+function planFields(type: string): Plan {
   const known = plans.get(type)
   if (known !== undefined) return known
   const fields = new Map<string, FieldPlan>()
@@ -60,7 +60,7 @@ function planOf(type: string): Plan {
       name: field.name,
       isRepeated: field.repeated === true,
       oneof: field.oneof ?? null,
-      decode: decoderOf(field),
+      decode: chooseDecoder(field),
     }
     fields.set(field.name, plan)
     fields.set(lowerCamel(field.name), plan)
@@ -102,12 +102,12 @@ function decodeField({ name, isRepeated, decode }: FieldPlan, json: unknown, dep
   }
 }
 
-function decoderOf({ type }: FieldSchema): DecodeValue {
+function chooseDecoder({ type }: FieldSchema): DecodeValue {
   const scalar = SCALARS[type]
   if (scalar !== undefined) return scalar
   const values = enumOf(type)
   if (values !== null) return enumDecoder(shortName(type), values)
-  return (json, depth) => decodeMessage(planOf(type), json, depth + 1)
+  return (json, depth) => decodeMessage(planFields(type), json, depth + 1)
 }
 
 /** The name without the package and the enclosing messages. */
@@ -141,7 +141,7 @@ function decodeInteger(json: unknown, min: bigint, end: bigint): Int64 {
 }
 
 function integer(json: unknown, min: bigint, end: bigint): bigint {
-  const digits = digitsOf(json)
+  const digits = toDigits(json)
   // Numbers with too many digits are rejected without conversion.
   if (digits === null || digits.length > 20 || !/^-?(?:0|[1-9]\d*)$/.test(digits))
     throw new JsonError(`must be an integer, not ${describe(json)}`)

@@ -39,7 +39,7 @@ interface FieldPlan {
 const plans = new Map<string, readonly FieldPlan[]>()
 
 /** Created on first use, because message types can be recursive. */
-function planOf(type: string): readonly FieldPlan[] {
+function planFields(type: string): readonly FieldPlan[] {
   const known = plans.get(type)
   if (known !== undefined) return known
   const plan = fieldsOf(type).map((field) => ({
@@ -47,7 +47,7 @@ function planOf(type: string): readonly FieldPlan[] {
     label: `${JSON.stringify(field.name)}:`,
     isRepeated: field.repeated === true,
     isOneofMember: field.oneof !== undefined,
-    ...encodingOf(field),
+    ...chooseEncoding(field),
   }))
   plans.set(type, plan)
   return plan
@@ -56,7 +56,7 @@ function planOf(type: string): readonly FieldPlan[] {
 function encodeMessage(type: string, message: object): string {
   const values = message as Readonly<Record<string, unknown>>
   let json = ''
-  for (const field of planOf(type)) {
+  for (const field of planFields(type)) {
     // Other members of the oneof still have a zero value through the prototype.
     if (field.isOneofMember && !Object.hasOwn(values, field.name)) continue
     const value = values[field.name]
@@ -82,7 +82,7 @@ interface Encoding {
   readonly zero: string
 }
 
-function encodingOf({ type }: FieldSchema): Encoding {
+function chooseEncoding({ type }: FieldSchema): Encoding {
   const scalar = SCALARS[type]
   if (scalar !== undefined) return scalar
   const values = enumOf(type)

@@ -3,7 +3,7 @@
  *
  * JSON.parse converts numbers to doubles, which cannot represent the ids of leases and members
  * exactly. Integers with too many digits are therefore converted to marked strings first, which
- * {@link digitsOf} distinguishes from the client's strings.
+ * {@link toDigits} distinguishes from the client's strings.
  */
 import { JsonError, type JsonLimits, JsonSplitter } from './json-splitter.ts'
 
@@ -27,7 +27,7 @@ export function parseJson(text: string, limits: JsonLimits): unknown {
 }
 
 /** The digits of an integer, given as a number or a string; null for any other value. */
-export function digitsOf(value: unknown): string | null {
+export function toDigits(value: unknown): string | null {
   if (typeof value === 'string') return value.startsWith(MARK) ? value.slice(1) : value
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) return null
   return String(value)

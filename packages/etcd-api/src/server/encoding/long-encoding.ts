@@ -7,7 +7,7 @@ import { jsonEncoder } from './json-encode.ts'
 import { keyValue } from '../../protocol/key-value.ts'
 import {
   fetchedPairs,
-  longPartOf,
+  findLongPart,
   type LongResponse,
   PAIRS_PER_TURN,
 } from '../../protocol/long-response.ts'
@@ -30,8 +30,8 @@ interface LongPart {
  * Protobuf puts the length before a message, so the sizes of all pairs are computed before the first
  * one is encoded.
  */
-export function* protobufOf(response: LongResponse): Task<LongMessage> {
-  const message = yield* messageOf(response)
+export function* encodeProtobuf(response: LongResponse): Task<LongMessage> {
+  const message = yield* encodeMessage(response)
   const pieces = message.pieces()
   let peeked: IteratorResult<Uint8Array> | null = null
   const ready = (): Promise<void> | undefined => {
@@ -56,26 +56,26 @@ export function* protobufOf(response: LongResponse): Task<LongMessage> {
   return { byteLength: message.byteLength, isRepeatable, ready, pieces: () => ({ next }) }
 }
 
-function* messageOf(response: LongResponse): Task<LongPart> {
+function* encodeMessage(response: LongResponse): Task<LongPart> {
   const { type, rest, list } = response.parts
   const parts: Part[] = [codecNamed(type).encode(rest)]
   const tag = (list.number << 3) | DELIMITED
-  if ('pairs' in list) parts.push(yield* elementsOf(list.pairs, tag))
+  if ('pairs' in list) parts.push(yield* encodeElements(list.pairs, tag))
   else for (const each of list.responses) parts.push(...delimited(tag, yield* protobufOfOp(each)))
   return joined(parts)
 }
 
 function* protobufOfOp(response: Init<ResponseOp>): Task<Part> {
-  const long = longPartOf(response)
+  const long = findLongPart(response)
   if (long === null) return codecOf(RESPONSE_OP).encode(response)
   const [name, part] = long
   const tag = (fieldNumber(RESPONSE_OP, name) << 3) | DELIMITED
-  return joined(delimited(tag, yield* messageOf(part)))
+  return joined(delimited(tag, yield* encodeMessage(part)))
 }
 
 type Part = Uint8Array | LongPart
 
-function* elementsOf(pairs: Pairs, tag: number): Task<LongPart> {
+function* encodeElements(pairs: Pairs, tag: number): Task<LongPart> {
   if (isPlanned(pairs))
     return { byteLength: yield* pairs.measure(), pieces: () => storedElements(pairs, tag >> 3) }
   let byteLength = 0
@@ -117,7 +117,7 @@ function joined(parts: readonly Part[]): LongPart {
 const PAIRS_PER_PIECE = 200
 
 /** Encodes JSON with the long list as the last field. */
-export function* jsonOf(response: LongResponse): Pieces<string> {
+export function* encodeJson(response: LongResponse): Pieces<string> {
   const { type, rest, list } = response.parts
   const fields = jsonEncoder(type)(rest).slice(0, -1)
   yield `${fields}${fields === '{' ? '' : ','}"${list.name}":[`
@@ -131,11 +131,11 @@ export function* jsonOf(response: LongResponse): Pieces<string> {
 }
 
 function* jsonOfOp(response: Init<ResponseOp>): Pieces<string> {
-  const long = longPartOf(response)
+  const long = findLongPart(response)
   if (long === null) return yield jsonEncoder(RESPONSE_OP)(response)
   const [name, part] = long
   yield `{"${name}":`
-  yield* jsonOf(part)
+  yield* encodeJson(part)
   yield '}'
 }
 

@@ -33,16 +33,16 @@ export interface Gateway {
 }
 
 export function jsonGateway(options: GatewayOptions): Gateway {
-  const routeOf = gatewayRoutes(options.rpcs, options)
+  const findRoute = gatewayRoutes(options.rpcs, options)
   return {
     webSockets: webSockets({
-      routeOf,
+      findRoute,
       maxTextBytes: textBytesFor(options.maxMessageBytes),
       environment: options.environment,
     }),
     serve(path, exchange) {
       if (!isGatewayPath(path)) return false
-      const route = routeOf(path)
+      const route = findRoute(path)
       if (route === null) sendError(exchange, notFound)
       else if (exchange.request.method !== 'POST') sendError(exchange, notPost)
       else serveRoute(route, exchange, options)
@@ -151,7 +151,7 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 function startDeadline(call: HttpCall, environment: Environment): () => void {
   const given = call.exchange.request.headers['grpc-timeout']
   if (given === undefined) return () => {}
-  const stop = environment.every(timeoutMsOf(String(given)), () => {
+  const stop = environment.every(parseTimeoutMs(String(given)), () => {
     stop()
     call.fail(timeout)
   })
@@ -159,7 +159,7 @@ function startDeadline(call: HttpCall, environment: Environment): () => void {
 }
 
 /** At least 1. Throws an EtcdError for an invalid value. */
-function timeoutMsOf(given: string): number {
+function parseTimeoutMs(given: string): number {
   const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(given) ?? []
   if (amount === undefined) throw invalidTimeout(given)
   const timeoutMs = Math.min(Number(amount) * (UNITS_MS[unit] ?? 0), 0x7fff_ffff)

@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import type { Call, Receiver } from '../../services/call/call.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
-import { errorBody, errorLine, httpStatusOf } from './http-errors.ts'
+import { errorBody, errorLine, toHttpStatus } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { JsonRequests, type TextCall } from './json-requests.ts'
 
@@ -28,7 +28,7 @@ export function sendMessage({ response }: Exchange, json: string): void {
 export function sendError({ response }: Exchange, error: EtcdError): void {
   if (response.headersSent) response.end(`${errorLine(error)}\n`)
   else {
-    const status = httpStatusOf(error)
+    const status = toHttpStatus(error)
     if (status === 401) response.setHeader('WWW-Authenticate', visible(error.message))
     send(response, status, errorBody(error))
   }
@@ -49,13 +49,13 @@ function visible(text: string): string {
 }
 
 /** `authorization` is a header of its own; other metadata has grpc-gateway's prefix. */
-export function metadataOf({ headers }: HttpRequest, name: string): string | undefined {
+export function readMetadata({ headers }: HttpRequest, name: string): string | undefined {
   const value = headers[name === 'authorization' ? name : `grpc-metadata-${name}`]
   return Array.isArray(value) ? value[0] : value
 }
 
 /** Only requests of HTTP/1.1 over TCP have an address. */
-export function peerOf({ socket }: HttpRequest): string {
+export function formatPeer({ socket }: HttpRequest): string {
   const { remoteAddress = 'unknown', remotePort = 0 }: Partial<Socket> = socket ?? {}
   return `${remoteAddress}:${remotePort}`
 }
@@ -75,7 +75,7 @@ export class HttpCall implements Call {
   }
 
   get peer(): string {
-    return peerOf(this.exchange.request)
+    return formatPeer(this.exchange.request)
   }
 
   get cancelled(): boolean {
@@ -83,7 +83,7 @@ export class HttpCall implements Call {
   }
 
   metadata(name: string): string | undefined {
-    return metadataOf(this.exchange.request, name)
+    return readMetadata(this.exchange.request, name)
   }
 
   onceOver(listener: () => void): void {

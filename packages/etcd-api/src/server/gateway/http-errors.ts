@@ -9,7 +9,7 @@ const HTTP_STATUS: readonly number[] = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ]
 
-export function httpStatusOf({ code }: EtcdError): number {
+export function toHttpStatus({ code }: EtcdError): number {
   return HTTP_STATUS[code] ?? 500
 }
 
@@ -21,7 +21,7 @@ export function errorBody({ code, message }: EtcdError): string {
 /** The last line of a stream that failed, also for both generations of clients. */
 export function errorLine(error: EtcdError): string {
   const { code, message } = error
-  const http = httpStatusOf(error)
+  const http = toHttpStatus(error)
   const old = { grpc_code: code, http_code: http, http_status: STATUS_CODES[http] ?? 'Unknown' }
   return JSON.stringify({ error: { ...old, code, message } })
 }

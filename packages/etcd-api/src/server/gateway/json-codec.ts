@@ -4,7 +4,7 @@ import type { Call } from '../../services/call/call.ts'
 import type { Traffic } from '../../services/metrics/rpc-metrics.ts'
 import { isEncoded, joined } from '../../protocol/encoded.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
-import { jsonOf } from '../encoding/long-encoding.ts'
+import { encodeJson } from '../encoding/long-encoding.ts'
 import type { LongResponse } from '../../protocol/long-response.ts'
 import { messageTooLarge } from './http-errors.ts'
 import { jsonDecoder } from '../encoding/json-decode.ts'
@@ -97,7 +97,7 @@ export function jsonCodec(
       return text
     },
     async *encodeLong(message) {
-      for (const piece of jsonOf(message)) {
+      for (const piece of encodeJson(message)) {
         if (piece instanceof Promise) {
           await piece
           continue

@@ -9,9 +9,12 @@ export interface Route {
 }
 
 /** Null if the path has no method. */
-export type RouteOf = (path: string) => Route | null
+export type FindRoute = (path: string) => Route | null
 
-export function gatewayRoutes(rpcs: ReadonlyMap<string, Rpc>, options: JsonCodecOptions): RouteOf {
+export function gatewayRoutes(
+  rpcs: ReadonlyMap<string, Rpc>,
+  options: JsonCodecOptions,
+): FindRoute {
   const routes = new Map<string, Route>()
   for (const [path, name] of gatewayPaths()) {
     const rpc = rpcs.get(name)

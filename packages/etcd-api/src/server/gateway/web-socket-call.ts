@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws'
 import type { Receiver } from '../../services/call/call.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 import type { LongResponse } from '../../protocol/long-response.ts'
-import { metadataOf, peerOf } from './http-call.ts'
+import { readMetadata, formatPeer } from './http-call.ts'
 import { errorBody, errorLine } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { JsonRequests, type TextCall } from './json-requests.ts'
@@ -44,7 +44,7 @@ export class WebSocketCall implements TextCall {
   }
 
   get peer(): string {
-    return peerOf(this.#open.request)
+    return formatPeer(this.#open.request)
   }
 
   get cancelled(): boolean {
@@ -58,7 +58,7 @@ export class WebSocketCall implements TextCall {
   /** Browsers cannot set headers, so the token may follow `Bearer` in the list of subprotocols. */
   metadata(name: string): string | undefined {
     const { request } = this.#open
-    const given = metadataOf(request, name)
+    const given = readMetadata(request, name)
     if (given !== undefined || name !== 'authorization') return given
     const protocols = request.headers['sec-websocket-protocol']
     return /^Bearer *, *([^ ,]+)/.exec(protocols ?? '')?.[1]
@@ -97,7 +97,7 @@ export class WebSocketCall implements TextCall {
   }
 
   /** The same for a long response, to be sent with {@link writePiece} and {@link endPieces}. */
-  piecesOf(message: LongResponse): AsyncIterable<string> {
+  encodePieces(message: LongResponse): AsyncIterable<string> {
     return this.#codec.encodeLong(message)
   }
 

@@ -11,11 +11,11 @@ import { yieldToEventLoop } from '../../services/call/sleep.ts'
 import { unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
 import { errorBody, notFound } from './http-errors.ts'
-import { isGatewayPath, type RouteOf } from './routes.ts'
+import { isGatewayPath, type FindRoute } from './routes.ts'
 import { NORMAL_CLOSURE, type OpenWebSocket, WebSocketCall } from './web-socket-call.ts'
 
 export interface WebSocketsOptions {
-  readonly routeOf: RouteOf
+  readonly findRoute: FindRoute
   /** The maximum size of a client's message, in bytes. */
   readonly maxTextBytes: number
   readonly environment: Environment
@@ -30,7 +30,11 @@ export interface WebSockets {
   close(): void
 }
 
-export function webSockets({ routeOf, maxTextBytes, environment }: WebSocketsOptions): WebSockets {
+export function webSockets({
+  findRoute,
+  maxTextBytes,
+  environment,
+}: WebSocketsOptions): WebSockets {
   const idle = new Set<WebSocketCall>()
   let isClosing = false
   const server = new WebSocketServer({
@@ -45,7 +49,7 @@ export function webSockets({ routeOf, maxTextBytes, environment }: WebSocketsOpt
   const serve = (path: string, open: OpenWebSocket): void => {
     // `ws` closes the connection after a protocol error, which ends the call.
     open.webSocket.on('error', () => {})
-    const route = routeOf(path)
+    const route = findRoute(path)
     if (route === null) {
       open.webSocket.send(errorBody(notFound))
       open.webSocket.close(NORMAL_CLOSURE)
@@ -99,7 +103,7 @@ function serveFirst(
 
 /** Backpressure: the next message is requested when the client has room for it. */
 async function sendAll(messages: AsyncIterable<object>, call: WebSocketCall): Promise<void> {
-  const untilDrained = drainOf(call)
+  const untilDrained = createDrainWait(call)
   for await (const message of messages) {
     if (call.cancelled) return
     if (!call.write(message)) await untilDrained()
@@ -113,8 +117,8 @@ async function sendPieces(
   call: WebSocketCall,
   environment: Environment,
 ): Promise<void> {
-  const untilDrained = drainOf(call)
-  for await (const piece of call.piecesOf(response)) {
+  const untilDrained = createDrainWait(call)
+  for await (const piece of call.encodePieces(response)) {
     if (call.cancelled) return
     if (!call.writePiece(piece)) await untilDrained()
     await yieldToEventLoop(environment)
@@ -123,7 +127,7 @@ async function sendPieces(
 }
 
 /** Resolves when enough of the written data has been sent or the client has gone. */
-function drainOf(call: WebSocketCall): () => Promise<void> {
+function createDrainWait(call: WebSocketCall): () => Promise<void> {
   let wake = (): void => {}
   call.onRoom(() => wake())
   call.onceOver(() => wake())

@@ -11,9 +11,9 @@ import type { TaskScheduler } from '@coracle/kv-state-machine'
 import type { DuplexCall, Receiver } from '../../services/call/call.ts'
 import type { Rpc } from '../../services/context/method.ts'
 import type { Traffic } from '../../services/metrics/rpc-metrics.ts'
-import { type Encoded, isEncoded, lengthOf } from '../../protocol/encoded.ts'
+import { type Encoded, isEncoded, countBytes } from '../../protocol/encoded.ts'
 import { EtcdError, malformed, unexpected } from '../../protocol/errors.ts'
-import { protobufOf } from '../encoding/long-encoding.ts'
+import { encodeProtobuf } from '../encoding/long-encoding.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
 
 /** The codec of a method. It also counts the bytes of its messages. */
@@ -31,7 +31,7 @@ function methodCodec({ schema }: Rpc, { traffic, scheduler }: AdapterOptions): M
   const request = codecNamed(schema.requestType)
   const response = codecNamed(schema.responseType)
   const count = <Message extends Encoded>(encoded: Message): Message => {
-    traffic.sent += lengthOf(encoded)
+    traffic.sent += countBytes(encoded)
     return encoded
   }
   return {
@@ -45,7 +45,7 @@ function methodCodec({ schema }: Rpc, { traffic, scheduler }: AdapterOptions): M
     },
     encode: (message) => count(response.encode(message)),
     async encodeLong(message) {
-      const encoded = await scheduler.run(protobufOf(message))
+      const encoded = await scheduler.run(encodeProtobuf(message))
       traffic.sent += encoded.byteLength
       return encoded
     },
@@ -61,7 +61,7 @@ interface AdapterOptions {
 }
 
 /** The gRPC handler of a method. */
-export function handlerOf(rpc: Rpc, options: AdapterOptions): Handler {
+export function toGrpcHandler(rpc: Rpc, options: AdapterOptions): Handler {
   const codec = methodCodec(rpc, options)
   switch (rpc.kind) {
     case 'unary':

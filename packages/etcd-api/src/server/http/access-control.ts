@@ -39,7 +39,7 @@ type Refusal = readonly [status: number, reason: string]
 export function accessControl(options: AccessOptions): AccessControl {
   const origins = setOrAny(options.corsOrigins)
   const hosts = setOrAny(options.hostWhitelist)
-  const refusalOf = ({ headers, socket }: HttpRequest): Refusal | null => {
+  const findRefusal = ({ headers, socket }: HttpRequest): Refusal | null => {
     const { origin, upgrade = '' } = headers
     const host = hostName(headers.host ?? '')
     if (hosts !== null && !isEncrypted(socket) && !hosts.has(host))
@@ -49,9 +49,9 @@ export function accessControl(options: AccessOptions): AccessControl {
     return [403, `the origin ${JSON.stringify(origin)} is not in --cors`]
   }
   return {
-    allows: (request) => refusalOf(request) === null,
+    allows: (request) => findRefusal(request) === null,
     handled(request, response) {
-      const [status, reason] = refusalOf(request) ?? []
+      const [status, reason] = findRefusal(request) ?? []
       if (status !== undefined) {
         response.writeHead(status, { 'Content-Type': 'text/plain; charset=utf-8' })
         response.end(`${reason}\n`)

@@ -20,7 +20,7 @@ export async function serveEndpoint(
   const isAllowed =
     request.method === 'GET' || (request.method === 'HEAD' && WITH_HEAD.has(pathname))
   if (endpoint !== undefined && !isAllowed) response.setHeader('Allow', 'GET')
-  const result = await responseOf(endpoint, { query: searchParams, isAllowed, exchange })
+  const result = await callEndpoint(endpoint, { query: searchParams, isAllowed, exchange })
   response.writeHead(result.status, {
     'Content-Type': result.type,
     'Content-Length': Buffer.byteLength(result.body),
@@ -35,7 +35,7 @@ interface EndpointRequest {
   readonly exchange: Exchange
 }
 
-async function responseOf(
+async function callEndpoint(
   endpoint: Endpoint | undefined,
   { query, isAllowed, exchange }: EndpointRequest,
 ): Promise<EndpointResponse> {

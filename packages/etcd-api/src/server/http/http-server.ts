@@ -52,20 +52,20 @@ export function httpServer(options: HttpServerOptions): HttpServer {
     })
     if (access.allows(request) && options.onHttp?.(request, response) === true) return
     if (access.handled(request, response)) return
-    const url = urlOf(request)
+    const url = parseUrl(request)
     const exchange = { request, response }
     if (gateway?.serve(url.pathname, exchange) === true) return
     serveEndpoint(endpoints, url, exchange).catch(() => response.destroy())
   }
   const IncomingMessage = upgradableRequest(
     (request) =>
-      gateway?.webSockets.isUpgrade(urlOf(request).pathname, request) === true &&
+      gateway?.webSockets.isUpgrade(parseUrl(request).pathname, request) === true &&
       access.allows(request),
   )
   const server = createServer({ ...LIMITS, IncomingMessage }, handle)
   if (gateway !== null)
     server.on('upgrade', (request, socket, head) =>
-      gateway.webSockets.open(urlOf(request).pathname, request, socket, head),
+      gateway.webSockets.open(parseUrl(request).pathname, request, socket, head),
     )
   // Node enforces `headersTimeout` from the `listening` event on, which this server never emits by
   // itself.
@@ -86,7 +86,7 @@ export function httpServer(options: HttpServerOptions): HttpServer {
 }
 
 /** A request target that is not a URL matches no path. */
-function urlOf({ url = '/' }: HttpRequest): URL {
+function parseUrl({ url = '/' }: HttpRequest): URL {
   const base = 'http://localhost'
   return URL.canParse(url, base) ? new URL(url, base) : new URL(base)
 }

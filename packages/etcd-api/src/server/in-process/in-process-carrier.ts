@@ -40,7 +40,7 @@ export class InProcessCarrier implements Carrier, Connection {
   abandon(): void {}
 
   call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
-    const rpc = this.#rpcOf(method)
+    const rpc = this.#findRpc(method)
     if (rpc.kind !== 'unary') return firstResponse(this.open(method, metadata), request)
     const call = new InProcessCall(metadata)
     const respond = async (): Promise<object> =>
@@ -50,7 +50,7 @@ export class InProcessCarrier implements Carrier, Connection {
   }
 
   open(method: Method, metadata: Metadata): Stream {
-    const rpc = this.#rpcOf(method)
+    const rpc = this.#findRpc(method)
     const stream = new InProcessStream(metadata)
     if (rpc.kind === 'duplex') rpc.call(stream)
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))
@@ -65,7 +65,7 @@ export class InProcessCarrier implements Carrier, Connection {
     }
   }
 
-  #rpcOf({ route }: Method): Rpc {
+  #findRpc({ route }: Method): Rpc {
     const rpc = this.#rpcs.get(route)
     if (rpc === undefined) throw new TypeError(`unknown method ${route}`)
     return rpc

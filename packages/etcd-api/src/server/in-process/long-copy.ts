@@ -4,7 +4,7 @@ import { type IoTask, waitFor } from '@coracle/kv-state-machine'
 import { keyValue } from '../../protocol/key-value.ts'
 import {
   fetchedPairs,
-  longPartOf,
+  findLongPart,
   type LongResponse,
   PAIRS_PER_TURN,
 } from '../../protocol/long-response.ts'
@@ -29,7 +29,7 @@ export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTa
     }
   else
     for (const response of list.responses) {
-      const long = longPartOf(response)
+      const long = findLongPart(response)
       if (long === null) items.push(complete(operations, response))
       else
         items.push(

@@ -23,7 +23,7 @@ export function releasedClient(
 ): InProcessClient {
   const client = connect(ONE_MEMBER)
   const range: InProcessClient['range'] = (keys, options) =>
-    client.range(boundsOf(keys), tolerated(withWholeLimit(options)))
+    client.range(toReadKeys(keys), tolerated(withWholeLimit(options)))
   return {
     ...client,
     call: (method, request, options) => client.call(method, request, tolerated(options)),
@@ -34,7 +34,9 @@ export function releasedClient(
     txn: (txn, options) => client.txn(txn, tolerated(options)),
     lease: (ttl, options) => client.lease(truncated(ttl), tolerated(options)),
     watch: (keys, options) =>
-      canceledIfRefused(client.watch(boundsOf(keys), { startRevision: 0, ...tolerated(options) })),
+      canceledIfRefused(
+        client.watch(toReadKeys(keys), { startRevision: 0, ...tolerated(options) }),
+      ),
   }
 }
 
@@ -46,7 +48,7 @@ function tolerated<Options extends CallOptions>(options?: Options): Options | un
 }
 
 /** The same for the keys of a read, as in `range(query, query)`. */
-function boundsOf(keys: Keys): Keys {
+function toReadKeys(keys: Keys): Keys {
   if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
     return prefixFirst(keys)
   return keys.to === undefined ? { from: keys.from } : { from: keys.from, to: keys.to }

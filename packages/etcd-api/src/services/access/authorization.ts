@@ -34,13 +34,13 @@ export interface Authorizer {
     execute: () => Answer | Promise<Answer>,
   ): Answer | Promise<Answer>
   /** The authorization for the requests of a stream. */
-  permitOf(rule: Rule, call: Call): Permit<never>
+  createPermit(rule: Rule, call: Call): Permit<never>
   /** Null if authentication is disabled. Otherwise it rejects with an EtcdError unless the caller is a user. */
   checkCaller(call: Call): Promise<void> | null
   /** The authenticated identity; null if authentication is disabled or the client sent no credentials. */
-  identityOf(call: Cancellable): Identity | null
+  findIdentity(call: Cancellable): Identity | null
   /** The same with the credential's password hash, for streams, whose permission is checked again later. */
-  callerOf(call: Cancellable): Caller | null
+  findCaller(call: Cancellable): Caller | null
   /** Authenticates the call again. Returns whether its identity now has a newer auth revision. */
   reauthenticate(call: Cancellable): boolean
 }
@@ -70,11 +70,11 @@ class CallAuthorizer implements Authorizer {
     return !this.#context.options.stateMachine.auth.enabled
   }
 
-  identityOf(call: Cancellable): Identity | null {
+  findIdentity(call: Cancellable): Identity | null {
     return this.isDisabled ? null : (this.#callers.get(call)?.identity ?? null)
   }
 
-  callerOf(call: Cancellable): Caller | null {
+  findCaller(call: Cancellable): Caller | null {
     return this.#callers.get(call) ?? null
   }
 
@@ -98,7 +98,7 @@ class CallAuthorizer implements Authorizer {
         return execute()
       case 'applied':
         return after(this.#authenticateIfEnabled(call), () =>
-          this.isDisabled || this.identityOf(call) !== null
+          this.isDisabled || this.findIdentity(call) !== null
             ? execute()
             : this.#authorize(rule.check, request, call).then(execute),
         )
@@ -113,12 +113,12 @@ class CallAuthorizer implements Authorizer {
     }
   }
 
-  permitOf(rule: Rule, call: Call): Permit<never> {
+  createPermit(rule: Rule, call: Call): Permit<never> {
     if (rule.when !== 'each-message') throw new TypeError('a stream needs a rule for each message')
     const { check } = rule
     return (request) => {
       if (this.isDisabled) return null
-      return this.#confirmedRefusalOf(check, request, call).catch((error: unknown) => {
+      return this.#confirmRefusal(check, request, call).catch((error: unknown) => {
         throw errors.retryable(error)
       })
     }
@@ -129,14 +129,14 @@ class CallAuthorizer implements Authorizer {
   }
 
   async #checkUser(call: Call): Promise<void> {
-    const refusal = await this.#confirmedRefusalOf((access) => access.user(), {}, call)
+    const refusal = await this.#confirmRefusal((access) => access.user(), {}, call)
     if (refusal !== null) throw refusal
   }
 
-  async #confirmedRefusalOf(check: Check, request: object, call: Call): Promise<EtcdError | null> {
-    if (typeof (await this.#refusalOf(check, request, call)) === 'number') return null
+  async #confirmRefusal(check: Check, request: object, call: Call): Promise<EtcdError | null> {
+    if (typeof (await this.#decide(check, request, call)) === 'number') return null
     await this.#context.readBarrier(call)
-    const confirmed = await this.#refusalOf(check, request, call)
+    const confirmed = await this.#decide(check, request, call)
     return typeof confirmed === 'number' ? null : confirmed
   }
 
@@ -161,11 +161,11 @@ class CallAuthorizer implements Authorizer {
   /** The auth revision at which the call was permitted. Rejects with the refusal. */
   async #authorize(check: Check, request: object, call: Call): Promise<number> {
     const { leadership } = this.#context
-    const refusal = await this.#refusalOf(check, request, call)
+    const refusal = await this.#decide(check, request, call)
     if (typeof refusal === 'number') return refusal
     if (leadership.isLeaderless) throw refusal
     await this.#context.readBarrier(call)
-    const confirmed = await this.#refusalOf(check, request, call)
+    const confirmed = await this.#decide(check, request, call)
     if (typeof confirmed === 'number') return confirmed
     throw confirmed
   }
@@ -174,7 +174,7 @@ class CallAuthorizer implements Authorizer {
    * The refusal, or the auth revision at which the call is permitted. Rejects if the caller cannot be
    * authenticated now.
    */
-  async #refusalOf(check: Check, request: object, call: Call): Promise<EtcdError | number> {
+  async #decide(check: Check, request: object, call: Call): Promise<EtcdError | number> {
     const { stateMachine, limits } = this.#context.options
     try {
       const access = stateMachine.accessOf(await this.#authenticateIfEnabled(call))
@@ -196,7 +196,7 @@ class CallAuthorizer implements Authorizer {
   }
 
   #authenticate(call: Call): Identity | null | Promise<Identity | null> {
-    const token = tokenOf(call)
+    const token = readToken(call)
     if (token === undefined) {
       const identity = this.#identityOfCertificate(call)
       if (identity !== null) this.#callers.set(call, { call, identity, passwordHash: null })
@@ -224,7 +224,7 @@ class CallAuthorizer implements Authorizer {
 }
 
 /** Since etcd 3.6.13, the `authorization` header may have the prefix `Bearer`. */
-function tokenOf(call: Call): string | undefined {
+function readToken(call: Call): string | undefined {
   return call.metadata('token') ?? call.metadata('authorization')?.replace(/^bearer /i, '')
 }
 

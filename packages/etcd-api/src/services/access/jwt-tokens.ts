@@ -38,7 +38,7 @@ export interface JwtTokensOptions {
  * @internal
  */
 export function checkJwtKeys(options: JwtOptions): void {
-  keysOf(options)
+  parseKeys(options)
 }
 
 /** Throws a TypeError for keys that cannot be read or are not of the method's kind. */
@@ -46,7 +46,7 @@ export function jwtTokens(options: JwtTokensOptions): Tokens {
   const { ttlMs = 300_000 } = options.jwt
   if (!Number.isSafeInteger(ttlMs) || ttlMs < 1_000)
     throw new RangeError(`ttlMs must be a whole number of at least 1000, not ${ttlMs}`)
-  return new JwtTokens(options, keysOf(options.jwt), Math.round(ttlMs / 1_000))
+  return new JwtTokens(options, parseKeys(options.jwt), Math.round(ttlMs / 1_000))
 }
 
 class JwtTokens implements Tokens {
@@ -91,7 +91,7 @@ class JwtTokens implements Tokens {
   }
 
   async #verify(token: string): Promise<Identity | null> {
-    const claims = await this.#claimsOf(token)
+    const claims = await this.#verifyClaims(token)
     if (claims === null) return null
     const oldest = this.#verified.keys().next()
     if (this.#verified.size >= MAX_CACHED_TOKENS && !oldest.done)
@@ -100,7 +100,7 @@ class JwtTokens implements Tokens {
     return this.#ifValid(claims)
   }
 
-  async #claimsOf(token: string): Promise<Claims | null> {
+  async #verifyClaims(token: string): Promise<Claims | null> {
     try {
       const algorithms = [this.#options.jwt.method]
       const { compactVerify } = await import('jose')
@@ -122,7 +122,7 @@ function claimsIn(payload: unknown): Claims | null {
   return { identity: { user: username, revision }, notBefore: nbf, expiresAt: exp }
 }
 
-function keysOf({ method, publicKey, privateKey }: JwtOptions): Keys {
+function parseKeys({ method, publicKey, privateKey }: JwtOptions): Keys {
   const kind = KEYS[method]
   if (kind === undefined) throw new TypeError(`unknown signing method ${method}`)
   if (kind === 'secret') {
@@ -136,8 +136,8 @@ function keysOf({ method, publicKey, privateKey }: JwtOptions): Keys {
   if (pem === undefined) throw new TypeError(`${method} needs a key`)
   const verifying = readKey(publicKey === undefined ? 'private' : 'public', pem, createPublicKey)
   for (const key of [signing, verifying])
-    if (key !== null && kindOf(key) !== kind)
-      throw new TypeError(`${method} needs a key of type ${kind}, not ${kindOf(key)}`)
+    if (key !== null && formatKeyKind(key) !== kind)
+      throw new TypeError(`${method} needs a key of type ${kind}, not ${formatKeyKind(key)}`)
   return { signing, verifying }
 }
 
@@ -153,7 +153,7 @@ function readKey(
   }
 }
 
-function kindOf(key: KeyObject): string {
+function formatKeyKind(key: KeyObject): string {
   const curve = key.asymmetricKeyDetails?.namedCurve
   return `${key.asymmetricKeyType}${curve === undefined ? '' : ` ${curve}`}`
 }

@@ -151,7 +151,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
 }
 
 /** Throws a TypeError if the method has no rule. */
-export function ruleOf({ service, method }: MethodSchema): Rule {
+export function findRule({ service, method }: MethodSchema): Rule {
   const rule = RULES[service]?.[method]
   if (rule === undefined) throw new TypeError(`no permission rule for ${service}/${method}`)
   return rule

@@ -120,7 +120,7 @@ class SimpleTokens implements Tokens, AuthObserver {
   }
 
   authenticated(user: string, token: string, index: number): void {
-    if (index > this.#startIndex) this.#remember(token, { user, digest: digestOf(token) })
+    if (index > this.#startIndex) this.#remember(token, { user, digest: hashToken(token) })
   }
 
   credentialsChanged(user: string): void {
@@ -150,7 +150,7 @@ class SimpleTokens implements Tokens, AuthObserver {
 
   #replicatedToken(token: string): KeptToken | null {
     const { stateMachine, authEnvironment } = this.#options
-    const kept = stateMachine.auth.keptToken(digestOf(token))
+    const kept = stateMachine.auth.keptToken(hashToken(token))
     return kept === null || kept.until <= authEnvironment.timeOfDay() ? null : kept
   }
 
@@ -226,7 +226,7 @@ class SimpleTokens implements Tokens, AuthObserver {
 }
 
 /** The digest does not reveal the token: there are too many possible tokens to try. */
-function digestOf(token: string): string {
+function hashToken(token: string): string {
   return createHash('sha256').update(token).digest('base64url')
 }
 

@@ -24,7 +24,7 @@ export interface StreamPermission {
 
 interface PermissionsContext {
   readonly options: ResolvedOptions
-  readonly authorizer: { callerOf(call: Cancellable): Caller | null }
+  readonly authorizer: { findCaller(call: Cancellable): Caller | null }
 }
 
 export interface StreamPermissions extends Disposable {
@@ -42,7 +42,7 @@ const MAX_CHECKS_PER_TURN = 500
 export function streamPermissions(context: PermissionsContext): StreamPermissions {
   const { stateMachine, environment } = context.options
   const checks = new Set<() => void>()
-  let seen = versionOf(stateMachine.auth)
+  let seen = toAuthVersion(stateMachine.auth)
   const checkSome = (rest: Iterator<() => void>): void => {
     for (let count = 0; count < MAX_CHECKS_PER_TURN; count++) {
       const { done, value: check } = rest.next()
@@ -52,14 +52,14 @@ export function streamPermissions(context: PermissionsContext): StreamPermission
     environment.schedule(() => checkSome(rest))
   }
   const stop = environment.every(CHECK_INTERVAL_MS, () => {
-    const version = versionOf(stateMachine.auth)
+    const version = toAuthVersion(stateMachine.auth)
     if (version === seen) return
     seen = version
     checkSome(checks.values())
   })
   return {
     toRead: (call, interval) =>
-      new ReadPermission(context, context.authorizer.callerOf(call), interval),
+      new ReadPermission(context, context.authorizer.findCaller(call), interval),
     onAuthChange(check) {
       checks.add(check)
       return () => checks.delete(check)
@@ -69,7 +69,7 @@ export function streamPermissions(context: PermissionsContext): StreamPermission
 }
 
 /** 0 while authentication is disabled. */
-function versionOf({ enabled, revision }: Auth): number {
+function toAuthVersion({ enabled, revision }: Auth): number {
   return enabled ? revision : 0
 }
 
@@ -91,7 +91,7 @@ class ReadPermission implements StreamPermission {
   }
 
   get holds(): boolean {
-    const version = versionOf(this.#context.options.stateMachine.auth)
+    const version = toAuthVersion(this.#context.options.stateMachine.auth)
     if (version === 0 || version === this.#version) return true
     if (!this.#isGranted(version)) return false
     this.#version = version

@@ -153,10 +153,10 @@ function roles(context: ServiceContext): Record<string, Method> {
 /** A method that proposes a command and responds with a header only. */
 function change<Request>(
   context: ServiceContext,
-  requestOf: (request: Request, call: Cancellable) => AuthRequest | Promise<AuthRequest>,
+  toRequest: (request: Request, call: Cancellable) => AuthRequest | Promise<AuthRequest>,
 ) {
   return async (request: Request, call: Cancellable): Promise<Init<wire.AuthEnableResponse>> => {
-    const command = encodeCommand({ type: 'auth', request: await requestOf(request, call) })
+    const command = encodeCommand({ type: 'auth', request: await toRequest(request, call) })
     const { revision } = outcome(await context.propose(command, call), 'auth')
     return { header: context.header(revision) }
   }

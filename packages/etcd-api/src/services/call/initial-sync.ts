@@ -21,7 +21,7 @@ export interface InitialSync {
 }
 
 /** A member that restarts with its data has nothing to wait for: it may lag behind, as any member may. */
-export function initialSyncOf(
+export function trackInitialSync(
   node: EtcdNode,
   readBarrier: (call: Cancellable) => Promise<unknown>,
 ): InitialSync {

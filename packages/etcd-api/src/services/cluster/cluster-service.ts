@@ -18,9 +18,9 @@ export function clusterService(
   promotions: Promotions,
 ): Record<string, Method> {
   const changesFor = memberChanges(context)
-  const members = (membership: Membership): wire.Member[] => membersOf(context, membership)
+  const members = (membership: Membership): wire.Member[] => listMembers(context, membership)
   const promote = async (id: Int64, isWanted: () => boolean): Promise<Membership> =>
-    changesFor(isWanted).promote(nodeOf(toUnsigned(id)))
+    changesFor(isWanted).promote(toNodeId(toUnsigned(id)))
   // As in etcd, headers of this service have no revision.
   const header = (): wire.ResponseHeader => context.header(0)
   return {
@@ -39,13 +39,13 @@ export function clusterService(
       },
     ),
     MemberRemove: calls.method('etcdserverpb.Cluster/MemberRemove', async ({ ID }, isWanted) => {
-      const membership = await changesFor(isWanted).remove(nodeOf(toUnsigned(ID)))
+      const membership = await changesFor(isWanted).remove(toNodeId(toUnsigned(ID)))
       return { header: header(), members: members(membership) }
     }),
     MemberUpdate: calls.method(
       'etcdserverpb.Cluster/MemberUpdate',
       async ({ ID, peerURLs }, isWanted) => {
-        const membership = await changesFor(isWanted).update(nodeOf(toUnsigned(ID)), peerURLs)
+        const membership = await changesFor(isWanted).update(toNodeId(toUnsigned(ID)), peerURLs)
         return { header: header(), members: members(membership) }
       },
     ),
@@ -57,7 +57,7 @@ export function clusterService(
 }
 
 /** No member has the id 0. */
-function nodeOf(id: EtcdId): string {
+function toNodeId(id: EtcdId): string {
   if (id === 0n) throw errors.memberNotFound
   return nodeIdOf(id)
 }
@@ -65,7 +65,7 @@ function nodeOf(id: EtcdId): string {
 function memberList(context: ServiceContext) {
   const respond = (): wire.MemberListResponse => ({
     header: context.header(0),
-    members: membersOf(context, context.options.node.status().membership),
+    members: listMembers(context, context.options.node.status().membership),
   })
   return (
     request: wire.MemberListRequest,
@@ -74,7 +74,7 @@ function memberList(context: ServiceContext) {
     request.linearizable ? context.readBarrier(call).then(respond) : respond()
 }
 
-export function membersOf(context: ServiceContext, membership: Membership): wire.Member[] {
+export function listMembers(context: ServiceContext, membership: Membership): wire.Member[] {
   const { stateMachine, peerUrls } = context.options
   return describeMembers(membership, stateMachine.members(), peerUrls).map(wireMember)
 }

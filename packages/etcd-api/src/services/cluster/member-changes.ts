@@ -123,7 +123,7 @@ class Changes implements MemberChanges {
         const isUnknown = error.code === 'OUTCOME_UNKNOWN' || error.code === 'STOPPED'
         if (isUnknown) return await this.#awaitOutcome(change, error)
         const wasFirst = node.status().membershipIndex === expectedIndex
-        if (error.code === 'MEMBERSHIP_CHANGE_REFUSED' && wasFirst) throw refusalOf(change, error)
+        if (error.code === 'MEMBERSHIP_CHANGE_REFUSED' && wasFirst) throw toEtcdError(change, error)
         const isTemporary =
           error.code === 'MEMBERSHIP_CHANGE_PENDING' || error.code === 'MEMBERSHIP_CHANGE_REFUSED'
         if (!isTemporary || environment.now() >= deadline) throw error
@@ -229,7 +229,7 @@ class Changes implements MemberChanges {
 }
 
 /** A learner's progress is the only condition checked here that raft-core can still reject. */
-function refusalOf(change: MembershipChange, error: RaftError): Error {
+function toEtcdError(change: MembershipChange, error: RaftError): Error {
   return change.type === 'promote-learner' ? errors.learnerNotReady : error
 }
 

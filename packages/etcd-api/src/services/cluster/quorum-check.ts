@@ -30,7 +30,7 @@ export function quorumCheck({ options }: ServiceContext): QuorumCheck {
     checkStarted(voters, running) {
       const named = new Set(stateMachine.members().flatMap(({ id, name }) => (name ? [id] : [])))
       const started = voters.filter((id) => id === running || named.has(id))
-      if (started.length < majorityOf(voters)) throw errors.notEnoughStarted
+      if (started.length < countMajority(voters)) throw errors.notEnoughStarted
     },
 
     async checkActive(voters) {
@@ -44,7 +44,7 @@ export function quorumCheck({ options }: ServiceContext): QuorumCheck {
         if (role !== 'leader')
           throw new RaftError('NOT_LEADER', 'lost leadership during the quorum check')
         const active = [leader, ...peers.filter((peer) => peer.matchIndex >= index).map(byId)]
-        if (voters.filter((id) => active.includes(id)).length >= majorityOf(voters)) return
+        if (voters.filter((id) => active.includes(id)).length >= countMajority(voters)) return
         if (environment.now() >= deadline) throw errors.unhealthy
         await sleep(environment, POLL_MS)
       }
@@ -56,6 +56,6 @@ function byId({ id }: { readonly id: NodeId }): NodeId {
   return id
 }
 
-function majorityOf(voters: readonly NodeId[]): number {
+function countMajority(voters: readonly NodeId[]): number {
   return Math.floor(voters.length / 2) + 1
 }

@@ -56,7 +56,7 @@ const DEFAULT_TTL_SECONDS = 60
 
 export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
   /** The entry directly before this one. */
-  const predecessorOf = async (
+  const fetchPredecessor = async (
     { prefix, revision }: QueueEntry,
     call: Call,
   ): Promise<QueueHead> => {
@@ -107,7 +107,7 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
       let mayDelete = entry.isNew
       try {
         for (;;) {
-          const { header, kv: predecessor } = await predecessorOf(entry, call)
+          const { header, kv: predecessor } = await fetchPredecessor(entry, call)
           if (predecessor === null) break
           mayDelete = true
           await untilDeleted(context, call, predecessor.key, toSafeInteger(header?.revision))

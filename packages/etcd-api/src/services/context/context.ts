@@ -8,7 +8,7 @@ import { simpleTokens } from '../access/simple-tokens.ts'
 import { type StreamPermissions, streamPermissions } from '../access/stream-permissions.ts'
 import type { Tokens } from '../access/tokens.ts'
 import * as errors from '../../protocol/errors.ts'
-import { type InitialSync, initialSyncOf } from '../call/initial-sync.ts'
+import { type InitialSync, trackInitialSync } from '../call/initial-sync.ts'
 import type { Cancellable } from '../call/call.ts'
 import { followLeadership, type Leadership } from '../call/leadership.ts'
 import { type OpenStreams, openStreams } from '../call/open-streams.ts'
@@ -85,7 +85,7 @@ class Context implements ServiceContext {
     this.options = options
     this.#node = options.node
     this.leadership = followLeadership(options.node, options.environment)
-    this.initialSync = initialSyncOf(options.node, (call) => this.readBarrier(call))
+    this.initialSync = trackInitialSync(options.node, (call) => this.readBarrier(call))
     this.#pending = pendingRequests(this.leadership, options.limits, options.environment)
     const { environment, electionTimeoutMs } = options
     this.streams = openStreams(this.leadership, environment, electionTimeoutMs)
@@ -106,7 +106,7 @@ class Context implements ServiceContext {
   }
 
   propose(command: Uint8Array, call: Cancellable): Promise<KvResult> {
-    const identity = this.authorizer.identityOf(call)
+    const identity = this.authorizer.findIdentity(call)
     if (identity === null) return this.#propose(command, call)
     return this.#propose(attributeCommand(command, identity), call).then((result) => {
       const isOld = result.type === 'failure' && result.code === 'AUTH_REVISION_OLD'

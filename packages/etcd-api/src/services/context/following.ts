@@ -16,7 +16,7 @@ export function checkWritable({ options, authorizer }: ServiceContext, call: Cal
   const { stateMachine } = options
   if (stateMachine.member(MIGRATION_RECORDS.following) === null) return
   if (call.metadata(PERMIT) === undefined) throw errors.following
-  const refusal = stateMachine.accessOf(authorizer.identityOf(call)).root()
+  const refusal = stateMachine.accessOf(authorizer.findIdentity(call)).root()
   if (refusal !== null)
     throw refusal === 'PERMISSION_DENIED' ? errors.following : errors.kvError(refusal)
 }

@@ -4,7 +4,7 @@
  * return a response or a promise of one. Any transport can call the resulting {@link Rpc}.
  */
 import type { MethodSchema } from '@coracle/etcd-protocol'
-import { type Rule, ruleOf } from '../access/method-permissions.ts'
+import { type Rule, findRule } from '../access/method-permissions.ts'
 import type { Authorizer, Permit } from '../access/authorization.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
@@ -111,8 +111,8 @@ interface RpcContext {
 }
 
 /** The callable method; without an implementation it returns UNIMPLEMENTED. */
-export function rpcOf(schema: MethodSchema, method: Method | undefined, context: RpcContext): Rpc {
-  const rule = ruleOf(schema)
+export function toRpc(schema: MethodSchema, method: Method | undefined, context: RpcContext): Rpc {
+  const rule = findRule(schema)
   switch (method?.kind) {
     case undefined:
       return unimplemented(schema)
@@ -131,7 +131,7 @@ function unaryCall(
   { leadership, initialSync, authorizer }: RpcContext,
 ): Extract<Rpc, { kind: 'unary' }>['call'] {
   const execute = (request: object, call: Call): object | Promise<object> => {
-    const refused = refusalOf(request, call, onLearner, leadership)
+    const refused = findRefusal(request, call, onLearner, leadership)
     if (refused !== null) throw refused
     try {
       const answer = authorizer.isDisabled
@@ -159,7 +159,7 @@ function streamCall(
 ): Extract<Rpc, { kind: 'server-stream' }>['call'] {
   return async function* messages(request, call) {
     if (!beforeInitialSync && !initialSync.isDone) await initialSync.wait(call)
-    const refused = refusalOf(request, call, onLearner, leadership)
+    const refused = findRefusal(request, call, onLearner, leadership)
     if (refused !== null) throw refused
     try {
       yield* authorizer.isDisabled
@@ -195,9 +195,9 @@ function duplexCall(
   { leadership, initialSync, streams, authorizer }: RpcContext,
 ): Extract<Rpc, { kind: 'duplex' }>['call'] {
   return (call) => {
-    const refused = refusalOf(null, call, () => false, leadership)
+    const refused = findRefusal(null, call, () => false, leadership)
     if (refused !== null) return call.end(refused)
-    const permit = authorizer.permitOf(rule, call)
+    const permit = authorizer.createPermit(rule, call)
     handle(call, initialSync.isDone ? permit : afterInitialSync(initialSync, permit, call))
     streams.add(call)
   }
@@ -221,7 +221,7 @@ function afterInitialSync(
 }
 
 /** The checks of etcd's interceptors, which run before any service sees the request. */
-function refusalOf(
+function findRefusal(
   request: object | null,
   call: Call,
   onLearner: LearnerRule,

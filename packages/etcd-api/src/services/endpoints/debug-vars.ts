@@ -1,6 +1,6 @@
 /** /debug/vars, without the command line, which may hold passwords, and without Go's memory statistics. */
 import type { NodeId, RaftNode } from '@coracle/raft-core'
-import { limitOf } from '../metrics/process-metrics.ts'
+import { readProcessLimit } from '../metrics/process-metrics.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
 import { type Endpoint, json } from './endpoint.ts'
 
@@ -9,7 +9,7 @@ export function debugVarsEndpoint(node: Pick<RaftNode, 'status'>): Endpoint {
     const { id, term, role, leader, commitIndex, appliedIndex, peers } = node.status()
     const progress = peers.map((peer) => [formatId(peer.id), { match: peer.matchIndex }])
     return json(200, {
-      file_descriptor_limit: limitOf('open files') ?? 0,
+      file_descriptor_limit: readProcessLimit('open files') ?? 0,
       'raft.status': {
         id: formatId(id),
         term,

@@ -27,7 +27,7 @@ const linearizableRead: Check = async (context, call) => {
 }
 
 const dataCorruption: Check = async (context) =>
-  alarmsOf(context).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null
+  listAlarms(context).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null
 
 const nonLearner: Check = async ({ leadership }) =>
   leadership.learner ? 'this member is a learner' : null
@@ -42,7 +42,7 @@ const READY: Readonly<Record<string, Check>> = {
 }
 
 /** The alarms of all members with etcd's names, and a full disk of this one. */
-function alarmsOf({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
+function listAlarms({ options: { stateMachine, isDiskFull } }: ServiceContext): readonly string[] {
   const alarms = stateMachine
     .alarms()
     .map(({ type }) => (type === 'no-space' ? 'NOSPACE' : 'CORRUPT'))
@@ -89,19 +89,19 @@ async function overall(
   counts: HealthCounts,
   { query, call }: EndpointRequest,
 ): Promise<EndpointResponse> {
-  const reason = await reasonOf(context, query, call)
+  const reason = await findFault(context, query, call)
   const isHealthy = reason === ''
   counts.overall(isHealthy)
   return json(isHealthy ? 200 : 503, { health: String(isHealthy), reason })
 }
 
-async function reasonOf(
+async function findFault(
   context: ServiceContext,
   query: URLSearchParams,
   call: Call,
 ): Promise<string> {
   const excluded = query.getAll('exclude')
-  const alarm = alarmsOf(context).find((each) => !excluded.includes(each))
+  const alarm = listAlarms(context).find((each) => !excluded.includes(each))
   if (alarm !== undefined) return `ALARM ${alarm}`
   const fault = await serializableRead(context, call)
   if (fault !== null) return `DISK ERROR:${fault}`

@@ -6,7 +6,7 @@ import type { Rpc } from '../context/method.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 import { type Footprint, FOOTPRINTS } from './footprint.ts'
 import { Latencies } from './latencies.ts'
-import { LoadTable, prefixOf } from './load-table.ts'
+import { LoadTable, toCountedPrefix } from './load-table.ts'
 
 const INTERVAL_MS = 5_000
 const INTERVALS_PER_MINUTE = 60_000 / INTERVAL_MS
@@ -48,7 +48,7 @@ interface Minute {
 
 export class Activity implements Disposable {
   readonly #environment: Environment
-  readonly #clientOf: (call: Call) => string
+  readonly #formatClient: (call: Call) => string
   readonly #stop: () => void
   readonly #reads = new Latencies()
   readonly #writes = new Latencies()
@@ -58,9 +58,9 @@ export class Activity implements Disposable {
   #failures = 0
   #ticks = 0
 
-  constructor(environment: Environment, clientOf: (call: Call) => string) {
+  constructor(environment: Environment, formatClient: (call: Call) => string) {
     this.#environment = environment
-    this.#clientOf = clientOf
+    this.#formatClient = formatClient
     this.#minutes = [this.#newMinute()]
     this.#stop = environment.every(INTERVAL_MS, () => this.#endInterval())
   }
@@ -68,11 +68,11 @@ export class Activity implements Disposable {
   /** Wraps a method to record its calls. Those from this process, such as the console's, are left out. */
   record(rpc: Rpc): Rpc {
     const { method } = rpc.schema
-    const footprintOf = FOOTPRINTS[method]
-    if (rpc.kind !== 'unary' || footprintOf === undefined) return rpc
+    const toFootprint = FOOTPRINTS[method]
+    if (rpc.kind !== 'unary' || toFootprint === undefined) return rpc
     const recorded = (request: object, call: Call): object | Promise<object> => {
       if (call.peer === undefined || request instanceof EtcdError) return rpc.call(request, call)
-      const footprint = footprintOf(request as never)
+      const footprint = toFootprint(request as never)
       const loadWeight = this.#count(footprint)
       // Small puts are slow or fail together, so a sample tells enough. Any other request can be slow alone.
       const timeWeight = method === 'Put' ? loadWeight : 1
@@ -113,7 +113,7 @@ export class Activity implements Disposable {
 
   /** Returns the number of requests that this one stands for in the sample: 0 if it is not part of it. */
   #count({ isWrite, writtenBytes }: Footprint): number {
-    this.#latenciesOf(isWrite).count += 1
+    this.#chooseLatencies(isWrite).count += 1
     const requests = this.#reads.count + this.#writes.count
     const weight = writtenBytes > ALWAYS_SAMPLED_BYTES ? 1 : Math.ceil(requests / SAMPLE_STEP)
     return this.#environment.random() * weight < 1 ? weight : 0
@@ -143,23 +143,23 @@ export class Activity implements Disposable {
     const endedAt = this.#environment.now()
     const ms = endedAt - startedAt
     const minute = this.#minutes[0]
-    this.#latenciesOf(isWrite).add(ms, timeWeight)
+    this.#chooseLatencies(isWrite).add(ms, timeWeight)
     if (ms > (minute.slow[MAX_SLOW_REQUESTS - 1]?.ms ?? -1))
       minute.slow = slowest([
         ...minute.slow,
-        { client: this.#clientOf(call), method, key: startOf(key), ms, endedAt },
+        { client: this.#formatClient(call), method, key: copyKeyStart(key), ms, endedAt },
       ])
     if (loadWeight === 0) return
     minute.loads.add({
-      client: this.#clientOf(call),
-      prefix: prefixOf(startOf(key)),
+      client: this.#formatClient(call),
+      prefix: toCountedPrefix(copyKeyStart(key)),
       reads: isWrite ? 0 : loadWeight,
       writes: isWrite ? loadWeight : 0,
       writtenBytes: loadWeight * writtenBytes,
     })
   }
 
-  #latenciesOf(isWrite: boolean): Latencies {
+  #chooseLatencies(isWrite: boolean): Latencies {
     return isWrite ? this.#writes : this.#reads
   }
 
@@ -186,6 +186,6 @@ function slowest(requests: Slow[]): readonly Slow[] {
 }
 
 /** A copy: a key is a view that would keep its whole request alive. */
-function startOf(key: Uint8Array): string {
+function copyKeyStart(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1', 0, MAX_KEY_BYTES)
 }

@@ -20,9 +20,12 @@ export const FOOTPRINTS: Readonly<Record<string, (request: never) => Footprint>>
 }
 
 /** `user@host`, or the host alone. The port is left out, because it changes with each connection. */
-export function clientOf({ authorizer }: Pick<ServiceContext, 'authorizer'>, call: Call): string {
+export function formatClient(
+  { authorizer }: Pick<ServiceContext, 'authorizer'>,
+  call: Call,
+): string {
   const host = call.peer?.replace(/:\d+$/, '') ?? 'in process'
-  const user = authorizer.identityOf(call)?.user ?? call.commonName
+  const user = authorizer.findIdentity(call)?.user ?? call.commonName
   return user === undefined ? host : `${user}@${host}`
 }
 

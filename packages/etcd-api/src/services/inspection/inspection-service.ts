@@ -5,13 +5,13 @@ import type { Registry } from 'prom-client'
 import type { ServiceContext } from '../context/context.ts'
 import type { LeaderCalls } from '../context/leader-calls.ts'
 import { type Method, type Rpc, unary } from '../context/method.ts'
-import { membersOf } from '../cluster/cluster-service.ts'
-import { moveLeader, statusOf } from '../maintenance/maintenance-service.ts'
+import { listMembers } from '../cluster/cluster-service.ts'
+import { moveLeader, readStatus } from '../maintenance/maintenance-service.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
 import type { WatchSession } from '../watch/watch-session.ts'
 import { Activity } from './activity.ts'
-import { clientOf } from './footprint.ts'
+import { formatClient } from './footprint.ts'
 import { keyMethods } from './key-methods.ts'
 import { recentFsyncs } from './recent-fsyncs.ts'
 
@@ -37,7 +37,9 @@ export function inspectionService(
 ): InspectionService {
   const { node, environment, serverVersion, statistics, tickMs } = context.options
   const { calls, registry, watchSessions } = parts
-  const activity = statistics ? new Activity(environment, (call) => clientOf(context, call)) : null
+  const activity = statistics
+    ? new Activity(environment, (call) => formatClient(context, call))
+    : null
   const fsyncs = statistics ? recentFsyncs(registry, environment) : null
   const methods = {
     ...keyMethods(context),
@@ -45,8 +47,8 @@ export function inspectionService(
       moveLeader(context, request),
     ),
     Report: memberMethod(context, calls, 'coracle.Inspection/Report', async () => ({
-      status: statusOf(context),
-      members: membersOf(context, node.status().membership),
+      status: readStatus(context),
+      members: listMembers(context, node.status().membership),
       version: serverVersion,
       fsync_micros: await fsyncs?.p99Micros(),
       leader_changes: context.leadership.recentChanges.map(({ leader, term, at }) => ({
@@ -115,5 +117,5 @@ function laggingWatchers(
     .flatMap((session) => session.lagging())
     .sort((a, b) => b.revisions - a.revisions)
     .slice(0, MAX_LAGGING_WATCHERS)
-    .map(({ call, key, revisions }) => ({ client: clientOf(context, call), key, revisions }))
+    .map(({ call, key, revisions }) => ({ client: formatClient(context, call), key, revisions }))
 }

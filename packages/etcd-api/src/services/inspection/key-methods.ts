@@ -14,23 +14,25 @@ export function keyMethods(context: ServiceContext): Record<string, Method> {
   const options = { onLearner: () => true }
   return {
     Usage: unary(async (request: wire.PrefixRequest, call): Promise<wire.UsageResponse> => {
-      const { total, children } = await inspect().usage(request.prefix, limitOf(request), call)
+      const { total, children } = await inspect().usage(request.prefix, clampLimit(request), call)
       return { total: usageTo({ ...total, key: request.prefix }), children: children.map(usageTo) }
     }, options),
     Deletions: unary(async (request: wire.PrefixRequest, call): Promise<wire.DeletionsResponse> => {
-      return { deletions: [...(await inspect().deletions(request.prefix, limitOf(request), call))] }
+      return {
+        deletions: [...(await inspect().deletions(request.prefix, clampLimit(request), call))],
+      }
     }, options),
     Versions: unary((request: wire.VersionsRequest): wire.VersionsResponse => {
       const upTo = toSafeInteger(request.revision) || stateMachine.revision
       const versions: wire.KeyVersion[] = []
       for (const { revision, isDeletion } of inspect().versions(request.key, upTo))
-        if (versions.push({ revision, is_deletion: isDeletion }) === limitOf(request)) break
+        if (versions.push({ revision, is_deletion: isDeletion }) === clampLimit(request)) break
       return { versions, compact_revision: stateMachine.compactRevision }
     }, options),
   }
 }
 
-function limitOf({ limit }: { readonly limit: number }): number {
+function clampLimit({ limit }: { readonly limit: number }): number {
   return Math.min(limit || MAX_RESULTS, MAX_RESULTS)
 }
 

@@ -31,9 +31,7 @@ export class LoadTable {
     this.#merge(load)
     if (this.#rows.size <= MAX_ROWS) return
     while (this.#rows.size > (3 / 4) * MAX_ROWS) {
-      const quiet = [...this.#rows]
-        .sort(([, a], [, b]) => weightOf(b) - weightOf(a))
-        .slice(MAX_ROWS / 2)
+      const quiet = [...this.#rows].sort(([, a], [, b]) => weigh(b) - weigh(a)).slice(MAX_ROWS / 2)
       for (const [id] of quiet) this.#rows.delete(id)
       for (const [, row] of quiet) this.#merge(coarser(row))
     }
@@ -53,14 +51,14 @@ export class LoadTable {
 }
 
 /** The prefix under which a key is counted; the key itself if it has no parts. */
-export function prefixOf(key: string): string {
+export function toCountedPrefix(key: string): string {
   let end = 0
   for (let depth = 0; depth < MAX_DEPTH; depth++)
     end = key.indexOf('/', Math.max(end, 1)) + 1 || end
   return key.slice(0, end || key.length)
 }
 
-function weightOf({ reads, writes, writtenBytes }: Load): number {
+function weigh({ reads, writes, writtenBytes }: Load): number {
   return reads + writes + writtenBytes / BYTES_PER_REQUEST
 }
 

@@ -7,7 +7,7 @@ export function withPairs<Result extends OperationResult>(
   result: Result,
   call: Pick<Call, 'onceOver'>,
 ): MaybePromise<Result> {
-  const lists = deferredOf(result)
+  const lists = collectDeferred(result)
   if (lists.length === 0) return result
   const long = lists.filter(({ isShort }) => !isShort)
   if (long.length > 0) call.onceOver(pinAll(long))
@@ -22,12 +22,16 @@ export function withPairs<Result extends OperationResult>(
 }
 
 /** The pairs of a result that {@link withPairs} has left on disk. */
-export function longPairsOf({ deferred }: { readonly deferred?: PlannedPairs }): Pairs | undefined {
+export function findLongPairs({
+  deferred,
+}: {
+  readonly deferred?: PlannedPairs
+}): Pairs | undefined {
   return deferred?.isShort === false ? deferred : undefined
 }
 
-function deferredOf(result: OperationResult, lists: PlannedPairs[] = []): PlannedPairs[] {
-  if (result.type === 'txn') for (const each of result.results) deferredOf(each, lists)
+function collectDeferred(result: OperationResult, lists: PlannedPairs[] = []): PlannedPairs[] {
+  if (result.type === 'txn') for (const each of result.results) collectDeferred(each, lists)
   else if (result.deferred !== undefined) lists.push(result.deferred)
   return lists
 }

@@ -3,15 +3,15 @@ import type { Init } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 import { keyValue } from '../../protocol/key-value.ts'
-import { isShort, longPartOf, longResponse } from '../../protocol/long-response.ts'
-import { longPairsOf } from './deferred-pairs.ts'
+import { isShort, findLongPart, longResponse } from '../../protocol/long-response.ts'
+import { findLongPairs } from './deferred-pairs.ts'
 
 export function rangeResponse(
   header: Init<wire.ResponseHeader>,
   result: kv.RangeReading,
 ): Init<wire.RangeResponse> {
   const { more, count } = result
-  const kvs = longPairsOf(result) ?? result.kvs
+  const kvs = findLongPairs(result) ?? result.kvs
   if (isShort(kvs)) return { header, kvs: kvs.map(keyValue), more, count }
   const rest = { header, more, count }
   return longResponse('etcdserverpb.RangeResponse', rest, { name: 'kvs', pairs: kvs })
@@ -29,7 +29,7 @@ export function deleteRangeResponse(
   result: kv.DeleteRangeResult,
 ): Init<wire.DeleteRangeResponse> {
   const { deleted } = result
-  const prevKvs = longPairsOf(result) ?? result.prevKvs
+  const prevKvs = findLongPairs(result) ?? result.prevKvs
   if (isShort(prevKvs)) return { header, deleted, prev_kvs: prevKvs.map(keyValue) }
   const list = { name: 'prev_kvs', pairs: prevKvs } as const
   return longResponse('etcdserverpb.DeleteRangeResponse', { header, deleted }, list)
@@ -40,7 +40,8 @@ export function txnResponse(
   { succeeded, results }: kv.TxnResult | kv.TxnReading,
 ): Init<wire.TxnResponse> {
   const responses = results.map(responseOp)
-  if (responses.every((each) => longPartOf(each) === null)) return { header, succeeded, responses }
+  if (responses.every((each) => findLongPart(each) === null))
+    return { header, succeeded, responses }
   const list = { name: 'responses', responses } as const
   return longResponse('etcdserverpb.TxnResponse', { header, succeeded }, list)
 }

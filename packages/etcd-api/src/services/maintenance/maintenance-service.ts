@@ -35,7 +35,7 @@ export function maintenanceService(
   const { stateMachine, environment } = context.options
   const store = stateMachine.cooperative(environment)
   return {
-    Status: unary(() => statusOf(context), { onLearner, beforeInitialSync: true }),
+    Status: unary(() => readStatus(context), { onLearner, beforeInitialSync: true }),
     Alarm: unary((request: AlarmRequest, call: Cancellable) => handleAlarm(context, request, call)),
     Hash: unary((_request: object, call: Cancellable) => hash(context, store, times, call)),
     HashKV: unary((request: HashKVRequest, call: Cancellable) =>
@@ -51,7 +51,7 @@ export function maintenanceService(
 }
 
 /** The local state of this member, without a read barrier, so that it works without a leader. */
-export function statusOf(context: ServiceContext): Init<StatusResponse> {
+export function readStatus(context: ServiceContext): Init<StatusResponse> {
   const { node, stateMachine, limits, isDiskFull } = context.options
   const status = node.status()
   context.leadership.observe(status)

@@ -1,7 +1,7 @@
 /** The duration of calls per method (etcd's `--metrics=extensive`). */
 import { Histogram, type Registry } from 'prom-client'
 import type { Rpc } from '../context/method.ts'
-import { labelsOf, RPC_LABELS } from './rpc-labels.ts'
+import { toRpcLabels, RPC_LABELS } from './rpc-labels.ts'
 
 /** In seconds, as in Prometheus's client for Go. */
 const BUCKETS: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
@@ -19,7 +19,7 @@ export function handlingTimes(registry: Registry, now: () => number): Timed {
     registers: [registry],
   })
   return (rpc) => {
-    const labels = labelsOf(rpc.schema)
+    const labels = toRpcLabels(rpc.schema)
     // As in etcd, methods without calls have an empty series.
     histogram.zero(labels)
     const startTimer = (): (() => void) => {

@@ -51,7 +51,7 @@ export function measuredTransport(
         onMessage(message) {
           const link = traffic.link(message.from)
           link.received(message.to)
-          link.receivedBytes += bytesOf(message)
+          link.receivedBytes += estimateBytes(message)
           if (message.type === 'heartbeat-reply') onHeartbeatReply(message.from)
           handlers.onMessage(message)
         },
@@ -71,7 +71,7 @@ export function measuredTransport(
       }),
     setPeers: (peers) => transport.setPeers(peers),
     send(message) {
-      traffic.link(message.to).sentBytes += bytesOf(message)
+      traffic.link(message.to).sentBytes += estimateBytes(message)
       if (message.type === 'heartbeat' && !heartbeatSentAt.has(message.to))
         heartbeatSentAt.set(message.to, now())
       transport.send(message)
@@ -95,7 +95,7 @@ export function measuredTransport(
   }
 }
 
-function bytesOf(message: Message): number {
+function estimateBytes(message: Message): number {
   let bytes = MESSAGE_BYTES
   if (message.type === 'append-entries')
     for (const { data } of message.entries) bytes += data.length

@@ -25,11 +25,11 @@ export function processMetrics(registry: Registry): void {
     registry,
     ['process_max_fds', 'os_fd_limit'],
     'Maximum number of open file descriptors.',
-    () => limitOf('open files'),
+    () => readProcessLimit('open files'),
   )
   optional(registry, ['process_virtual_memory_bytes'], 'Virtual memory in bytes.', virtualMemory)
   optional(registry, ['process_virtual_memory_max_bytes'], 'Maximum virtual memory in bytes.', () =>
-    limitOf('address space'),
+    readProcessLimit('address space'),
   )
   for (const [verb, field] of Object.entries({ receive: 'InOctets', transmit: 'OutOctets' })) {
     const help = `${field} of the network namespace of the process.`
@@ -90,7 +90,7 @@ const VIRTUAL_MEMORY = 20
 const UNLIMITED = 2 ** 64
 
 /** A soft limit of the process by its name in `/proc`; null if it is unknown. */
-export function limitOf(name: string): number | null {
+export function readProcessLimit(name: string): number | null {
   try {
     const limits = readFileSync('/proc/self/limits', 'utf8')
     const [, soft] = new RegExp(`^Max ${name}\\s+(\\d+|unlimited)`, 'm').exec(limits) ?? []

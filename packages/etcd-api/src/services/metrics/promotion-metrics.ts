@@ -28,7 +28,7 @@ export function promotionMetrics(registry: Registry): Promotions {
         successes.inc()
         return result
       } catch (error) {
-        const Reason = reasonOf(error)
+        const Reason = toReasonLabel(error)
         if (Reason !== null) failures.inc({ Reason })
         throw error
       }
@@ -40,7 +40,7 @@ export function promotionMetrics(registry: Registry): Promotions {
  * The `Reason` label as in etcd, where it can differ from the client's error. Null: this member does
  * not lead.
  */
-function reasonOf(error: unknown): string | null {
+function toReasonLabel(error: unknown): string | null {
   if (error === errors.memberNotFound) return 'membership: ID not found'
   if (error === errors.notLearner) return 'membership: can only promote a learner member'
   if (error instanceof errors.EtcdError) return error.message

@@ -1,6 +1,6 @@
 /** The counts of a method's calls. */
 import type { Rpc } from '../context/method.ts'
-import { labelsOf, RPC_LABELS } from './rpc-labels.ts'
+import { toRpcLabels, RPC_LABELS } from './rpc-labels.ts'
 
 /** Go's names of the gRPC status codes, in the order of the codes. */
 export const CODES: readonly string[] = [
@@ -32,7 +32,7 @@ export class Counts {
   readonly labels: readonly string[]
 
   constructor({ schema }: Pick<Rpc, 'schema'>) {
-    const labels = labelsOf(schema)
+    const labels = toRpcLabels(schema)
     this.labels = RPC_LABELS.map((name) => labels[name])
   }
 

@@ -5,7 +5,7 @@ export const RPC_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const
 
 export type RpcLabels = Readonly<Record<(typeof RPC_LABELS)[number], string>>
 
-export function labelsOf({
+export function toRpcLabels({
   service,
   method,
   requestStream,

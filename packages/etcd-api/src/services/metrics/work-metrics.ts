@@ -72,7 +72,7 @@ export function workMetrics(
     help: 'Time of the last compaction in seconds since 1970.',
   }
   gauge(registry, last, () => compactedAt)
-  const outcomesOf = (work: KvWork): Outcomes | null => {
+  const findOutcomes = (work: KvWork): Outcomes | null => {
     if (work.type === 'range') return ranges
     const op = OPERATIONS[work.type === 'auth' ? `auth ${work.request.type}` : work.type]
     if (op === undefined) return null
@@ -83,7 +83,7 @@ export function workMetrics(
   return stateMachine.followWork((work) => {
     const startedAt = environment.now()
     return (succeeded) => {
-      const outcomes = outcomesOf(work)
+      const outcomes = findOutcomes(work)
       outcomes?.[succeeded ? 'succeeded' : 'failed'].observe(
         (environment.now() - startedAt) / 1_000,
       )

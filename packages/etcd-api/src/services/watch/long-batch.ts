@@ -15,12 +15,12 @@ export function isLong({ events }: WatchBatch): boolean {
   if (events.length === 1) return false
   if (events.length > FEW_EVENTS) return true
   let bytes = 0
-  for (const event of events) bytes += bytesOf(event)
+  for (const event of events) bytes += estimateBytes(event)
   return bytes > FEW_BYTES
 }
 
 /** The parts to encode one at a time. Each is smaller than `maxBytes`, unless a single event is larger. */
-export function* partsOf(
+export function* splitBatch(
   { events }: WatchBatch,
   maxBytes: number = Infinity,
 ): Generator<readonly WatchEvent[]> {
@@ -28,7 +28,7 @@ export function* partsOf(
   let from = 0
   let bytes = 0
   for (const [at, event] of events.entries()) {
-    const more = bytesOf(event)
+    const more = estimateBytes(event)
     if (at > from && (at - from === EVENTS_PER_PART || bytes + more > partBytes)) {
       yield events.slice(from, at)
       from = at
@@ -39,7 +39,7 @@ export function* partsOf(
   yield events.slice(from)
 }
 
-function bytesOf({ kv, prevKv }: WatchEvent): number {
+function estimateBytes({ kv, prevKv }: WatchEvent): number {
   const bytes = OVERHEAD_BYTES + kv.key.length + kv.value.length
   return prevKv === null ? bytes : bytes + prevKv.key.length + prevKv.value.length
 }

@@ -3,10 +3,10 @@ import { codecOf, fromBigInt, type Init } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { Task, WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../context/context.ts'
-import { type Encoded, lengthOf } from '../../protocol/encoded.ts'
+import { type Encoded, countBytes } from '../../protocol/encoded.ts'
 import { keyValue } from '../../protocol/key-value.ts'
 import { encodeEvents } from '../../protocol/key-value-encoding.ts'
-import { partsOf } from './long-batch.ts'
+import { splitBatch } from './long-batch.ts'
 import { fragments } from './watch-fragments.ts'
 
 const responses = codecOf('etcdserverpb.WatchResponse')
@@ -54,7 +54,7 @@ export class WatchMessages {
     const whole: Init<wire.WatchResponse> = {
       header: this.#context.header(batch.revision),
       watch_id: fromBigInt(id),
-      events: batch.events.map(eventOf),
+      events: batch.events.map(toWireEvent),
     }
     const { maxRequestBytes } = this.#context.options.limits
     for (const piece of fragments(whole, maxRequestBytes)) yield responses.encode(piece)
@@ -67,11 +67,11 @@ export class WatchMessages {
   *long(id: Uint8Array, batch: WatchBatch, fragment: boolean): Task<readonly Encoded[]> {
     const { maxRequestBytes } = this.#context.options.limits
     const start = [responses.encode({ header: this.#context.header(batch.revision) }), id]
-    const maxBytes = fragment ? maxRequestBytes - lengthOf(start) - MORE.length : Infinity
+    const maxBytes = fragment ? maxRequestBytes - countBytes(start) - MORE.length : Infinity
     const messages: Uint8Array[][] = []
     let message = [...start]
     let bytes = 0
-    for (const events of partsOf(batch, maxBytes)) {
+    for (const events of splitBatch(batch, maxBytes)) {
       const part = this.#encodedPart(events)
       if (bytes > 0 && bytes + part.length >= maxBytes) {
         messages.push([...message, MORE])
@@ -127,7 +127,7 @@ const MORE = responses.encode({ fragment: true })
 
 const { PUT, DELETE } = wire.Event_EventType
 
-function eventOf({ type, kv, prevKv }: WatchEvent): Init<wire.Event> {
+function toWireEvent({ type, kv, prevKv }: WatchEvent): Init<wire.Event> {
   const event: Init<wire.Event> = { type: type === 'put' ? PUT : DELETE, kv: keyValue(kv) }
   return prevKv === null ? event : { ...event, prev_kv: keyValue(prevKv) }
 }

@@ -6,7 +6,7 @@ import type { Task, TaskScheduler } from '@coracle/kv-state-machine'
 import { assert } from '@coracle/raft-core'
 import type { DuplexCall } from '../call/call.ts'
 import type { EventCounts } from '../metrics/watch-metrics.ts'
-import { type Encoded, lengthOf } from '../../protocol/encoded.ts'
+import { type Encoded, countBytes } from '../../protocol/encoded.ts'
 import { unexpected } from '../../protocol/errors.ts'
 
 /** An estimate of the memory for each queued message, without its bytes. */
@@ -49,7 +49,7 @@ export class WatchQueue {
       this.#deferred.push(() => this.send(message, events))
       return
     }
-    const bytes = lengthOf(message) + MESSAGE_BYTES
+    const bytes = countBytes(message) + MESSAGE_BYTES
     this.#bytes += bytes
     this.#events += events
     this.#options.counts.pending += events

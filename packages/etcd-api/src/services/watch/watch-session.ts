@@ -20,7 +20,7 @@ import type { EventCounts } from '../metrics/watch-metrics.ts'
 import type { Encoded } from '../../protocol/encoded.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
-import { isLong, partsOf } from './long-batch.ts'
+import { isLong, splitBatch } from './long-batch.ts'
 import type { WatchMessages } from './watch-messages.ts'
 import type { WatchQueue } from './watch-queue.ts'
 
@@ -138,13 +138,13 @@ class Session implements WatchSession {
   }
 
   #create(request: wire.WatchCreateRequest, refused: EtcdError | null): void {
-    const reason = refused === null ? this.#refusalOf(request) : errors.asReason(refused)
+    const reason = refused === null ? this.#findRefusal(request) : errors.asReason(refused)
     const { revision } = this.#context.options.stateMachine
     if (reason !== null) {
       const refusal = { created: true, canceled: true, cancel_reason: reason }
       return this.respond(revision, { watch_id: NO_ID, ...refusal })
     }
-    const interval = { key: keyOf(request), rangeEnd: request.range_end }
+    const interval = { key: toWatchedKey(request), rangeEnd: request.range_end }
     const permission = this.#context.streamPermissions.toRead(this.#call, interval)
     if (!permission.holds) return this.interrupt()
     const id = this.#takeId(toBigInt(request.watch_id))
@@ -165,8 +165,8 @@ class Session implements WatchSession {
     if (request.progress_notify) this.#report()
   }
 
-  #refusalOf(request: wire.WatchCreateRequest): string | null {
-    if (isEmptyRange(keyOf(request), request.range_end)) return errors.emptyWatcherRange
+  #findRefusal(request: wire.WatchCreateRequest): string | null {
+    if (isEmptyRange(toWatchedKey(request), request.range_end)) return errors.emptyWatcherRange
     if (toBigInt(request.start_revision) < 0n) return errors.compacted.message
     const id = toBigInt(request.watch_id)
     return id !== 0n && this.#subscriptions.has(id) ? errors.duplicateWatchId : null
@@ -263,7 +263,7 @@ class Subscription implements WatchSink {
     const { messages, counts } = this.#session.outlet
     const encoded = yield* messages.long(this.#encodedId, batch, this.#fragment)
     if (this.#prevKv)
-      for (const events of partsOf(batch)) {
+      for (const events of splitBatch(batch)) {
         counts.previous += replacements(events)
         yield
       }
@@ -305,7 +305,7 @@ function replacements(events: readonly WatchEvent[]): number {
 
 const ZERO = Uint8Array.of(0)
 
-function keyOf(request: wire.WatchCreateRequest): Uint8Array {
+function toWatchedKey(request: wire.WatchCreateRequest): Uint8Array {
   return request.key.length === 0 ? ZERO : request.key
 }
 
