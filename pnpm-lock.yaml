@@ -528,6 +528,9 @@ importers:
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
       ws:
         specifier: 'catalog:'
         version: 8.23.0

@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { freePorts, isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { entriesAfter } from '../src/tools/migrate/directory/etcd-log.ts'
+import { Fields } from '../src/tools/migrate/directory/protobuf.ts'
 import { etcdctl } from './etcdctl.ts'
 import { builtProgram, createCluster, type TestMember } from './members.ts'
 import { type EtcdMember, startEtcd } from './real-etcd.ts'
@@ -23,6 +24,13 @@ test("writes in etcd's log after an index are found", async () => {
   await writeFile(join(directory, '0000000000000000-0000000000000000.wal'), log)
   const puts = (await entriesAfter(5, directory)).filter(({ type }) => type === 'put')
   expect(puts.map(({ index }) => index)).toEqual([6, 7, 8, 9, 12])
+})
+
+test('a field keeps all 64 bits, and a torn message the fields before the tear', () => {
+  const id = [0x08, ...Array<number>(9).fill(0xff), 0x01]
+  const fixed = [0x15, 1, 2, 3, 4]
+  const fields = new Fields(Uint8Array.of(...id, ...fixed, 0x18, 7, 0x22, 0xff))
+  expect([fields.integers(1), fields.number(3)]).toEqual([[2n ** 64n - 1n], 7])
 })
 
 function migrate(dataDir: string, ...flags: string[]): { status: number | null; stderr: string } {

@@ -1,26 +1,25 @@
 /** Reads protobuf messages without their schema: etcd's files need only a few fields. */
+import { toUnsigned } from '@coracle/etcd-protocol'
+import protobuf from 'protobufjs/minimal.js'
+
+const VARINT = 0
+const LENGTH_DELIMITED = 2
+
 export class Fields {
   readonly #values = new Map<number, (bigint | Uint8Array)[]>()
 
   constructor(message: Uint8Array) {
-    let at = 0
-    const varint = (): bigint => {
-      let value = 0n
-      for (let shift = 0n; ; shift += 7n) {
-        const byte = message[at++] ?? 0
-        value |= BigInt(byte & 0x7f) << shift
-        if (byte < 0x80 || shift === 63n) return value
+    const reader = new protobuf.Reader(message)
+    try {
+      while (reader.pos < reader.len) {
+        const tag = reader.uint32()
+        const wireType = tag & 7
+        if (wireType === VARINT) this.#add(tag >>> 3, toUnsigned(reader.uint64()))
+        else if (wireType === LENGTH_DELIMITED) this.#add(tag >>> 3, reader.bytes())
+        else reader.skipType(wireType)
       }
-    }
-    while (at < message.length) {
-      const tag = Number(varint())
-      const wireType = tag & 7
-      if (wireType === 0) this.#add(tag >>> 3, varint())
-      else if (wireType === 2) {
-        const length = Number(varint())
-        this.#add(tag >>> 3, message.subarray(at, at + length))
-        at += length
-      } else at += wireType === 1 ? 8 : 4
+    } catch {
+      // A crash of etcd may have torn the last record of its log. The fields before the tear count.
     }
   }
 
