@@ -278,6 +278,9 @@ importers:
         specifier: 'catalog:'
         version: 1.1.2
     devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -300,6 +303,9 @@ importers:
         specifier: workspace:*
         version: link:../kv-server
     devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -343,6 +349,9 @@ importers:
         specifier: workspace:*
         version: link:../../packages/transport-grpc
     devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -367,6 +376,13 @@ importers:
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+    devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   apps/demo-jobs:
     dependencies:
@@ -407,6 +423,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -468,6 +487,9 @@ importers:
       '@coracle/tooling-browser':
         specifier: workspace:*
         version: link:../../tooling/browser
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -714,6 +736,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -926,6 +951,12 @@ importers:
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
 
   tooling/generators: {}
+
+  tooling/processes:
+    dependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tooling/schema:
     devDependencies:

@@ -3,7 +3,8 @@
  *
  * The system may give a port that `listen(0)` has found to any other socket while no member listens
  * there. These lie below the range that it assigns. Processes that run beside each other reserve a
- * block of them by listening on its first port until they exit.
+ * block of them by listening on its first port until they exit. Libraries such as get-port reserve a
+ * port only within their own process, so two workers of a test run could both be given it.
  */
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'

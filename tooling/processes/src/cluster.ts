@@ -1,0 +1,79 @@
+/** Members that start together and end together. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Member } from './member.ts'
+import { type ClusterPlan, type MemberPlan, planCluster, type PlanOptions } from './plan.ts'
+import type { Product } from './products.ts'
+
+/** Disposal kills the members and removes the directory. */
+export interface Cluster<Each extends Member = Member> extends AsyncDisposable {
+  /** A temporary one, with the data directories in it. */
+  readonly directory: string
+  readonly members: readonly Each[]
+  /** Resolves when all members serve. Otherwise disposes the cluster, and rejects with a StartError. */
+  ready(): Promise<void>
+}
+
+export interface ClusterOptions extends PlanOptions {
+  /** How the name of the directory begins. Default `coracle-test-`. */
+  readonly prefix?: string
+}
+
+/** Resolves when all members serve. */
+export async function startCluster(
+  product: Product,
+  options: ClusterOptions = {},
+): Promise<Cluster> {
+  const cluster = await createCluster(
+    (all, plan) => new Member(product, all, plan).start(),
+    options,
+  )
+  await cluster.ready()
+  return cluster
+}
+
+/** A cluster of the members that `create` makes, and may start. It does not wait for them. */
+export async function createCluster<Each extends Member>(
+  create: (cluster: ClusterPlan, plan: MemberPlan, place: number) => Each,
+  { prefix = 'coracle-test-', ...options }: ClusterOptions = {},
+): Promise<Cluster<Each>> {
+  const directory = await mkdtemp(join(tmpdir(), prefix))
+  const members: Each[] = []
+  const dispose = async (): Promise<void> => {
+    await Promise.all(members.map((member) => member[Symbol.asyncDispose]()))
+    await rm(directory, { recursive: true, force: true })
+  }
+  await disposeOnFailure(dispose, async () => {
+    const cluster = await planCluster(directory, options)
+    for (const plan of cluster.members) members.push(create(cluster, plan, members.length))
+  })
+  return {
+    directory,
+    members,
+    ready: () => disposeOnFailure(dispose, () => Promise.all(members.map((each) => each.ready()))),
+    [Symbol.asyncDispose]: dispose,
+  }
+}
+
+/** A cluster of one, in a data directory that the caller owns. Resolves when it serves. */
+export async function startSingleMember(product: Product, plan: MemberPlan): Promise<Member> {
+  const member = new Member(product, { members: [plan] }, plan).start()
+  await disposeOnFailure(
+    () => member.kill(),
+    () => member.ready(),
+  )
+  return member
+}
+
+async function disposeOnFailure(
+  dispose: () => Promise<void>,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  try {
+    await work()
+  } catch (error) {
+    await dispose()
+    throw error
+  }
+}

@@ -1,0 +1,59 @@
+/** One instance of the HTTP service of a demo, over all its processes. */
+import { fileURLToPath } from 'node:url'
+import { until } from '@coracle/tooling-test-support'
+import { Child, describeExit, type Exit } from './child.ts'
+
+export interface InstanceOptions {
+  /** The script of the service. It reads `PORT` and `VERSION` from its environment. */
+  readonly program: URL
+  /** A path that answers with JSON once the instance serves. */
+  readonly healthPath: string
+  readonly env: NodeJS.ProcessEnv
+}
+
+/** Its stderr goes to that of the demo. If it fails, the demo ends with an uncaught error. */
+export class Instance {
+  readonly url: string
+  readonly #options: InstanceOptions
+  #process: Child | null = null
+
+  constructor(url: string, options: InstanceOptions) {
+    this.url = url
+    this.#options = options
+  }
+
+  /** Resolves when it serves. */
+  async start(version: number): Promise<void> {
+    const { program, healthPath, env } = this.#options
+    const child = new Child([process.execPath, fileURLToPath(program)], {
+      env: { ...process.env, ...env, PORT: new URL(this.url).port, VERSION: `${version}` },
+      onLine: ({ text }) => console.error(text),
+    })
+    this.#process = child
+    // oxlint-disable-next-line typescript/no-floating-promises -- Nobody handles it, so that it ends the demo.
+    child.exited.then((exit) => this.#expectSuccess(exit))
+    await until(`${this.url} serves`, () => this.call(healthPath).catch(() => null))
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    this.#process?.kill(signal)
+    await this.#process?.exited
+  }
+
+  /** A GET, or with a body a PUT. Rejects unless the status is one of success. */
+  async call<Answer>(path: string, body?: object): Promise<Answer> {
+    const put = {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    }
+    const response = await fetch(this.url + path, body && put)
+    if (!response.ok) throw new Error(`${path} answered ${await response.text()}`)
+    return (await response.json()) as Answer
+  }
+
+  #expectSuccess(exit: Exit): void {
+    if (exit.code !== 0 && exit.signal === null)
+      throw new Error(`${this.url} has failed: ${describeExit(exit)}`)
+  }
+}

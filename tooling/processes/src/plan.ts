@@ -1,0 +1,66 @@
+/** The names, ports, data directories and flags of a cluster on this machine. */
+import { join } from 'node:path'
+import { freePorts } from '@coracle/tooling-test-support'
+
+export interface MemberPlan {
+  readonly name: string
+  readonly clientPort: number
+  readonly peerPort: number
+  readonly dataDir: string
+}
+
+export interface ClusterPlan {
+  readonly members: readonly MemberPlan[]
+  /** Further flags of every member. Default: none. */
+  readonly flags?: readonly string[]
+  /** Which URLs begin with `https`. Default: none. */
+  readonly secure?: { readonly clients?: boolean; readonly peers?: boolean }
+}
+
+export interface PlanOptions extends Omit<ClusterPlan, 'members'> {
+  /** Default 3. */
+  readonly size?: number
+}
+
+/** A member on free ports, whose data is in the folder of its name in `directory`. */
+export async function planMember(
+  directory: string,
+  { name = 'infra1' }: { readonly name?: string } = {},
+): Promise<MemberPlan> {
+  const [clientPort = 0, peerPort = 0] = await freePorts(2)
+  return { name, clientPort, peerPort, dataDir: join(directory, name) }
+}
+
+/** Members are called infra1, infra2 and so on, as in etcd's tutorials. */
+export async function planCluster(
+  directory: string,
+  { size = 3, flags = [], secure = {} }: PlanOptions = {},
+): Promise<ClusterPlan> {
+  const members: MemberPlan[] = []
+  while (members.length < size)
+    members.push(await planMember(directory, { name: `infra${members.length + 1}` }))
+  return { members, flags, secure }
+}
+
+export function clientUrlOf({ secure }: ClusterPlan, member: MemberPlan): string {
+  return `${secure?.clients ? 'https' : 'http'}://127.0.0.1:${member.clientPort}`
+}
+
+export function peerUrlOf({ secure }: ClusterPlan, member: MemberPlan): string {
+  return `${secure?.peers ? 'https' : 'http'}://127.0.0.1:${member.peerPort}`
+}
+
+/** The command line of one member. Of a flag that is given twice, both products take the last. */
+export function flagsOf(cluster: ClusterPlan, member: MemberPlan): readonly string[] {
+  const founders = cluster.members.map((each) => `${each.name}=${peerUrlOf(cluster, each)}`)
+  return [
+    `--name=${member.name}`,
+    `--data-dir=${member.dataDir}`,
+    `--listen-client-urls=${clientUrlOf(cluster, member)}`,
+    `--advertise-client-urls=${clientUrlOf(cluster, member)}`,
+    `--listen-peer-urls=${peerUrlOf(cluster, member)}`,
+    `--initial-advertise-peer-urls=${peerUrlOf(cluster, member)}`,
+    `--initial-cluster=${founders.join()}`,
+    ...(cluster.flags ?? []),
+  ]
+}

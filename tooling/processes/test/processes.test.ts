@@ -1,0 +1,75 @@
+import { existsSync } from 'node:fs'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { Child, createCluster, etcd, Member, type Product, startCluster } from '../src/index.ts'
+
+/** A server that runs this script, and ignores its flags. */
+function scripted(script: string): Product {
+  return { name: 'script', command: [process.execPath, '-e', script, '--'] }
+}
+
+const STAY = 'setInterval(() => {}, 1_000)'
+const SERVE = `console.error('ready to serve client requests'); ${STAY}`
+
+test('disposal ends the members, also paused ones, and removes their data', async () => {
+  const cluster = await startCluster(scripted(SERVE), { size: 2 })
+  cluster.members[0]!.pause()
+  await cluster[Symbol.asyncDispose]()
+  for (const { process } of cluster.members)
+    expect(await process.exited).toMatchObject({ signal: 'SIGKILL' })
+  expect(existsSync(cluster.directory)).toBe(false)
+})
+
+test('a member that exits before it serves ends the cluster, and shows why', async () => {
+  const refusing = scripted(
+    `console.error('earlier\\ncoracle: no such flag'); process.exitCode = 1`,
+  )
+  const cluster = await createCluster(
+    (all, plan, place) => new Member(place === 0 ? scripted(STAY) : refusing, all, plan).start(),
+    { size: 2 },
+  )
+  await expect(cluster.ready()).rejects.toMatchObject({
+    name: 'StartError',
+    message: 'no such flag',
+    cause: { message: expect.stringContaining('earlier') },
+  })
+  expect(await cluster.members[0]!.process.exited).toMatchObject({ signal: 'SIGKILL' })
+  expect(existsSync(cluster.directory)).toBe(false)
+})
+
+test('a program that is not installed is named', async () => {
+  await expect(startCluster(etcd('no-such-etcd'))).rejects.toThrow('spawn no-such-etcd ENOENT')
+})
+
+test('a restart waits for the new process, whatever the last one has logged', async () => {
+  await using cluster = await startCluster(scripted(SERVE), { size: 1 })
+  const [member] = cluster.members as [Member]
+  await member.kill()
+  await member.ready()
+  member.product = scripted('process.exitCode = 3')
+  await expect(member.restart()).rejects.toThrow('it ended with exit code 3')
+})
+
+test('a restart that is under way at the disposal starts nothing', async () => {
+  const cluster = await startCluster(scripted(SERVE), { size: 1 })
+  const refused = expect(cluster.members[0]!.restart()).rejects.toThrow('infra1 is disposed')
+  await cluster[Symbol.asyncDispose]()
+  await refused
+})
+
+test('a child reads what is entered, and all its output is there when it has exited', async () => {
+  await using child = new Child(['sh', '-c', 'read line; printf "got $line" >&2'])
+  child.enter('this')
+  expect(await child.exited).toEqual({ code: 0, signal: null, why: null })
+  expect(child.output).toBe('got this')
+})
+
+test.runIf(isInstalled('etcd'))('etcd serves when it is ready, also after a crash', async () => {
+  await using cluster = await startCluster(etcd(), { size: 1 })
+  const [member] = cluster.members as [Member]
+  const health = async (): Promise<unknown> => (await fetch(`${member.url}/health`)).json()
+  expect(await health()).toMatchObject({ health: 'true' })
+  await member.kill()
+  await member.restart()
+  expect(await health()).toMatchObject({ health: 'true' })
+})
