@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { freeAddresses } from '@coracle/tooling-test-support'
+import { Instance } from '@coracle/tooling-processes'
+import { freeAddresses, until } from '@coracle/tooling-test-support'
 import { Customers } from './customers.ts'
-import { Instance } from './instance.ts'
+import type { Summary } from './service.ts'
 
 const kills = Number(
   parseArgs({ options: { kills: { type: 'string', default: '4' } } }).values.kills,
@@ -21,9 +22,9 @@ const addresses = await freeAddresses(8)
 const shared = { FOUNDERS: addresses.slice(0, 3).join(), SECRET: randomBytes(32).toString('hex') }
 const instanceAt = (at: number): Instance =>
   new Instance(`http://${addresses[4 + at]}`, {
-    ...shared,
-    ADDRESS: addresses[at],
-    DATA: join(directory, `${at}`),
+    program: new URL('service.js', import.meta.url),
+    healthPath: '/summary',
+    env: { ...shared, ADDRESS: addresses[at], DATA: join(directory, `${at}`) },
   })
 const instances = [0, 1, 2].map(instanceAt)
 const fourth = instanceAt(3)
@@ -36,9 +37,20 @@ const report = (step: string): void =>
   console.log(`${`${customers.bought.length}`.padStart(5)} sold  ${step}`)
 report(`three processes serve: ${instances.map(({ url }) => url).join(' ')}`)
 
+/** Waits until the instance serves, and its summary meets the condition. */
+function awaitSummary(
+  instance: Instance,
+  isAwaited: (summary: Summary) => boolean = () => true,
+): Promise<Summary> {
+  return until(`${instance.url} has the expected summary`, async () => {
+    const summary = await instance.call<Summary>('/summary').catch(() => null)
+    return summary !== null && isAwaited(summary) && summary
+  })
+}
+
 for (let kill = 1; kill <= kills; kill++) {
   await sleep(randomInt(200, 600))
-  const summaries = await Promise.all(instances.map((instance) => instance.summary()))
+  const summaries = await Promise.all(instances.map((instance) => awaitSummary(instance)))
   const at = Math.max(
     0,
     summaries.findIndex(({ isLeader }) => isLeader === (kill % 2 === 1)),
@@ -59,14 +71,15 @@ for (const instance of instances) {
   await instance.start(2)
   report(`${instance.url} has restarted with version 2`)
 }
-await fourth.summary(({ version }) => version === 2)
+await awaitSummary(fourth, ({ version }) => version === 2)
 report('the cluster has switched to version 2')
 
 await customers.stop()
 const { bought, holdsGranted, retries } = customers
 const told = { sold: bought.length, holdsGranted, holdsExpired: holdsGranted - bought.length }
 for (const instance of instances) {
-  const summary = await instance.summary(
+  const summary = await awaitSummary(
+    instance,
     (each) => each.sold + each.holdsExpired >= each.holdsGranted,
   )
   deepEqual(summary, { ...summary, ...told })

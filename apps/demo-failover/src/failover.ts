@@ -1,6 +1,7 @@
 /** The steps of the demo: write, kill the leader, verify, restart, compare. */
+import { agreedLeader } from '@coracle/server/processes'
+import { until } from '@coracle/tooling-test-support'
 import type { DemoCluster, DemoMember } from './cluster.ts'
-import { until } from './cluster.ts'
 import type { Output } from './output.ts'
 import { concurrently, createWriter, type Writer } from './writer.ts'
 
@@ -55,7 +56,7 @@ async function killLeader(
   cluster: DemoCluster,
   writer: Writer,
 ): Promise<{ leader: DemoMember; failoverMs: number; shows: string }> {
-  const leader = await cluster.leader()
+  const leader = await findLeader(cluster)
   const retriesBefore = writer.retries
   // Some of these writes are in flight when the leader dies: their outcome is unknown.
   let killedAt = 0
@@ -70,13 +71,17 @@ async function killLeader(
     if (isAfter) firstAt = Math.min(firstAt, performance.now())
   })
   const failoverMs = firstAt - killedAt
-  const successor = await cluster.leader()
+  const successor = await findLeader(cluster)
   if (successor === leader) throw new Error(`${leader.name} was killed but is still the leader`)
   return {
     leader,
     failoverMs,
     shows: `${successor.name} replaced ${leader.name}. The next write was acknowledged after ${Math.round(failoverMs)} ms; ${writer.retries - retriesBefore} failed attempts were retried`,
   }
+}
+
+function findLeader({ members }: DemoCluster): Promise<DemoMember> {
+  return until('the responding members agree on a leader', () => agreedLeader(members))
 }
 
 async function verify(

@@ -37,7 +37,7 @@ async function main(): Promise<number> {
 async function run(cluster: DemoCluster, output: Output): Promise<Figures> {
   await output.step('Start three members, one process each', async () => {
     const started = performance.now()
-    await cluster.ready
+    await cluster.ready()
     const names = cluster.members.map(({ name, address }) => `${name} at ${address}`)
     return { shows: `ready after ${ms(performance.now() - started)}: ${names.join(', ')}` }
   })

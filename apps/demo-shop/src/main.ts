@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { Instance } from '@coracle/tooling-processes'
 import { freeAddresses, until } from '@coracle/tooling-test-support'
 import { Customers } from './customers.ts'
-import { Instance } from './instance.ts'
 import { MailService } from './mail-service.ts'
 import type { Shop } from './shop.ts'
 
@@ -42,10 +42,9 @@ const shared = {
 const instances = founders.map(
   (ADDRESS, at) =>
     new Instance(`http://${web[at]}`, {
-      ...shared,
-      ADDRESS,
-      ADMIN_ADDRESS: admin[at],
-      DATA: join(directory, `${at}`),
+      program: new URL('service.js', import.meta.url),
+      healthPath: '/health',
+      env: { ...shared, ADDRESS, ADMIN_ADDRESS: admin[at], DATA: join(directory, `${at}`) },
     }),
 )
 const [first] = instances as [Instance]
@@ -67,11 +66,16 @@ async function report(step: string): Promise<void> {
   console.log(`${`${customers.orders.length}`.padStart(5)} orders  ${step}`)
 }
 
+async function isLeader(instance: Instance): Promise<boolean> {
+  const { id, leader } = await instance.call<{ id: string; leader: string | null }>('/health')
+  return id === leader
+}
+
 await report('three processes serve version 1')
 for (let kill = 1; kill <= kills; kill++) {
   const wantsLeader = kill % 2 === 1
   const victim = await until('there is a leader', async () => {
-    const roles = await Promise.all(instances.map((instance) => instance.isLeader()))
+    const roles = await Promise.all(instances.map(isLeader))
     return instances[roles.indexOf(wantsLeader)] ?? null
   })
   await victim.stop('SIGKILL')
