@@ -3,16 +3,12 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Members } from '@coracle/etcd-client'
+import { builtProgram } from '@coracle/tooling-processes'
 import { save } from './backups.ts'
-import {
-  type Cluster,
-  KEPT_ENTRIES,
-  type Member,
-  memberProgram,
-  withSingleMember,
-} from './cluster.ts'
+import { type Cluster, KEPT_ENTRIES, withSingleMember } from './cluster.ts'
 import type { History } from './load/history.ts'
 import { expectEqual, list } from './load/listing.ts'
+import type { Member } from './member.ts'
 import { type Random, randomFrom } from './random.ts'
 import type { Report } from './report.ts'
 import { until } from './until.ts'
@@ -195,7 +191,7 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
   const { memberId } = await until(`${name} returns its id`, () => client.status())
   report.log(`${name} lost its disk`)
   await member.kill()
-  await rm(member.dataDir, { recursive: true })
+  await rm(member.plan.dataDir, { recursive: true })
   const elsewhere = (): Members => random.pick(others).client.members
   // A change without an answer may have happened, so the member list decides.
   await until(`${name} is removed`, async () => {
@@ -210,7 +206,7 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
     await elsewhere().add([peerUrl])
     return false
   })
-  member.start(['--initial-cluster-state=existing'])
+  member.start({ flags: ['--initial-cluster-state=existing'] })
   report.log(`${name} joined with an empty disk`)
 }
 
@@ -223,15 +219,16 @@ export async function restoreElsewhere({
 }: FaultContext): Promise<void> {
   using _ = history.pin()
   const { name, client } = random.pick(cluster.members)
-  const backup = { program: memberProgram(), file: join(cluster.directory, 'backup.db') }
+  const backup = { program: builtProgram('main'), file: join(cluster.directory, 'backup.db') }
   const revision = await until(`${name} returns a snapshot`, () => save(client, backup))
   report.log(`a snapshot of ${name} at revision ${revision} restored elsewhere`)
   // At the revision of the snapshot, since leases expire in the copy, too.
   const options = { revision, timeoutMs: 60_000 }
-  const dataDir = join(cluster.directory, 'restored')
   expectEqual('a restored snapshot is complete', {
     expected: await list(client, '', options),
-    found: await withSingleMember({ dataDir, backup }, (copy) => list(copy, '', options)),
+    found: await withSingleMember({ directory: cluster.directory, backup }, (copy) =>
+      list(copy, '', options),
+    ),
   })
   await rm(backup.file)
   report.count('snapshots restored completely')

@@ -1,7 +1,8 @@
 /** A member whose clients and keys are gone must give back what it took for them. */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Cluster, Member } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
+import type { Member } from './member.ts'
 import { type Report, Violation } from './report.ts'
 import { until, WaitTimeout } from './until.ts'
 
@@ -21,7 +22,7 @@ const ALLOWANCES = {
 
 export type Resources = Readonly<Record<keyof typeof ALLOWANCES, number>>
 
-export async function resourcesOf({ urls, dataDir }: Member): Promise<Resources> {
+export async function resourcesOf({ urls, plan }: Member): Promise<Resources> {
   const response = await fetch(`${urls.plain}/metrics`, { signal: AbortSignal.timeout(10_000) })
   const metrics = await response.text()
   const gauge = (name: string): number =>
@@ -29,8 +30,8 @@ export async function resourcesOf({ urls, dataDir }: Member): Promise<Resources>
   return {
     watchers: gauge('etcd_debugging_mvcc_watcher_total'),
     descriptors: process.platform === 'linux' ? gauge('process_open_fds') : 0,
-    'MiB of state': await mibIn(join(dataDir, 'state')),
-    'MiB of log': await mibIn(join(dataDir, 'raft')),
+    'MiB of state': await mibIn(join(plan.dataDir, 'state')),
+    'MiB of log': await mibIn(join(plan.dataDir, 'raft')),
     'MiB of memory': Math.round(gauge('process_resident_memory_bytes') / MIB),
   }
 }

@@ -1,7 +1,7 @@
 /** A run: constant load, one fault after the other, and checks of the whole cluster after each. */
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
-import { type ClusterOptions, connect, type Member, startCluster } from './cluster.ts'
+import { type ClusterOptions, startCluster } from './cluster.ts'
 import {
   type FaultContext,
   injectFaults,
@@ -18,6 +18,7 @@ import { KINDS, rewriteObjects } from './load/objects.ts'
 import { REGISTERS, useRegisters } from './load/registers.ts'
 import { newWatchChecker, type WatchChecker } from './load/watch-checker.ts'
 import { watchRegisters } from './load/watchers.ts'
+import { connect, type Member } from './member.ts'
 import { randomFrom } from './random.ts'
 import { type Report, Violation } from './report.ts'
 import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
-import { freePorts } from '@coracle/server/processes'
+import { freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { newLinks } from '../src/links.ts'
 

@@ -15,7 +15,7 @@ import { measureTrial, TRIALS } from './trials.ts'
 export const benchEtcd: Bench = async function* benchEtcd(progress) {
   await using generator = await loadGenerator()
   progress(`load by ${generator.name}`)
-  const products = await findProducts(progress)
+  const products = findProducts(progress)
   yield await measureStart(products)
   progress('new clusters')
   yield* await measureFresh(products, generator)
@@ -29,18 +29,17 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
 
 /** Lists, watches from the past and larger values: a part of {@link benchEtcd}. */
 export async function* benchObjects(progress: (what: string) => void): AsyncGenerator<Row> {
-  await using clusters = await startClusters(await findProducts(progress), 3)
+  await using clusters = await startClusters(findProducts(progress), 3)
   progress('50,000 values of 2 kB')
   yield* measureObjects(clusters.all)
 }
 
 /** The pause and the failed puts when the leader is killed. */
-export const benchFailover: Bench = async (progress) =>
-  measureFailover(await findProducts(progress))
+export const benchFailover: Bench = async (progress) => measureFailover(findProducts(progress))
 
 /** Watchers, leases and much data. */
 export const benchCapacity: Bench = async function* benchCapacity(progress) {
-  await using clusters = await startClusters(await findProducts(progress), 3)
+  await using clusters = await startClusters(findProducts(progress), 3)
   for (const trial of TRIALS) {
     progress(trial.what)
     yield await measureTrial(trial, clusters.all)
@@ -50,14 +49,14 @@ export const benchCapacity: Bench = async function* benchCapacity(progress) {
 /** The cost of a write, a start and a new member, by the size of the store. Needs Go and 40 GB of disk. */
 export const benchScale: Bench = async function* benchScale(progress) {
   await using generator = await goClient()
-  const products = await findProducts(progress)
+  const products = findProducts(progress)
   for (const dataSet of dataSets('1e3,1e6,1e7')) yield* measureScale(products, generator, dataSet)
 }
 
 /** The cost of a write when cleaning keeps up with it. Needs Go. */
 export const benchCleaning: Bench = async function* benchCleaning(progress) {
   await using generator = await goClient()
-  const products = await findProducts(progress)
+  const products = findProducts(progress)
   for (const dataSet of dataSets('1e6')) yield* measureCleaning(products, generator, dataSet)
 }
 
@@ -67,8 +66,8 @@ function dataSets(defaultSizes: string): { keys: number; valueBytes: number }[] 
   return sizes.map((keys) => ({ keys, valueBytes }))
 }
 
-async function findProducts(progress: (what: string) => void): Promise<Round<Product>> {
-  const etcd = await findEtcd()
+function findProducts(progress: (what: string) => void): Round<Product> {
+  const etcd = findEtcd()
   progress(etcd === null ? 'etcd is not installed' : `beside ${etcd.name}`)
   return etcd === null ? [CORACLE] : [CORACLE, etcd]
 }

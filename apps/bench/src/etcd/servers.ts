@@ -1,72 +1,36 @@
 /** Clusters of processes on this machine: of our server, and of etcd. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { spawnSync } from 'node:child_process'
+import { rm } from 'node:fs/promises'
 import {
-  addressOf,
-  flagsOf,
-  freePorts,
-  type MemberPlan,
-  planCluster,
-} from '@coracle/server/processes'
+  coracle,
+  createCluster,
+  Member,
+  planMember,
+  type Product,
+} from '@coracle/tooling-processes'
 import { addLearner, leadFirst } from './leader.ts'
 import type { Round } from './rounds.ts'
 import { cpuMsOf, diskBytesOf, memoryOf, writtenBytesOf } from './usage.ts'
 
-interface ServerProcess {
-  readonly pid: number
-  end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
-}
+export type { Product }
 
-/** A server with etcd's API and flags. */
-export interface Product {
-  readonly name: string
-  start(flags: readonly string[]): ServerProcess
-}
-
+/**
+ * In the session of this process, as etcd is: Linux schedules sessions as groups (`sched_autogroup_enabled`), so
+ * servers in sessions of their own would wait longer for a processor.
+ */
 export const CORACLE: Product = {
   name: 'Coracle',
-  start(flags) {
-    const processes = import.meta.resolve('@coracle/server/processes')
-    const program = fileURLToPath(new URL('main.js', processes))
-    return run(process.execPath, [program, ...flags])
+  get command() {
+    return coracle().command
   },
 }
 
 /** The etcd on the path, or null. */
-export async function findEtcd(): Promise<Product | null> {
-  const version = await versionOfEtcd()
-  if (version === null) return null
-  return { name: `etcd ${version}`, start: (flags) => run('etcd', [...flags, '--logger=zap']) }
-}
-
-/**
- * In the session of this process: Linux schedules sessions as groups (`sched_autogroup_enabled`), so servers in
- * sessions of their own would wait longer for a processor.
- */
-function run(program: string, args: readonly string[]): ServerProcess {
-  const child = spawn(program, [...args, '--log-level=error'], { stdio: 'ignore' })
-  const exited = once(child, 'exit')
-  return {
-    pid: child.pid ?? 0,
-    async end(signal) {
-      child.kill(signal)
-      await exited
-    },
-  }
-}
-
-async function versionOfEtcd(): Promise<string | null> {
-  const child = spawn('etcd', ['--version'], { stdio: ['ignore', 'pipe', 'ignore'] })
-  let text = ''
-  child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()))
-  return new Promise((resolve) => {
-    child.once('error', () => resolve(null))
-    child.once('close', () => resolve(/^etcd Version: (\S+)/.exec(text)?.[1] ?? null))
-  })
+export function findEtcd(): Product | null {
+  const { stdout } = spawnSync('etcd', ['--version'])
+  const version = /^etcd Version: (\S+)/.exec(String(stdout))?.[1]
+  if (version === undefined) return null
+  return { name: `etcd ${version}`, command: ['etcd', '--logger=zap'] }
 }
 
 export interface Learner extends AsyncDisposable {
@@ -103,75 +67,68 @@ export async function startCluster(
   size: number,
   flags: readonly string[] = [],
 ): Promise<Cluster> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-bench-'))
-  const ports = await freePorts(2 * size + 2)
-  const withLearner = planCluster({
-    directory,
-    clientPorts: ports.slice(0, size + 1),
-    peerPorts: ports.slice(size + 1),
-    flags,
+  const quiet = [...flags, '--log-level=error']
+  const cluster = await createCluster((all, plan) => new Member(product, all, plan).start(), {
+    prefix: 'coracle-bench-',
+    size,
+    flags: quiet,
   })
-  const plan = { ...withLearner, members: withLearner.members.slice(0, size) }
-  const addresses = plan.members.map(addressOf)
-  const start = (): readonly ServerProcess[] =>
-    plan.members.map((member) => product.start(flagsOf(plan, member)))
-  let members = start()
-  const end = (signal: 'SIGKILL' | 'SIGTERM'): Promise<unknown> =>
-    Promise.all(members.map((member) => member.end(signal)))
-  const dispose = async (): Promise<void> => {
-    await end('SIGKILL')
-    await rm(directory, { recursive: true })
-  }
+  const { directory, members } = cluster
+  const [first] = members as [Member]
+  const addresses = members.map(({ address }) => address)
+  const ofEach = (measure: (pid: number) => Promise<number>) => () =>
+    Promise.all(members.map(({ process }) => measure(process.pid)))
   try {
-    await leadFirst(addresses)
+    // At this level of the log, members do not say when they are ready.
+    const leads = leadFirst(addresses)
+    await Promise.all(members.map(({ process }) => process.started(leads)))
   } catch (error) {
-    await dispose()
+    await cluster[Symbol.asyncDispose]()
     throw error
   }
   return {
     addresses,
-    leader: addresses[0] ?? '',
-    cpuMs: () => Promise.all(members.map(({ pid }) => cpuMsOf(pid))),
-    memory: () => Promise.all(members.map(({ pid }) => memoryOf(pid))),
-    writtenBytes: () => Promise.all(members.map(({ pid }) => writtenBytesOf(pid))),
+    leader: first.address,
+    cpuMs: ofEach(cpuMsOf),
+    memory: ofEach(memoryOf),
+    writtenBytes: ofEach(writtenBytesOf),
     diskBytes: () => diskBytesOf(directory),
     async join() {
-      const learner = withLearner.members[size] as MemberPlan
-      const remove = await addLearner(addresses[0] ?? '', `http://127.0.0.1:${learner.peerPort}`)
-      const joining = [...flagsOf(withLearner, learner), '--initial-cluster-state=existing']
-      const running = product.start(joining)
+      const plan = await planMember(directory, { name: `infra${size + 1}` })
+      const all = { members: [...members.map((each) => each.plan), plan], flags: quiet }
+      const learner = new Member(product, all, plan)
+      const remove = await addLearner(first.address, learner.peerUrl)
+      learner.start({ flags: ['--initial-cluster-state=existing'] })
       return {
-        address: addressOf(learner),
-        pid: running.pid,
+        address: learner.address,
+        pid: learner.process.pid,
         async [Symbol.asyncDispose]() {
-          await running.end('SIGKILL')
+          await learner.kill()
           await remove()
-          await rm(learner.dataDir, { recursive: true })
+          await rm(plan.dataDir, { recursive: true })
         },
       }
     },
     async killLeader() {
-      await members[0]?.end('SIGKILL')
-      return () => {
-        members = members.with(0, product.start(flagsOf(plan, plan.members[0] as MemberPlan)))
-      }
+      await first.kill()
+      return () => first.start()
     },
     async restart(signal) {
-      await end(signal)
-      members = start()
+      await Promise.all(members.map((each) => (signal === 'SIGKILL' ? each.kill() : each.stop())))
+      for (const member of members) member.start()
     },
-    [Symbol.asyncDispose]: dispose,
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }
 }
 
 /** A cluster of each product. */
 export async function startClusters(
-  [ours, etcd]: Round<Product>,
+  [ours, other]: Round<Product>,
   size: number,
   flags: readonly string[] = [],
 ): Promise<AsyncDisposable & { readonly all: Round<Cluster> }> {
   const own = await startCluster(ours, size, flags)
-  const theirs = etcd === undefined ? null : await startCluster(etcd, size, flags)
+  const theirs = other === undefined ? null : await startCluster(other, size, flags)
   return {
     all: theirs === null ? [own] : [own, theirs],
     async [Symbol.asyncDispose]() {

@@ -3,7 +3,8 @@
  * events take another way through a server than past ones, and the way depends on their size.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { type Cluster, connect } from '../cluster.ts'
+import type { Cluster } from '../cluster.ts'
+import { connect } from '../member.ts'
 import type { Report } from '../report.ts'
 import { finishes, until } from '../until.ts'
 import { plainWatch } from './catch-up.ts'

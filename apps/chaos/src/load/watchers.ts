@@ -1,6 +1,7 @@
 /** One watcher of all registers per member. It resumes on the next member when its own fails. */
 import type { WatchedEvent } from '@coracle/etcd-client'
-import { type Cluster, connect } from '../cluster.ts'
+import type { Cluster } from '../cluster.ts'
+import { connect } from '../member.ts'
 import { REGISTERS } from './registers.ts'
 import type { Subscription, WatchChecker } from './watch-checker.ts'
 

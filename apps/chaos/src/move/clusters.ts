@@ -2,15 +2,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import {
-  clientUrlOf,
-  type ClusterPlan,
-  flagsOf,
-  freePorts,
-  planCluster,
-} from '@coracle/server/processes'
+import { coracle, etcd, Member, planCluster, type Product } from '@coracle/tooling-processes'
 import { until } from '../until.ts'
-import { outputOf, type Program, startCoracle, started, startProgram } from './programs.ts'
+import { outputOf, startCoracle } from './programs.ts'
 
 export interface Side extends AsyncDisposable {
   readonly urls: readonly string[]
@@ -19,8 +13,8 @@ export interface Side extends AsyncDisposable {
   stop(): Promise<void>
 }
 
-export async function startOld(directory: string, etcd: string): Promise<Side> {
-  return start(await planOf(join(directory, 'old')), (flags) => startProgram(etcd, flags))
+export async function startOld(directory: string, program: string): Promise<Side> {
+  return start(await planMembers(etcd(program), join(directory, 'old')))
 }
 
 /** Step 1 of the guide. */
@@ -31,31 +25,34 @@ export async function startNew(
 ): Promise<Side> {
   const snapshot = join(directory, 'snapshot.db')
   await writeFile(snapshot, old.client.snapshot())
-  const plan = await planOf(join(directory, 'new'))
-  for (const member of plan.members) {
-    const own = flagsOf(plan, member).filter((flag) => /^--(?:name|data-dir|initial-)/.test(flag))
+  // Scheduled as etcd is, since the pauses of both are measured.
+  const members = await planMembers({ ...coracle(), isDetached: false }, join(directory, 'new'))
+  for (const member of members) {
+    const own = member.flags.filter((flag) => /^--(?:name|data-dir|initial-)/.test(flag))
     await outputOf(startCoracle('snapshot', 'restore', snapshot, '--follow', ...own))
   }
-  return start(plan, (own) => startCoracle(...own, ...flags))
+  return start(members, flags)
 }
 
-async function planOf(directory: string): Promise<ClusterPlan> {
-  const ports = await freePorts(6)
-  return planCluster({ directory, clientPorts: ports.slice(0, 3), peerPorts: ports.slice(3) })
+async function planMembers(product: Product, directory: string): Promise<readonly Member[]> {
+  const cluster = await planCluster(directory)
+  return cluster.members.map((plan) => new Member(product, cluster, plan))
 }
 
-async function start(
-  plan: ClusterPlan,
-  startMember: (flags: readonly string[]) => Program,
-): Promise<Side> {
-  const members = plan.members.map((member) => startMember(flagsOf(plan, member)))
-  const urls = plan.members.map(clientUrlOf)
+async function start(members: readonly Member[], flags: readonly string[] = []): Promise<Side> {
+  const urls = members.map(({ url }) => url)
   const client = etcdClient({ endpoints: urls, timeoutMs: 30_000 })
   const stop = async (): Promise<void> => {
-    await Promise.all([client.close(), ...members.map((member) => member[Symbol.asyncDispose]())])
+    await Promise.all([client.close(), ...members.map((member) => member.kill())])
   }
   const isWhole = async (): Promise<boolean> =>
     (await client.members.list()).members.every(({ clientUrls }) => clientUrls.length > 0)
-  await started(members, until('all members serve', isWhole))
+  try {
+    await Promise.all(members.map((member) => member.start({ flags }).ready()))
+    await until('all members have published their URLs', isWhole)
+  } catch (error) {
+    await stop()
+    throw error
+  }
   return { urls, client, stop, [Symbol.asyncDispose]: stop }
 }

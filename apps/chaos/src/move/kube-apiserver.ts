@@ -5,10 +5,10 @@ import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { freePorts } from '@coracle/server/processes'
+import { Child } from '@coracle/tooling-processes'
+import { freePorts } from '@coracle/tooling-test-support'
 import { until } from '../until.ts'
 import type { Application } from './load.ts'
-import { started, startProgram } from './programs.ts'
 
 const HOST = '127.0.0.1'
 const NAMESPACE = '/api/v1/namespaces/default'
@@ -19,7 +19,8 @@ export async function kubeApiserver(
 ): Promise<Application> {
   const [port = 0] = await freePorts(1)
   const token = randomUUID()
-  const server = startProgram(program, [
+  const server = new Child([
+    program,
     `--etcd-servers=${endpoints.join(',')}`,
     `--secure-port=${port}`,
     `--bind-address=${HOST}`,
@@ -49,7 +50,12 @@ export async function kubeApiserver(
     agent.options.ca = await readFile(join(directory, 'apiserver.crt'))
     return (await call('GET', '')) > 0
   }
-  await started([server], until('kube-apiserver serves', serves))
+  try {
+    await server.started(until('kube-apiserver serves', serves))
+  } catch (error) {
+    await server[Symbol.asyncDispose]()
+    throw error
+  }
   return {
     async write(name, value) {
       const object = { metadata: { name }, data: { value } }

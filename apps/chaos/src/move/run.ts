@@ -1,5 +1,6 @@
 /** One live move by the steps of the guide. */
 import { setTimeout } from 'node:timers/promises'
+import type { Child } from '@coracle/tooling-processes'
 import { Violation } from '../report.ts'
 import { until } from '../until.ts'
 import { checkEqual, revisionOf } from './checks.ts'
@@ -10,7 +11,7 @@ import { kubeApiserver } from './kube-apiserver.ts'
 import { type Application, Load, plainApplication } from './load.ts'
 import { holdLock } from './lock.ts'
 import { longestPauseDuring, pausesOfSwitch } from './pauses.ts'
-import { outputOf, type Program, startCoracle, started } from './programs.ts'
+import { outputOf, startCoracle } from './programs.ts'
 
 export interface MoveOptions {
   readonly etcd: string
@@ -48,7 +49,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
     `--auto-compaction-retention=${Math.ceil(1 + waitSeconds / 4)}s`,
   ])
   const clients = { old: old.client, next: next.client }
-  const migrate = (...flags: string[]): Program =>
+  const migrate = (...flags: string[]): Child =>
     startCoracle('migrate', `--from=${old.urls.join()}`, `--to=${next.urls.join()}`, ...flags)
   await using _ = lock.contendAt(next.client)
   await using compactor = compactBehind(clients, Math.max(3_000, (1_000 * waitSeconds) / 8))
@@ -59,8 +60,7 @@ export async function runMove(directory: string, options: MoveOptions): Promise<
   const share = Math.random() ** 3
   const restored = await revisionOf(next.client)
   await using killed = migrate()
-  await started(
-    [killed],
+  await killed.started(
     until('the command copies', async () => (await revisionOf(next.client)) > restored),
   )
   await wait(share)
