@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { NotifySocket } from './notify-socket.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')
@@ -120,9 +120,9 @@ describe.runIf(process.platform === 'linux')('archives for Linux', () => {
       const heard = (): Promise<unknown> =>
         until('the service manager is notified', () => Promise.resolve(manager.take()))
       expect(await heard()).toEqual({ state: 'READY=1', pid: member.pid })
-      using connection = memberClient(`127.0.0.1:${client}`, null)
+      await using connection = directClient(`127.0.0.1:${client}`)
       await connection.put('greeting', 'hello')
-      expect((await connection.list('greeting')).get('greeting')).toBe('hello')
+      expect((await listTexts(connection, 'greeting')).get('greeting')).toBe('hello')
       member.kill('SIGTERM')
       expect(await heard()).toEqual({ state: 'STOPPING=1', pid: member.pid })
       expect(await exited).toEqual([0, null])

@@ -19,6 +19,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { eventually } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { adminOf } from './admin.ts'
+import { listTexts } from './direct-client.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
 const GZIP = readFileSync(new URL('etcd-3.4-snapshot.db.gz', import.meta.url))
@@ -192,7 +193,7 @@ describe('the data directory of a killed member', () => {
     expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
     expect(await timesIn(dataDir)).toEqual(before)
     await member.restart({ flags: [`--data-dir=${target}`] })
-    expect([...(await member.client.list('key/'))]).toEqual(
+    expect([...(await listTexts(member.client, 'key/'))]).toEqual(
       left.split('').map((key) => [`key/${key}`, `value of ${key}`]),
     )
   })

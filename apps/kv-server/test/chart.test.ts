@@ -11,9 +11,9 @@ import { join } from 'node:path'
 import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { memberClient } from '../src/deprecated.ts'
 import { type MemberProcess, startMember } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { builtProgram } from './members.ts'
 
 const DEPLOY = join(import.meta.dirname, '../deploy')
@@ -188,15 +188,15 @@ test('the pods form a cluster and pass their probes, and a fourth member joins',
   const others = [1, 2].map((place) => pods.start(place, variablesOf(container, place)))
   await Promise.all([first, ...others].map(({ ready }) => ready))
   expect(await probe(0, container.readinessProbe.httpGet)).toBe(200)
-  using client = memberClient(pods.address(0, '2379'), null)
+  await using client = directClient(pods.address(0, '2379'))
   await client.put('greeting', 'hello')
 
   const variables = joining(container)
   using admin = adminOf(pods.address(1, '2379'))
   await admin.add(`http://${pods.address(3, '2380')}`)
   await pods.start(3, variables).ready
-  using another = memberClient(pods.address(3, '2379'), null)
-  expect((await another.list('greeting')).get('greeting')).toBe('hello')
+  await using another = directClient(pods.address(3, '2379'))
+  expect((await listTexts(another, 'greeting')).get('greeting')).toBe('hello')
   expect((await admin.members()).map(({ name }) => name).toSorted()).toEqual(
     [0, 1, 2, 3].map((place) => `coracle-${place}`),
   )

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { listTexts } from './direct-client.ts'
 import {
   concurrently,
   expectAllHold,
@@ -56,8 +57,8 @@ describe('members that are killed with SIGKILL', () => {
     const followers = survivorsOf(members, leader)
     await Promise.all(followers.map((member) => member.kill()))
     await expect(leader.client.put('lonely', '1', { timeoutMs: 2_500 })).rejects.toThrow()
-    await expect(leader.client.list('lonely', { timeoutMs: 500 })).rejects.toThrow()
-    expect(await leader.client.list('none', { serializable: true })).toEqual(new Map())
+    await expect(listTexts(leader.client, 'lonely', { timeoutMs: 500 })).rejects.toThrow()
+    expect(await listTexts(leader.client, 'none', { serializable: true })).toEqual(new Map())
     const [first, second] = followers as [TestMember, TestMember]
     await first.restart()
     await putSomewhere([leader, first], 'together', '2')
@@ -72,8 +73,7 @@ describe('a leader that is told to stop', () => {
     const leader = await cluster.leader()
     const others = survivorsOf(members, leader)
     const seen = others.map(({ log }) => log.length)
-    leader.process.kill('SIGTERM')
-    expect(await leader.process.exited).toMatchObject({ code: 0, signal: null })
+    expect(await leader.stop()).toMatchObject({ code: 0, signal: null })
     expect(leader.log.map(({ msg }) => msg)).toContain('leadership transfer finished')
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))

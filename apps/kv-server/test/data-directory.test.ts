@@ -2,14 +2,15 @@
 import { chmod, lstat, mkdir, readdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
-import { freePorts, until } from '@coracle/tooling-test-support'
+import { flagsOf, planMember } from '@coracle/tooling-processes'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
-import { flagsOf } from '../src/tools/processes/index.ts'
 import { startFirst } from '../src/member/start/first-start.ts'
 import { adminOf } from './admin.ts'
+import { listTexts } from './direct-client.ts'
 import { createCluster, startCluster, type TestCluster, TestMember } from './members.ts'
 
 /** A cluster of one, which has not started with these flags yet. */
@@ -73,29 +74,27 @@ test('a data directory may have any name, and may be a symbolic link', async () 
   await rename(dataDir, moved)
   await symlink(moved, dataDir)
   await member.restart({ flags })
-  expect((await member.client.list('a')).get('a')).toBe('b')
+  expect((await listTexts(member.client, 'a')).get('a')).toBe('b')
 })
 
 test('an added member that was killed before it received the membership joins after a restart', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [founder] = cluster.members as [TestMember]
-  const [clientPort = 0, peerPort = 0] = await freePorts(2)
+  const plan = await planMember(cluster.directory, { name: 'joined' })
   using admin = adminOf(founder.address)
-  await admin.add(`http://127.0.0.1:${peerPort}`, { isLearner: true })
-  const dataDir = join(cluster.directory, 'joined')
-  const plan = { name: 'joined', clientPort, peerPort, dataDir }
+  await admin.add(`http://127.0.0.1:${plan.peerPort}`, { isLearner: true })
   const both = { members: [founder.plan, plan], flags: ['--initial-cluster-state=existing'] }
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
   // All that it does before it takes part.
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   const { signal } = new AbortController()
-  await mkdir(dataDir)
+  await mkdir(plan.dataDir)
   await startFirst(resolveConfig(line.settings), { log, signal, tls: null })
   await using member = new TestMember(both, plan)
   await founder.client.put('a', 'b')
   await until('it has what the others have', async () => {
-    const found = await member.client.list('a', { serializable: true }).catch(() => null)
+    const found = await listTexts(member.client, 'a', { serializable: true }).catch(() => null)
     return found?.get('a') === 'b' ? true : null
   })
 })

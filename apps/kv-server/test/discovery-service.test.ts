@@ -6,7 +6,6 @@ import { freePorts } from '@coracle/tooling-test-support'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { Etcd3, Range } from 'etcd3'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import type { Dns } from '../src/member/discovery/dns.ts'
 import { settleBeginning } from '../src/member/discovery/settle.ts'
@@ -14,6 +13,7 @@ import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
 import { startServer } from '../src/member/start/server.ts'
 import { Authority } from './authority.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { createCluster, startCluster, type TestMember } from './members.ts'
 
 const TOKEN = '8A591FAB-1D72-41FA-BDF2-A27162FDA1E0'
@@ -166,7 +166,7 @@ describe('a discovery service', () => {
       }),
     )
     expect(await Promise.all(started.map(({ ready }) => ready))).toEqual([true, true, true])
-    using client = memberClient(`127.0.0.1:${ports[5]}`)
+    await using client = directClient(`127.0.0.1:${ports[5]}`)
     await client.put('found', 'by discovery')
 
     await expect(founder('d', 1, place).settled).rejects.toThrow(
@@ -319,15 +319,15 @@ describe('a member as a process', () => {
     const flags = ['--initial-cluster=', ...at(registry.addresses[0] as string)]
     await using cluster = await createCluster({ size: 1, flags })
     const [member] = cluster.members as [TestMember]
-    await member.process.ready
+    await member.ready()
     await member.client.put('still', 'here')
     await registry[Symbol.asyncDispose]()
     await member.kill()
     await member.restart()
-    expect(await member.client.list('still')).toEqual(new Map([['still', 'here']]))
+    expect(await listTexts(member.client, 'still')).toEqual(new Map([['still', 'here']]))
     await member.kill()
     await member.restart({ flags: ['--discovery-token=', '--discovery-endpoints='] })
-    expect(await member.client.list('still')).toEqual(new Map([['still', 'here']]))
+    expect(await listTexts(member.client, 'still')).toEqual(new Map([['still', 'here']]))
   })
 
   test('stops on SIGTERM while it waits for the others', async () => {
@@ -335,10 +335,9 @@ describe('a member as a process', () => {
     const flags = ['--initial-cluster=', ...at(registry.addresses[0] as string)]
     await using cluster = await createCluster({ size: 1, flags })
     const [member] = cluster.members as [TestMember]
-    const failed = member.process.ready.catch((error: unknown) => error)
+    const failed = member.ready().catch((error: unknown) => error)
     await member.logged(({ text }) => text.includes('found 1 of 2 members'))
-    member.process.kill('SIGTERM')
-    expect(await member.process.exited).toMatchObject({ code: 0 })
+    expect(await member.stop()).toMatchObject({ code: 0 })
     await failed
   })
 })

@@ -8,13 +8,13 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { freePorts } from '@coracle/tooling-test-support'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { type Dns, type Service, systemDns } from '../src/member/discovery/dns.ts'
 import { settleBeginning } from '../src/member/discovery/settle.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
 import { startServer } from '../src/member/start/server.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { startDnsServer } from './dns-server.ts'
 import { startCluster, type TestMember } from './members.ts'
 
@@ -235,7 +235,7 @@ describe('a name server', () => {
       }),
     )
     expect(await Promise.all(started.map(({ ready }) => ready))).toEqual([true, true, true])
-    using client = memberClient(`127.0.0.1:${clientPorts[2]}`)
+    await using client = directClient(`127.0.0.1:${clientPorts[2]}`)
     await client.put('found', 'by DNS')
     expect(new Set(server.asked)).toEqual(new Set([SSL, PLAIN]))
   })
@@ -257,5 +257,5 @@ test('an initialized member needs no SRV records', async () => {
   await member.client.put('still', 'here')
   await member.kill()
   await member.restart({ flags: ['--initial-cluster=', '--discovery-srv=gone.invalid'] })
-  expect(await member.client.list('still')).toEqual(new Map([['still', 'here']]))
+  expect(await listTexts(member.client, 'still')).toEqual(new Map([['still', 'here']]))
 })

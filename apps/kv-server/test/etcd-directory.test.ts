@@ -4,13 +4,19 @@ import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } fro
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import {
+  etcd as realEtcd,
+  type Member,
+  type MemberPlan,
+  planMember,
+  startSingleMember,
+} from '@coracle/tooling-processes'
 import { freePorts, isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { entriesAfter } from '../src/tools/migrate/directory/etcd-log.ts'
 import { Fields } from '../src/tools/migrate/directory/protobuf.ts'
 import { etcdctl } from './etcdctl.ts'
 import { builtProgram, createCluster, type TestMember } from './members.ts'
-import { type EtcdMember, startEtcd } from './real-etcd.ts'
 
 let directory: string
 beforeEach(async () => {
@@ -47,19 +53,16 @@ test('a directory without data of etcd is refused', async () => {
 })
 
 describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
-  async function planned(): Promise<EtcdMember> {
-    const [clientPort = 0, peerPort = 0] = await freePorts(2)
-    return { name: 'infra1', dataDir: join(directory, 'data'), clientPort, peerPort }
-  }
+  const startEtcd = (plan: MemberPlan): Promise<Member> => startSingleMember(realEtcd(), plan)
 
   test('is taken over with everything in it, and again after etcd has written there', async () => {
-    const member = await planned()
+    const member = await planMember(directory)
     {
-      await using etcd = await startEtcd([member])
-      for (const value of ['1', '2', '3']) await etcdctl(etcd.endpoints, ['put', 'key', value])
-      await etcdctl(etcd.endpoints, ['del', 'absent'])
+      await using etcd = await startEtcd(member)
+      for (const value of ['1', '2', '3']) await etcdctl(etcd.url, ['put', 'key', value])
+      await etcdctl(etcd.url, ['del', 'absent'])
       expect(migrate(member.dataDir).stderr).toContain('etcd is running')
-      await etcd.stop('SIGTERM')
+      await etcd.stop()
     }
     await writeFile(join(member.dataDir, 'member_id'), '1a2b')
     await mkdir(join(member.dataDir, 'fixtures'))
@@ -79,10 +82,10 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
     await own.client.put('key', 'new')
     await own.kill()
 
-    await using again = await startEtcd([member])
-    expect(await etcdctl(again.endpoints, ['get', 'key'])).toBe('key\n3\n')
-    await etcdctl(again.endpoints, ['put', 'key', '4'])
-    await again.stop('SIGTERM')
+    await using again = await startEtcd(member)
+    expect(await etcdctl(again.url, ['get', 'key'])).toBe('key\n3\n')
+    await etcdctl(again.url, ['put', 'key', '4'])
+    await again.stop()
     const flags = [`--data-dir=${member.dataDir}`]
     await expect(own.restart({ flags })).rejects.toThrow('move member.json, raft, state out')
     expect(migrate(member.dataDir).stderr).toContain('move member.json, raft, state out')
@@ -94,17 +97,17 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
   })
 
   test('is refused if it is one of several members, unless that is intended', async () => {
-    const member = await planned()
-    await using etcd = await startEtcd([member])
+    const member = await planMember(directory)
+    await using etcd = await startEtcd(member)
     const [port] = await freePorts(1)
-    await etcdctl(etcd.endpoints, [
+    await etcdctl(etcd.url, [
       'member',
       'add',
       'other',
       '--learner',
       `--peer-urls=http://127.0.0.1:${port}`,
     ])
-    await etcd.stop('SIGTERM')
+    await etcd.stop()
     expect(migrate(member.dataDir)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining('one of 2 members'),
@@ -113,17 +116,17 @@ describe.runIf(isInstalled('etcd'))('the directory of a real etcd', () => {
   })
 
   test('is refused if etcd was killed before its last write was in the database', async () => {
-    const member = await planned()
-    await using etcd = await startEtcd([member])
-    await etcdctl(etcd.endpoints, ['put', 'key', 'first'])
-    await etcd.stop('SIGTERM')
+    const member = await planMember(directory)
+    await using etcd = await startEtcd(member)
+    await etcdctl(etcd.url, ['put', 'key', 'first'])
+    await etcd.stop()
     const older = join(directory, 'older')
     await mkdir(older)
     await cp(join(member.dataDir, 'member/snap/db'), join(older, 'db'))
-    await using again = await startEtcd([member])
-    await etcdctl(again.endpoints, ['put', 'key', 'last'])
-    await etcdctl(again.endpoints, ['lease', 'grant', '60'])
-    await again.stop('SIGKILL')
+    await using again = await startEtcd(member)
+    await etcdctl(again.url, ['put', 'key', 'last'])
+    await etcdctl(again.url, ['lease', 'grant', '60'])
+    await again.kill()
     // As if it had been killed within the 100 ms until etcd writes its database.
     await cp(join(older, 'db'), join(member.dataDir, 'member/snap/db'))
     expect(migrate(member.dataDir)).toMatchObject({

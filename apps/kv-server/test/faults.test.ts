@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
+import { listTexts } from './direct-client.ts'
 import {
   concurrently,
   createCluster,
@@ -50,7 +51,10 @@ test('an invalid protocol on the peer port is rejected without affecting others'
   }
   await member.logged(({ level, msg }) => level === 'warn' && msg === 'connection refused')
   await member.client.put('a', 'b')
-  expect(await member.client.status()).toMatchObject({ term: before.term, leader: before.leader })
+  expect(await member.client.status()).toMatchObject({
+    raftTerm: before.raftTerm,
+    leader: before.leader,
+  })
 })
 
 test('an invalid protocol on the client port is rejected without affecting others', async () => {
@@ -73,10 +77,10 @@ test('a member with another cluster token is rejected, and the others continue',
   const token = (place: number) => ({ flags: place === 2 ? ['--initial-cluster-token=wrong'] : [] })
   await using cluster = await createCluster({ options: token })
   const [one, two, outsider] = cluster.members as [TestMember, TestMember, TestMember]
-  await Promise.all([one.process.ready, two.process.ready])
+  await Promise.all([one.ready(), two.ready()])
   await one.client.put('a', 'b')
   const { fields } = await one.logged(({ msg }) => msg === 'connection refused')
   expect(String(fields['why'])).toContain('wrong cluster')
   expect(outsider.log.map(({ msg }) => msg)).not.toContain('ready to serve client requests')
-  expect(await two.client.list('a')).toEqual(new Map([['a', 'b']]))
+  expect(await listTexts(two.client, 'a')).toEqual(new Map([['a', 'b']]))
 })

@@ -50,9 +50,9 @@ test('when the leader is killed, no request at the others fails or takes effect 
   const revisions: number[] = []
   const work = async ({ client }: TestMember, key: string): Promise<void> => {
     for (let i = 0; i < 2 * ENOUGH; i++) {
-      if (revisions.push(await client.put(key, `${i}`)) === 4 * ENOUGH)
+      if (revisions.push((await client.put(key, `${i}`)).revision) === 4 * ENOUGH)
         leader.process.kill('SIGKILL')
-      expect(await client.get(key)).toBe(`${i}`)
+      expect((await client.get(key))?.text).toBe(`${i}`)
     }
   }
   await Promise.all(

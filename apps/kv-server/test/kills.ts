@@ -295,7 +295,7 @@ const promotions: Kind = async (cluster) => {
   const plans = [...cluster.members.map((each) => each.plan), plan]
   const flags = ['--initial-cluster-state=existing']
   const more = new TestMember({ members: plans, flags }, plan)
-  await more.process.ready
+  await more.ready()
   const ID = BigInt(`0x${id}`).toString()
   const isVoter = async (member: TestMember): Promise<boolean> => {
     const { members } = await ask(member, 'cluster/member/list')

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { blocksOf, CORACLE, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 
@@ -67,7 +67,7 @@ test('it shows three members and their leader, stops on Ctrl-C, and keeps its da
   )
   expect(rows.filter(([, , role]) => role === 'leader')).toHaveLength(1)
   expect(first.output).toContain(`export ETCDCTL_ENDPOINTS=127.0.0.1:${ports[0]},`)
-  using client = memberClient(`127.0.0.1:${ports[1]}`)
+  await using client = directClient(`127.0.0.1:${ports[1]}`)
   await client.put('kept', 'yes')
   expect(await first.end('SIGINT')).toBe(0)
   expect(first.output).toContain('All members have stopped')
@@ -75,7 +75,7 @@ test('it shows three members and their leader, stops on Ctrl-C, and keeps its da
 
   const second = new Launcher()
   await second.printed(/infra3 +(leader|follower)/)
-  expect(await client.list('kept')).toEqual(new Map([['kept', 'yes']]))
+  expect(await listTexts(client, 'kept')).toEqual(new Map([['kept', 'yes']]))
   expect(await readdir(join(directory, 'data'))).toEqual(
     ['infra1', 'infra2', 'infra3'].flatMap((name) => [name, `${name}.log`]),
   )
@@ -91,7 +91,7 @@ test('it reports a crashed member and the new leader, and restarts the member', 
   const [, heir] = await launcher.printed(/is down[^]*(infra\d) leads since term \d+/)
   expect(heir).not.toBe(name)
   const index = ['infra1', 'infra2', 'infra3'].indexOf(String(name))
-  using client = memberClient(`127.0.0.1:${ports[index]}`)
+  await using client = directClient(`127.0.0.1:${ports[index]}`)
   await until('the member is back', () =>
     client.put('a', 'b', { timeoutMs: 500 }).catch(() => null),
   )

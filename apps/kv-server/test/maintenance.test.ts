@@ -5,11 +5,12 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { etcdClient } from '@coracle/etcd-client'
-import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
+import { flagsOf, planCluster } from '@coracle/tooling-processes'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { flagsOf, planCluster } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
+import { fetchMemberId } from './direct-client.ts'
 import { etcdctl } from './etcdctl.ts'
 import {
   builtProgram,
@@ -64,13 +65,7 @@ describe('a snapshot', () => {
     expect(status['revision']).toBeGreaterThanOrEqual(revision)
     expect(run('status', file).stdout).toMatch(/^[0-9a-f]+, \d+, \d+, [\d.]+ \w+\n$/)
 
-    const ports = await freePorts(6)
-    const plan = planCluster({
-      directory,
-      clientPorts: ports.slice(0, 3),
-      peerPorts: ports.slice(3),
-      flags: ['--initial-cluster-token=restored'],
-    })
+    const plan = await planCluster(directory, { flags: ['--initial-cluster-token=restored'] })
     const wantedFlags =
       /^--(name|data-dir|initial-cluster|initial-cluster-token|initial-advertise-peer-urls)=/
     for (const each of plan.members) {
@@ -83,10 +78,12 @@ describe('a snapshot', () => {
     }
     const members = plan.members.map((each) => new TestMember(plan, each))
     try {
-      await Promise.all(members.map(({ process }) => process.ready))
+      await Promise.all(members.map((each) => each.ready()))
       await expectAllHold(members, 'kept/', wanted)
       const [first] = members as [TestMember]
-      expect(await first.client.put('kept/new', 'x')).toBeGreaterThan(revision + 1_000_000)
+      expect((await first.client.put('kept/new', 'x')).revision).toBeGreaterThan(
+        revision + 1_000_000,
+      )
       // Clients with a revision of the old cluster get an error instead of older data.
       using admin = adminOf(first.address)
       await expect(admin.compact(revision + 1)).rejects.toThrow('has been compacted')
@@ -165,7 +162,7 @@ test('leadership is transferred to the given member, at the leader only', async 
   const other = cluster.members.find((each) => each !== leader) as TestMember
   using atLeader = adminOf(leader.address)
   using atOther = adminOf(other.address)
-  const { id } = await other.client.status()
+  const id = await fetchMemberId(other.client)
   await expect(atOther.moveLeader(id)).rejects.toThrow('etcdserver: not leader')
   await atLeader.moveLeader(id)
   expect(await cluster.leader()).toBe(other)
@@ -240,7 +237,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     await at(2, 'snapshot', 'save', file)
     expect(run('status', file)).toMatchObject({ status: 0 })
     expect(await at(0, 'defrag')).toContain('Finished defragmenting etcd member')
-    const { id } = await member(0).client.status()
+    const id = await fetchMemberId(member(0).client)
     using admin = adminOf(member(0).address)
     await admin.raise(id, 2)
     expect(await at(1, 'alarm', 'list')).toContain('alarm:CORRUPT')
@@ -255,7 +252,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     const all = cluster.members.map(({ address }) => address).join(',')
     const leader = await cluster.leader()
     const other = cluster.members.find((each) => each !== leader) as TestMember
-    const { id } = await other.client.status()
+    const id = await fetchMemberId(other.client)
     expect(await etcdctl(all, ['move-leader', id])).toContain('Leadership transferred')
     expect(await at(0, 'lock', 'l', 'echo', 'held')).toContain('held')
   })

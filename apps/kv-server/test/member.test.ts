@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
 import { type LogLine, startMember } from '../src/tools/processes/index.ts'
+import { directClient } from './direct-client.ts'
 import { builtProgram, expectAllHold, startCluster } from './members.ts'
 
 let directory: string
@@ -45,7 +45,7 @@ test('a member runs with environment variables only, logs JSON, and stops on SIG
     onLine: (line) => lines.push(line),
   })
   await member.ready
-  using client = memberClient(address)
+  await using client = directClient(address)
   await client.put('a', 'b')
   member.kill('SIGTERM')
   expect(await member.exited).toEqual({ code: 0, signal: null, why: null })
@@ -66,7 +66,7 @@ test('a blocked log output does not block the member', async () => {
   const member = spawn(process.execPath, [builtProgram('main')], { env, stdio: [...stdio] })
   const exited = once(member, 'exit')
   try {
-    using client = memberClient(address)
+    await using client = directClient(address)
     await until('it serves', () => client.put('a', 'b').catch(() => null))
     for (let i = 0; i < 100; i++) await client.put(`key/${i}`, 'x', { timeoutMs: 1_000 })
     expect(member.stderr.readableFlowing).toBeNull()

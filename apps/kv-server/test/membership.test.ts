@@ -1,9 +1,10 @@
 /** Membership changes while clients write: no acknowledged write may be lost. */
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { planMember } from '@coracle/tooling-processes'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { adminOf, type Member } from './admin.ts'
+import { listTexts } from './direct-client.ts'
 import {
   concurrently,
   expectAllHold,
@@ -36,21 +37,17 @@ class Growing implements AsyncDisposable {
   /** Adds a member through an existing one, and starts it. */
   async grow(options: { readonly isLearner?: boolean } = {}): Promise<TestMember> {
     const { member } = await this.add(options)
-    await member.process.ready
+    await member.ready()
     return member
   }
 
   async add(
     options: { readonly isLearner?: boolean; readonly start?: StartOptions } = {},
   ): Promise<{ readonly member: TestMember; readonly id: string }> {
-    const [clientPort = 0, peerPort = 0] = await freePorts(2)
-    this.#count += 1
-    const name = `infra${this.#count}`
-    const dataDir = join(this.#founded.directory, name)
+    const plan = await planMember(this.#founded.directory, { name: `infra${++this.#count}` })
     const via = this.members[this.#count % this.members.length] as TestMember
     using admin = adminOf(via.address)
-    const { id } = await admin.add(`http://127.0.0.1:${peerPort}`, options)
-    const plan = { name, clientPort, peerPort, dataDir }
+    const { id } = await admin.add(`http://127.0.0.1:${plan.peerPort}`, options)
     const cluster = { members: [...this.members.map((each) => each.plan), plan], flags: EXISTING }
     const member = new TestMember(cluster, plan, options.start)
     this.members.push(member)
@@ -88,11 +85,11 @@ async function membersOf(member: TestMember): Promise<readonly Member[]> {
 
 async function leaderOf(members: readonly TestMember[]): Promise<TestMember> {
   return until('there is a leader', async () => {
-    const { id, leader } = await (members[0] as TestMember).client.status()
+    const { memberId, leader } = await (members[0] as TestMember).client.status()
     if (leader === null) return null
-    if (leader === id) return members[0] ?? null
+    if (leader === memberId) return members[0] ?? null
     const statuses = await Promise.all(members.map(({ client }) => client.status()))
-    return members[statuses.findIndex((status) => status.id === leader)] ?? null
+    return members[statuses.findIndex((status) => status.memberId === leader)] ?? null
   })
 }
 
@@ -170,12 +167,12 @@ describe('members come and go while clients write', () => {
     expect(told).toContain(REMOVED)
     expect(told).toContain('data-dir used by this member must be removed')
     // The removal is recorded in the data directory now.
-    for (const { process } of members) process.kill('SIGSTOP')
+    for (const member of members) member.pause()
     const seen = dead.log.length
     await expect(dead.restart()).rejects.toThrow()
     expect(await dead.process.exited).toMatchObject({ code: 0 })
     expect(dead.log.slice(seen).map(({ msg }) => msg)).toContain(REMOVED)
-    for (const { process } of members) process.kill('SIGCONT')
+    for (const member of members) member.resume()
 
     // It cannot rejoin without its data either.
     await rm(dead.plan.dataDir, { recursive: true })
@@ -227,13 +224,13 @@ describe('a learner', () => {
     await expect(admin.add('http://127.0.0.1:9', { isLearner: true })).rejects.toThrow(
       'etcdserver: too many learner members in cluster',
     )
-    await member.process.ready
+    await member.ready()
     expect((await admin.members()).find((each) => each.id === id)).toMatchObject({
       isLearner: true,
       name: 'infra4',
     })
     await expect(member.client.put('a', 'b')).rejects.toThrow('rpc not supported for learner')
-    expect(await member.client.list('old/', { serializable: true })).toHaveProperty('size')
+    expect(await listTexts(member.client, 'old/', { serializable: true })).toHaveProperty('size')
     const others = await membersOf(first)
     const voter = others.find(({ isLearner }) => !isLearner)
     await expect(admin.promote(voter?.id ?? '')).rejects.toThrow(
@@ -322,7 +319,7 @@ describe('a member without data queries the others at its start', () => {
     const plan = { name: 'stranger', clientPort, peerPort, dataDir: `${founder.plan.dataDir}-x` }
     const flags = { members: [founder.plan, plan], flags: EXISTING }
     await using stranger = new TestMember(flags, plan)
-    await expect(stranger.process.ready).rejects.toThrow(
+    await expect(stranger.ready()).rejects.toThrow(
       'error validating peerURLs: member count is unequal',
     )
     await founder.kill()

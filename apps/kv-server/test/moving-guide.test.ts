@@ -2,13 +2,13 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { etcd as realEtcd, startSingleMember } from '@coracle/tooling-processes'
 import { findSnapshotTool, freePorts, isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
 import { type MemberProcess, startMember } from '../src/tools/processes/index.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { commandsOf, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
-import { startEtcd } from './real-etcd.ts'
 
 test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
   'every command does what the guide says',
@@ -70,22 +70,22 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       string,
     ]
     const members: MemberProcess[] = []
-    using oldClient = memberClient(`127.0.0.1:${old.clientPort}`)
-    using newClient = memberClient(`127.0.0.1:${portOf('new', 1, false)}`)
+    await using oldClient = directClient(`127.0.0.1:${old.clientPort}`)
+    await using newClient = directClient(`127.0.0.1:${portOf('new', 1, false)}`)
     try {
       {
-        await using etcd = await startEtcd([old])
+        await using etcd = await startSingleMember(realEtcd(), old)
         await oldClient.put('key', 'of etcd')
-        await etcd.stop('SIGTERM')
+        await etcd.stop()
       }
       await shell(here(takeOver), directory)
       {
         await using member = start(here(startTaken).split(' ').slice(2), 'old', 1)
         await member.ready
-        expect(await oldClient.get('key')).toBe('of etcd')
+        expect((await listTexts(oldClient, 'key')).get('key')).toBe('of etcd')
       }
 
-      await using etcd = await startEtcd([old])
+      await using etcd = await startSingleMember(realEtcd(), old)
       await shell(here(save), directory)
       expect(await shell(here(status), directory)).toContain('TOTAL KEYS')
       for (const place of [1, 2, 3]) {
@@ -101,17 +101,17 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       await oldClient.put('key', 'after the snapshot')
       const output = await shell(here(follow), directory, 'switch\n')
       expect(output).toContain('Clients use these endpoints from now on')
-      expect(await newClient.get('key')).toBe('after the snapshot')
+      expect((await listTexts(newClient, 'key')).get('key')).toBe('after the snapshot')
       await newClient.put('key', 'of the new cluster')
-      await etcd.stop('SIGTERM')
+      await etcd.stop()
       expect(await shell(here(finish), directory)).toContain('The move is finished')
 
       await shell(here(saveBack), directory)
       await shell(here(restoreBack).replace(/^etcdctl/, findSnapshotTool()), directory)
       const dataDir = here(startBack).split('--data-dir=')[1] as string
-      await using again = await startEtcd([{ ...old, dataDir }])
-      expect(again.endpoints).toContain(String(old.clientPort))
-      expect(await oldClient.get('key')).toBe('of the new cluster')
+      await using again = await startSingleMember(realEtcd(), { ...old, dataDir })
+      expect(again.url).toContain(String(old.clientPort))
+      expect((await listTexts(oldClient, 'key')).get('key')).toBe('of the new cluster')
     } finally {
       await Promise.all(members.map((member) => member[Symbol.asyncDispose]()))
       await rm(directory, { recursive: true, force: true })

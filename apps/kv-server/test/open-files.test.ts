@@ -4,8 +4,8 @@ import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { OperatorError } from '../src/base/operator-error.ts'
-import { memberClient } from '../src/deprecated.ts'
 import { connectionLimits } from '../src/member/listen/connection-limits.ts'
+import { directClient } from './direct-client.ts'
 import { createCluster, type TestMember } from './members.ts'
 
 const PEERS = [{ host: '127.0.0.1', port: 1, isSecure: false }]
@@ -22,7 +22,7 @@ test('a member continues to write while clients open more connections than the l
   const through = ['sh', '-c', 'ulimit -n 256 && exec "$@"', 'sh']
   await using cluster = await createCluster({ size: 1, options: () => ({ through }) })
   const [member] = cluster.members as [TestMember]
-  await member.process.ready
+  await member.ready()
   await member.client.put('before', 'x')
   const port = member.plan.clientPort
   const crowd = Array.from({ length: 400 }, () => connect(port, '127.0.0.1').on('error', () => {}))
@@ -35,6 +35,6 @@ test('a member continues to write while clients open more connections than the l
   await member.logged(({ msg }) => msg.includes('rejected client connections'))
 
   for (const socket of crowd) socket.destroy()
-  using late = memberClient(member.address)
+  await using late = directClient(member.address)
   await until('there is room again', () => late.put('after', 'x').catch(() => null))
 })

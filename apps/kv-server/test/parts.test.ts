@@ -10,14 +10,15 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { tcpTransport } from '@coracle/transport-tcp'
-import { freePorts, until } from '@coracle/tooling-test-support'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { flagsOf, planCluster } from '@coracle/tooling-processes'
+import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { type MemberClient, memberClient } from '../src/deprecated.ts'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
-import { addressOf, flagsOf, planCluster } from '../src/tools/processes/index.ts'
 import { type Server, startServer } from '../src/member/start/server.ts'
+import { directClient, fetchHash, listTexts } from './direct-client.ts'
 
 type OpenStorage = (config: ServerConfig) => Storage
 type OpenTransport = (config: ServerConfig) => Transport
@@ -47,7 +48,7 @@ const PAIRS = Object.keys(STORAGES).flatMap((storage) =>
 
 interface RunningMember extends AsyncDisposable {
   readonly server: Server
-  readonly client: MemberClient
+  readonly client: EtcdClient
 }
 
 async function startMembers(
@@ -55,11 +56,7 @@ async function startMembers(
   openStorage: OpenStorage,
   openTransport: OpenTransport,
 ): Promise<readonly RunningMember[]> {
-  const ports = await freePorts(6)
-  const plan = planCluster({
-    directory,
-    clientPorts: ports.slice(0, 3),
-    peerPorts: ports.slice(3),
+  const plan = await planCluster(directory, {
     flags: ['--heartbeat-interval=50', '--election-timeout=500', '--snapshot-count=20'],
   })
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
@@ -70,12 +67,12 @@ async function startMembers(
       const config = resolveConfig(line.settings)
       const [storage, transport] = [openStorage(config), openTransport(config)]
       const server = await startServer(config, { storage, transport, log })
-      const client = memberClient(addressOf(member))
+      const client = directClient(`127.0.0.1:${member.clientPort}`)
       return {
         server,
         client,
         async [Symbol.asyncDispose]() {
-          client[Symbol.dispose]()
+          await client.close()
           await server[Symbol.asyncDispose]()
           await transport[Symbol.asyncDispose]()
           await storage[Symbol.asyncDispose]()
@@ -109,10 +106,10 @@ test.each(PAIRS)(
         (others[0] as RunningMember).client.put('after', 'hand-over').catch(() => null),
       )
       for (const { client } of others) {
-        expect((await client.list('key/')).size).toBe(60)
-        expect(await client.list('after')).toEqual(new Map([['after', 'hand-over']]))
+        expect((await listTexts(client, 'key/')).size).toBe(60)
+        expect(await listTexts(client, 'after')).toEqual(new Map([['after', 'hand-over']]))
       }
-      const hashes = await Promise.all(others.map(({ client }) => client.hashKv(60)))
+      const hashes = await Promise.all(others.map(({ client }) => fetchHash(client, 60)))
       expect(hashes[0]).toEqual(hashes[1])
     } finally {
       await Promise.all(running.map((member) => member[Symbol.asyncDispose]()))

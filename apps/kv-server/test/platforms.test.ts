@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
+import { listTexts } from './direct-client.ts'
 import { startCluster, type TestMember } from './members.ts'
 
 /** As on Windows: no fsync of directories, no user ids, no file modes, no /proc. */
@@ -40,9 +41,9 @@ test('without fsync of directories and file modes, a member serves and restarts'
   member.log.length = 0
   await member.restart(options)
   await member.client.put('kept', 'here')
-  member.process.stop()
+  member.process.disconnect()
   expect(await member.process.exited).toMatchObject({ code: 0 })
   await member.restart(options)
-  expect((await member.client.list('kept')).get('kept')).toBe('here')
+  expect((await listTexts(member.client, 'kept')).get('kept')).toBe('here')
   expect(member.log.filter(({ level }) => level !== 'info')).toEqual([])
 })

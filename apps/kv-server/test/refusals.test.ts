@@ -5,9 +5,11 @@ import { mkdir, readdir, rename, rm, truncate, writeFile } from 'node:fs/promise
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { fileStorage } from '@coracle/storage-file'
+import { StartError } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
-import { startMember, StartError } from '../src/tools/processes/index.ts'
+import { startMember } from '../src/tools/processes/index.ts'
+import { fetchMemberId } from './direct-client.ts'
 import {
   builtProgram,
   createCluster,
@@ -140,7 +142,7 @@ describe('a member that cannot start logs the reason in one line', () => {
   test('a member with a missing or empty log does not start, and must be replaced', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
-    const { id } = await member.client.status()
+    const id = await fetchMemberId(member.client)
     await member.kill()
     const { dataDir } = member.plan
     const raft = join(dataDir, 'raft')
@@ -158,7 +160,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     const cluster = await startCluster()
     await using _ = cluster
     const [member, other] = cluster.members as [TestMember, TestMember]
-    const { id } = await other.client.status()
+    const id = await fetchMemberId(other.client)
     await Promise.all([member.kill(), other.kill()])
     const { dataDir } = member.plan
     await rm(join(dataDir, 'raft'), { recursive: true })
@@ -175,7 +177,7 @@ describe('a member that cannot start logs the reason in one line', () => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]
-    await member.process.ready
+    await member.ready()
     await member.kill()
     const { dataDir } = member.plan
     const raft = join(dataDir, 'raft')

@@ -7,9 +7,9 @@ import { promisify } from 'node:util'
 import { startServer } from '@coracle/etcd-api'
 import { etcdClient } from '@coracle/etcd-client'
 import { levelStorage } from '@coracle/storage-level'
-import { freePorts, ReleasedData } from '@coracle/tooling-test-support'
+import { type ClusterPlan, flagsOf, planCluster } from '@coracle/tooling-processes'
+import { ReleasedData } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { flagsOf, planCluster, type ClusterPlan } from '../src/tools/processes/index.ts'
 import { builtProgram, TestMember } from './members.ts'
 import { backupOf, inventory, writeContents } from './released/contents.ts'
 
@@ -23,22 +23,20 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** A one-member cluster with its data in `infra1`. */
-async function planOne(): Promise<ClusterPlan> {
-  const [client = 0, peer = 0] = await freePorts(2)
+function planOne(): Promise<ClusterPlan> {
   // A few writes are enough for snapshots with a log behind them.
   const flags = ['--snapshot-count=40', '--snapshot-catchup-entries=10', '--bcrypt-cost=4']
-  return planCluster({ directory, clientPorts: [client], peerPorts: [peer], flags })
+  return planCluster(directory, { size: 1, flags })
 }
 
 async function start(plan: ClusterPlan): Promise<TestMember> {
   const member = new TestMember(plan, plan.members[0]!)
-  await member.process.ready
+  await member.ready()
   return member
 }
 
-async function stop({ process }: TestMember): Promise<void> {
-  process.kill('SIGTERM')
-  expect(await process.exited).toMatchObject({ code: 0 })
+async function stop(member: TestMember): Promise<void> {
+  expect(await member.stop()).toMatchObject({ code: 0 })
 }
 
 test('this version writes data for the tests of later versions', async () => {

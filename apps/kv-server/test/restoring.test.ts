@@ -180,7 +180,7 @@ test.each([
     await expect(start(cluster, [`--peer-transport=${transport}`])).rejects.toThrow(
       /(?:revision 1|of a restore), but \S+ was restored from snapshot \w+ at revision 3, .*from the same file/,
     )
-    await Promise.all(others.map((member) => member.process.ready))
+    await Promise.all(others.map((member) => member.ready()))
     await expectAllHold(others, 'kept/', DATA)
     const from = `--from=http://127.0.0.1:${others[0].plan.peerPort}`
     expect(coracle('repair', from, `--data-dir=${restoredOf(odd)}`).stderr).toContain(

@@ -5,8 +5,8 @@ import { get as getSecurely } from 'node:https'
 import { join } from 'node:path'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
 import { adminOf } from './admin.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { createCluster, TestMember } from './members.ts'
 
 const url = (port: number | undefined): string => `http://127.0.0.1:${port}`
@@ -44,7 +44,7 @@ test('a member listens on every listen URL', async () => {
     ],
   })
   for (const each of [clientA, clientB]) {
-    using client = memberClient(String(each).replace('http://', ''))
+    await using client = directClient(String(each).replace('http://', ''))
     await client.put('at', String(each))
   }
   for (const each of [peerA, peerB])
@@ -108,9 +108,9 @@ test.each(['tcp', 'grpc'])(
         '--initial-cluster-state=existing',
       ],
     })
-    await late.process.ready
+    await late.ready()
     await until('the learner has all', async () => {
-      const found = await late.client.list('infra', { serializable: true }).catch(() => null)
+      const found = await listTexts(late.client, 'infra', { serializable: true }).catch(() => null)
       return found?.size === 3 ? true : null
     })
 
@@ -120,14 +120,14 @@ test.each(['tcp', 'grpc'])(
       await member.restart({ flags: flagsOf(place, 0) })
       await member.client.put(`${member.plan.name}/moved`, 'x')
     }
-    expect((await (cluster.members[0] as TestMember).client.list('infra')).size).toBe(6)
+    expect((await listTexts(cluster.members[0]!.client, 'infra')).size).toBe(6)
   },
 )
 
 test('URLs of a member are changed to several, and to one again', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
-  await member.process.ready
+  await member.ready()
   using admin = adminOf(member.address)
   const [itself] = await admin.members()
   const id = itself?.id ?? ''

@@ -5,9 +5,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { request } from 'node:http'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { StartError } from '@coracle/tooling-processes'
 import { expect, test } from 'vitest'
-import { memberClient } from '../src/deprecated.ts'
-import { StartError } from '../src/tools/processes/index.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { createCluster, type TestCluster, type TestMember } from './members.ts'
 
 /** The response of an HTTP request over a Unix socket. */
@@ -58,14 +58,13 @@ test('serve clients, health checks and peers, and are removed at the end', async
       `--listen-peer-urls=unix://${peers}`,
     ],
   })
-  using client = memberClient(`unix://${clients}`)
+  await using client = directClient(`unix://${clients}`)
   await client.put('by', 'socket')
-  expect(await member.client.list('by')).toEqual(new Map([['by', 'socket']]))
+  expect(await listTexts(member.client, 'by')).toEqual(new Map([['by', 'socket']]))
   expect(JSON.parse(await fetchText(metrics, '/health'))).toMatchObject({ health: 'true' })
   expect(JSON.parse(await fetchText(clients, '/health'))).toMatchObject({ health: 'true' })
   expect(JSON.parse(await fetchText(peers, '/members'))).toMatchObject({ format: 1 })
-  member.process.kill('SIGTERM')
-  expect(await member.process.exited).toMatchObject({ code: 0 })
+  expect(await member.stop()).toMatchObject({ code: 0 })
   expect([clients, metrics, peers].filter((path) => existsSync(path))).toEqual([])
 })
 
@@ -78,7 +77,7 @@ test('replace a stale socket, and no other file', async () => {
   await member.kill()
   expect(existsSync(clients)).toBe(true)
   await member.restart({ flags })
-  using client = memberClient(`unix://${clients}`)
+  await using client = directClient(`unix://${clients}`)
   await client.put('still', 'here')
 
   const others = join(cluster.directory, 'others.sock')
@@ -120,5 +119,5 @@ test.each(['tcp', 'grpc'])('connect the members of a cluster, over %s', async (t
     ),
   )
   for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
-  for (const { client } of cluster.members) expect((await client.list('infra')).size).toBe(3)
+  for (const { client } of cluster.members) expect((await listTexts(client, 'infra')).size).toBe(3)
 })

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
+import { listTexts } from './direct-client.ts'
 import {
   builtProgram,
   concurrently,
@@ -99,7 +100,7 @@ describe('a member with a full disk', () => {
   test('shuts down gracefully, and has lost nothing', async () => {
     await using cluster = await startCluster({ size: 1 })
     const { member, acknowledged } = await fillDisk(cluster)
-    member.process.stop()
+    member.process.disconnect()
     expect(await member.process.exited).toMatchObject({ code: 0 })
     await member.restart()
     await expectAllHold([member], 'key/', acknowledged)
@@ -133,7 +134,7 @@ test('a corrupted file stops the member, which names it, and one command repairs
   await writeFile(path, (await readFile(path)).fill('w', 1_000, 1_001))
 
   await damaged.restart()
-  await expect(damaged.client.list('key/')).rejects.toThrow()
+  await expect(listTexts(damaged.client, 'key/')).rejects.toThrow()
   const { code, why } = await damaged.process.exited
   expect(code).toBe(1)
   expect(why).toContain(`${damaged.plan.dataDir}/state is corrupted: the file ${name}`)

@@ -19,7 +19,7 @@ afterEach(() => rm(directory, { recursive: true, force: true }))
 function shownOf(args: readonly string[], awaited: string): Promise<string> {
   const command = [process.execPath, builtProgram('main'), ...args].join(' ')
   return new Promise((resolve, reject) => {
-    const child = spawn('script', ['-qec', command, '/dev/null'], {
+    const child = spawn('script', ['-qec', command, join(directory, 'typescript')], {
       cwd: directory,
       env: { ...process.env, NO_COLOR: '1' },
     })

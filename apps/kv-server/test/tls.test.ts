@@ -13,9 +13,9 @@ import { promisify } from 'node:util'
 import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
-import { memberClient } from '../src/deprecated.ts'
 import { adminOf } from './admin.ts'
 import { Authority, type Files } from './authority.ts'
+import { directClient, listTexts } from './direct-client.ts'
 import { etcdctl } from './etcdctl.ts'
 import {
   builtProgram,
@@ -101,7 +101,7 @@ describe.each(['tcp', 'grpc'])(
     test('serve clients with a certificate of the CA, and forward requests to each other', async () => {
       const [a, b] = cluster.members
       await a?.client.put('key', 'value')
-      expect(await b?.client.list('key')).toEqual(new Map([['key', 'value']]))
+      expect(await listTexts(b!.client, 'key')).toEqual(new Map([['key', 'value']]))
     })
 
     test.runIf(isInstalled('etcdctl'))(
@@ -269,10 +269,10 @@ describe('clients over TLS', () => {
         `--listen-client-http-urls=https://127.0.0.1:${http}`,
       ],
     })
-    using secure = memberClient(member.address, { ca: authority.ca })
-    using open = memberClient(`127.0.0.1:${plain}`)
+    await using secure = directClient(member.address, { ca: authority.ca })
+    await using open = directClient(`127.0.0.1:${plain}`)
     await secure.put('a', '1')
-    expect(await open.list('a')).toEqual(new Map([['a', '1']]))
+    expect(await listTexts(open, 'a')).toEqual(new Map([['a', '1']]))
     expect(await get(`https://127.0.0.1:${http}/health`, authority)).toMatchObject({ status: 200 })
     await expect(get(`https://${member.address}/health`, authority)).rejects.toThrow()
     await expect(
@@ -409,7 +409,7 @@ test.each(['tcp', 'grpc'])(
     expect(other.logText()).not.toContain('the peer port is open')
     await auth('disable', {}, (await auth('authenticate', root)).token)
     await until('the repaired member needs no user', () =>
-      damaged.client.list('key').catch(() => null),
+      listTexts(damaged.client, 'key').catch(() => null),
     )
     await expectAllHold([damaged], 'key', new Map([['key', '1']]))
   },

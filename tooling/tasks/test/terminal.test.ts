@@ -41,7 +41,10 @@ afterEach(() => rm(workspace, { recursive: true, force: true }))
 /** What a terminal shows of a command that Ctrl-C is typed to once it has shown `awaited`. */
 function interrupted(command: string, awaited: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn('script', ['-qec', command, '/dev/null'], { cwd: workspace, env })
+    const child = spawn('script', ['-qec', command, join(workspace, 'typescript')], {
+      cwd: workspace,
+      env,
+    })
     let shown = ''
     let isTyped = false
     child.stdout.on('data', (chunk: Buffer) => {

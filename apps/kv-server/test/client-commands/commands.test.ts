@@ -56,6 +56,10 @@ async function outputOf(line: string, input?: string | Uint8Array): Promise<stri
   return stdout
 }
 
+function startAtTerminal(line: string): Program {
+  return startProgram('script', ['-qec', line, join(temporaryFolder(), 'typescript')], variables())
+}
+
 function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -89,7 +93,7 @@ test('a megabyte of any bytes passes through pipes; a reader may leave early', a
 test.runIf(hasTerminals())('a terminal gets no control characters', async () => {
   await server.client.put('a\x07', '\x1b[1m')
   const line = `${process.execPath} ${builtProgram('main')} get a --prefix`
-  const { stdout } = await startProgram('script', ['-qec', line, '/dev/null'], variables()).ended
+  const { stdout } = await startAtTerminal(line).ended
   expect(stdout).toBe('a\\x07\r\n\\x1b[1m\r\n')
 })
 
@@ -222,7 +226,7 @@ describe('lock', () => {
   test.runIf(hasTerminals())('Ctrl-C reaches the program once', async () => {
     const node = process.execPath
     const line = `exec ${node} ${builtProgram('main')} lock /x/a -- ${node} -e '${LISTENER}'`
-    const terminal = startProgram('script', ['-qec', line, '/dev/null'], variables())
+    const terminal = startAtTerminal(line)
     const pid = Number.parseInt(await terminal.printed('listens'))
     terminal.child.stdin.write('\x03')
     await terminal.printed('SIGINT')

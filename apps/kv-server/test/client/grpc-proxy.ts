@@ -1,7 +1,7 @@
 /** `etcd grpc-proxy` in front of a member. */
 import { join } from 'node:path'
+import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
-import { spawnEtcd } from '../real-etcd.ts'
 
 export interface GrpcProxy extends AsyncDisposable {
   readonly port: number
@@ -10,7 +10,8 @@ export interface GrpcProxy extends AsyncDisposable {
 
 export async function startGrpcProxy(directory: string, upstream: number): Promise<GrpcProxy> {
   const [port] = await freePorts(1)
-  const flags = [
+  const command = [
+    'etcd',
     'grpc-proxy',
     'start',
     `--endpoints=127.0.0.1:${upstream}`,
@@ -18,13 +19,13 @@ export async function startGrpcProxy(directory: string, upstream: number): Promi
     `--advertise-client-url=127.0.0.1:${port}`,
     `--data-dir=${join(directory, `proxy-${port}`)}`,
   ]
-  let stop = spawnEtcd(flags)
+  let proxy = new Child(command)
   return {
     port: port!,
     async restart() {
-      await stop('SIGKILL')
-      stop = spawnEtcd(flags)
+      await proxy[Symbol.asyncDispose]()
+      proxy = new Child(command)
     },
-    [Symbol.asyncDispose]: () => stop('SIGKILL'),
+    [Symbol.asyncDispose]: () => proxy[Symbol.asyncDispose](),
   }
 }

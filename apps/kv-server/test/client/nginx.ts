@@ -1,8 +1,7 @@
 /** nginx in front of members. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 
 /** It keeps its limit of 128 streams, and sends GOAWAY after 200 requests rather than 1,000. */
@@ -32,15 +31,6 @@ export async function startNginx(
       ${[...temporary, ...servers].join('\n')}
     }`
   await writeFile(join(directory, 'nginx.conf'), config)
-  const child = spawn('nginx', ['-p', directory, '-c', 'nginx.conf', '-e', 'stderr'], {
-    stdio: 'ignore',
-  })
-  const exited = once(child, 'exit')
-  return {
-    ports,
-    async [Symbol.asyncDispose]() {
-      child.kill('SIGKILL')
-      await exited
-    },
-  }
+  const nginx = new Child(['nginx', '-p', directory, '-c', 'nginx.conf', '-e', 'stderr'])
+  return { ports, [Symbol.asyncDispose]: () => nginx[Symbol.asyncDispose]() }
 }

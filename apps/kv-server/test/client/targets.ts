@@ -1,14 +1,9 @@
 /** What the client is tested against: members in this process, Coracle, and etcd and proxies if installed. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
+import * as processes from '@coracle/tooling-processes'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
-import { flagsOf, planCluster } from '../../src/tools/processes/index.ts'
-import { type ClusterOptions, startCluster } from '../members.ts'
-import { spawnEtcd } from '../real-etcd.ts'
 import { startGrpcProxy } from './grpc-proxy.ts'
 import { startNginx } from './nginx.ts'
 import { type Proxy, startProxy } from './proxy.ts'
@@ -37,23 +32,22 @@ export interface Target {
   start(size?: number): Promise<Cluster>
 }
 
-interface Processes extends AsyncDisposable {
-  readonly directory: string
-  readonly members: readonly {
-    readonly plan: { readonly clientPort: number }
-    kill(): Promise<void>
-    restart(): Promise<void>
-  }[]
-}
-
 export interface Product {
   readonly name: string
   readonly canRun: boolean
-  start(options: ClusterOptions): Promise<Processes>
+  start(options: processes.ClusterOptions): Promise<processes.Cluster>
 }
 
-const CORACLE: Product = { name: 'Coracle', canRun: true, start: startCluster }
-const ETCD: Product = { name: 'etcd', canRun: isInstalled('etcd'), start: startEtcdProcesses }
+const CORACLE: Product = {
+  name: 'Coracle',
+  canRun: true,
+  start: (options) => processes.startCluster(processes.coracle(), options),
+}
+const ETCD: Product = {
+  name: 'etcd',
+  canRun: isInstalled('etcd'),
+  start: (options) => processes.startCluster(processes.etcd(), options),
+}
 
 export const PRODUCTS: readonly Product[] = [CORACLE, ETCD]
 
@@ -129,9 +123,9 @@ const FLAGS = [
 ]
 
 async function overNetwork(product: Product, size: number, startFront?: Front): Promise<Cluster> {
-  const processes = await product.start({ size, flags: FLAGS })
-  const ports = processes.members.map(({ plan }) => plan.clientPort)
-  const front = await startFront?.(processes.directory, ports)
+  const servers = await product.start({ size, flags: FLAGS })
+  const ports = servers.members.map(({ plan }) => plan.clientPort)
+  const front = await startFront?.(servers.directory, ports)
   const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
   // Among several members, a client that gives one up too soon only adds to the faults.
@@ -142,10 +136,10 @@ async function overNetwork(product: Product, size: number, startFront?: Front): 
     proxies,
     faults: [
       ...proxyFaults(proxies),
-      { name: 'the leader is killed', inject: () => killLeaderOf(processes) },
+      { name: 'the leader is killed', inject: () => killLeaderOf(servers) },
     ],
     async [Symbol.asyncDispose]() {
-      for (const part of [...proxies, front, processes]) await part?.[Symbol.asyncDispose]()
+      for (const part of [...proxies, front, servers]) await part?.[Symbol.asyncDispose]()
     },
   }
   try {
@@ -184,57 +178,20 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
   ]
 }
 
-async function killLeaderOf({ members }: Processes): Promise<Heal> {
+async function killLeaderOf({ members }: processes.Cluster): Promise<Heal> {
   const leader = await until('a member leads', async () => {
     for (const member of members) {
-      await using client = etcdClient({
-        endpoints: `127.0.0.1:${member.plan.clientPort}`,
-        ...PATIENT,
-      })
+      await using client = etcdClient({ endpoints: member.address, ...PATIENT })
       const { leader, memberId } = await client.status()
       if (leader === memberId) return member
     }
     return null
   })
   await leader.kill()
-  return () => leader.restart().then(() => untilItServes(`127.0.0.1:${leader.plan.clientPort}`))
+  return () => leader.restart().then(() => untilItServes(leader.address))
 }
 
 async function untilItServes(endpoints: string): Promise<void> {
   await using client = etcdClient({ endpoints, ...PATIENT })
   await client.get('any')
-}
-
-async function startEtcdProcesses({
-  size = 3,
-  flags = [],
-  secure = {},
-}: ClusterOptions): Promise<Processes> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
-  const ports = await freePorts(2 * size)
-  const cluster = planCluster({
-    directory,
-    clientPorts: ports.slice(0, size),
-    peerPorts: ports.slice(size),
-    flags,
-    secure,
-  })
-  const members = cluster.members.map((plan) => {
-    let stop = spawnEtcd(flagsOf(cluster, plan))
-    return {
-      plan,
-      kill: () => stop('SIGKILL'),
-      async restart() {
-        stop = spawnEtcd(flagsOf(cluster, plan))
-      },
-    }
-  })
-  return {
-    directory,
-    members,
-    async [Symbol.asyncDispose]() {
-      await Promise.all(members.map((member) => member.kill()))
-      await rm(directory, { recursive: true, force: true })
-    },
-  }
 }

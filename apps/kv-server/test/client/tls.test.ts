@@ -19,7 +19,7 @@ test.for(PRODUCTS)(
       '--client-cert-auth',
     ]
     await using cluster = await product.start({ size: 1, flags, secure: { clients: true } })
-    const endpoints = `127.0.0.1:${cluster.members[0]!.plan.clientPort}`
+    const endpoints = cluster.members[0]!.address
     const patient = {
       endpoints,
       timeoutMs: 30_000,

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
+import { etcd as realEtcd, startCluster as startProcesses } from '@coracle/tooling-processes'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test as anyTest } from 'vitest'
 import { startNginx } from '../client/nginx.ts'
 import { startCluster, type TestCluster } from '../members.ts'
-import { startEtcd } from '../real-etcd.ts'
 import { hasChromium, launchChromium } from '@coracle/tooling-browser'
 import { startLocalConsole } from './local-console.ts'
 import { writeSample } from './sample.ts'
@@ -77,16 +77,8 @@ for (const target of ['a member', 'etcd'])
         etcd = connect()
         return () => etcd.close()
       }
-      const ports = await freePorts(6)
-      const real = await startEtcd(
-        [0, 1, 2].map((i) => ({
-          name: `e${i}`,
-          dataDir: join(cluster.directory, `e${i}`),
-          clientPort: ports[i]!,
-          peerPort: ports[i + 3]!,
-        })),
-      )
-      const [endpoints] = real.endpoints.split(',')
+      const real = await startProcesses(realEtcd())
+      const endpoints = real.members[0]!.url
       const local = await startLocalConsole([`--endpoints=${endpoints}`])
       url = local.url
       etcd = etcdClient({ endpoints })

@@ -7,15 +7,19 @@ import { promisify } from 'node:util'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import {
+  etcd as realEtcd,
+  type Member,
+  planMember,
+  startSingleMember,
+} from '@coracle/tooling-processes'
+import {
   findSnapshotTool,
   freePorts,
   isEtcdAtLeast,
   isInstalled,
 } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { planCluster } from '../../src/tools/processes/index.ts'
 import { builtProgram, TestMember } from '../members.ts'
-import { startEtcd } from '../real-etcd.ts'
 import { contentOf, writeAllKinds } from './data.ts'
 
 let directory: string
@@ -30,8 +34,8 @@ interface Side extends AsyncDisposable {
   readonly client: EtcdClient
 }
 
-function sideOf(port: number, server: AsyncDisposable): Side {
-  const address = `127.0.0.1:${port}`
+function sideOf(server: Member): Side {
+  const { address } = server
   const client = etcdClient({ endpoints: address, user: { name: 'root', password: 'secret' } })
   onTestFinished(() => client.close())
   return { address, client, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() }
@@ -40,11 +44,10 @@ function sideOf(port: number, server: AsyncDisposable): Side {
 async function coracle(source?: Side, ...flags: string[]): Promise<Side & { member: TestMember }> {
   const parent = await mkdtemp(join(directory, 'coracle-'))
   if (source) await migrate(`--from=${source.address}`, `--data-dir=${parent}/infra1/`, ...flags)
-  const [clientPort = 0, peerPort = 0] = await freePorts(2)
-  const plan = planCluster({ directory: parent, clientPorts: [clientPort], peerPorts: [peerPort] })
-  const member = new TestMember(plan, plan.members[0]!)
-  await member.process.ready
-  return { ...sideOf(clientPort, member), member }
+  const plan = await planMember(parent)
+  const member = new TestMember({ members: [plan] }, plan)
+  await member.ready()
+  return { ...sideOf(member), member }
 }
 
 async function etcd(source?: Side): Promise<Side> {
@@ -56,8 +59,8 @@ async function etcd(source?: Side): Promise<Side> {
     const args = ['snapshot', 'restore', file, `--data-dir=${dataDir}`]
     await promisify(execFile)(findSnapshotTool(), args, { env })
   }
-  const [clientPort = 0, peerPort = 0] = await freePorts(2)
-  return sideOf(clientPort, await startEtcd([{ name: 'default', dataDir, clientPort, peerPort }]))
+  const plan = { ...(await planMember(directory, { name: 'default' })), dataDir }
+  return sideOf(await startSingleMember(realEtcd(), plan))
 }
 
 /** Rejects with `code` and `stderr` if the command fails. */
