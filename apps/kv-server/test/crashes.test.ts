@@ -56,8 +56,10 @@ describe('members that are killed with SIGKILL', () => {
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)
     await Promise.all(followers.map((member) => member.kill()))
-    await expect(leader.client.put('lonely', '1', { timeoutMs: 2_500 })).rejects.toThrow()
-    await expect(listTexts(leader.client, 'lonely', { timeoutMs: 500 })).rejects.toThrow()
+    // The client's time is up, or the member's.
+    const tooLate = /deadline exceeded|request timed out/
+    await expect(leader.client.put('lonely', '1', { timeoutMs: 2_500 })).rejects.toThrow(tooLate)
+    await expect(listTexts(leader.client, 'lonely', { timeoutMs: 500 })).rejects.toThrow(tooLate)
     expect(await listTexts(leader.client, 'none', { serializable: true })).toEqual(new Map())
     const [first, second] = followers as [TestMember, TestMember]
     await first.restart()

@@ -188,7 +188,7 @@ describe.each([0, 1, 2])('the npm client etcd3 at member %i', (place) => {
 
   test('holds a lock exclusively', async () => {
     const lock = await client.lock(`npm/${place}`).acquire()
-    await expect(client.lock(`npm/${place}`).acquire()).rejects.toThrow()
+    await expect(client.lock(`npm/${place}`).acquire()).rejects.toThrow('Failed to acquire a lock')
     await lock.release()
     await client.lock(`npm/${place}`).do(() => Promise.resolve())
   })

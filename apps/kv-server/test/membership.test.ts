@@ -1,6 +1,6 @@
 /** Membership changes while clients write: no acknowledged write may be lost. */
 import { rm } from 'node:fs/promises'
-import { planMember } from '@coracle/tooling-processes'
+import { planMember, StartError } from '@coracle/tooling-processes'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { adminOf, type Member } from './admin.ts'
@@ -169,7 +169,7 @@ describe('members come and go while clients write', () => {
     // The removal is recorded in the data directory now.
     for (const member of members) member.pause()
     const seen = dead.log.length
-    await expect(dead.restart()).rejects.toThrow()
+    await expect(dead.restart()).rejects.toThrow(StartError)
     expect(await dead.process.exited).toMatchObject({ code: 0 })
     expect(dead.log.slice(seen).map(({ msg }) => msg)).toContain(REMOVED)
     for (const member of members) member.resume()

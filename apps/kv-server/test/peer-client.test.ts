@@ -68,7 +68,7 @@ test('is sent to the next URL if one refuses or drops the connection', async () 
 
 test('is not retried if the first attempt may have taken effect', async () => {
   asked = 0
-  await expect(forwardTo(urlOf(silent), urlOf(leader))).rejects.toThrow()
+  await expect(forwardTo(urlOf(silent), urlOf(leader))).rejects.toThrow('socket hang up')
   expect(asked).toBe(1)
 })
 

@@ -13,6 +13,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { Code } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
@@ -134,7 +135,7 @@ test('a corrupted file stops the member, which names it, and one command repairs
   await writeFile(path, (await readFile(path)).fill('w', 1_000, 1_001))
 
   await damaged.restart()
-  await expect(listTexts(damaged.client, 'key/')).rejects.toThrow()
+  await expect(listTexts(damaged.client, 'key/')).rejects.toMatchObject({ code: Code.UNAVAILABLE })
   const { code, why } = await damaged.process.exited
   expect(code).toBe(1)
   expect(why).toContain(`${damaged.plan.dataDir}/state is corrupted: the file ${name}`)

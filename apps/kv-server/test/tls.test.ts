@@ -41,6 +41,11 @@ afterAll(() => {
   stranger[Symbol.dispose]()
 })
 
+/** The member ends a connection. Whether Node reports an alert or a closed socket depends on timing. */
+const HUNG_UP = /alert|socket hang up|socket disconnected|ECONNRESET|EPIPE/
+/** etcdctl tries again after a failed handshake, until its time is up. */
+const GAVE_UP = 'context deadline exceeded'
+
 function clientFlags({ certFile, keyFile }: Files): readonly string[] {
   return [
     `--cert-file=${certFile}`,
@@ -138,7 +143,7 @@ describe.each(['tcp', 'grpc'])(
       expect((await get(`https://${address}/metrics`, { ca, ...client })).body).toContain(
         'etcd_server',
       )
-      await expect(get(`https://${address}/health`, { ca })).rejects.toThrow()
+      await expect(get(`https://${address}/health`, { ca })).rejects.toThrow(HUNG_UP)
     })
 
     test('open WebSockets on the same port', async () => {
@@ -159,10 +164,12 @@ describe.each(['tcp', 'grpc'])(
       const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
       const ask = (flags: readonly string[]): Promise<string> =>
         etcdctl(endpoints(), [...flags, ...impatient])
-      await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow()
-      await expect(ask(by(other))).rejects.toThrow()
-      await expect(ask(by(client, stranger))).rejects.toThrow()
-      await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow()
+      await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
+      await expect(ask(by(other))).rejects.toThrow(GAVE_UP)
+      await expect(ask(by(client, stranger))).rejects.toThrow(GAVE_UP)
+      await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow(
+        GAVE_UP,
+      )
       await cluster.members[0]?.logged(({ msg }) => msg === 'rejected connection')
     })
   },
@@ -274,12 +281,12 @@ describe('clients over TLS', () => {
     await secure.put('a', '1')
     expect(await listTexts(open, 'a')).toEqual(new Map([['a', '1']]))
     expect(await get(`https://127.0.0.1:${http}/health`, authority)).toMatchObject({ status: 200 })
-    await expect(get(`https://${member.address}/health`, authority)).rejects.toThrow()
+    await expect(get(`https://${member.address}/health`, authority)).rejects.toThrow(HUNG_UP)
     await expect(
       new Promise((resolve, reject) => {
         plainRequest(`http://127.0.0.1:${plain}/health`, resolve).on('error', reject).end()
       }),
-    ).rejects.toThrow()
+    ).rejects.toThrow(HUNG_UP)
   })
 
   test.runIf(isInstalled('etcdctl'))('are users by the names in their certificates', async () => {
@@ -309,7 +316,7 @@ describe('clients over TLS', () => {
     const { ca } = authority
     const url = `https://${member.address}/health`
     expect(await get(url, { ca, ...good })).toMatchObject({ status: 200 })
-    await expect(get(url, { ca, ...client })).rejects.toThrow()
+    await expect(get(url, { ca, ...client })).rejects.toThrow(HUNG_UP)
     const { fields } = await member.logged(({ msg }) => msg === 'rejected connection')
     expect(fields['error']).toMatch(
       /^the certificate is not valid for web\.example or db\.example: CN=root \(serial/,
@@ -333,7 +340,7 @@ test('a client with a revoked certificate is rejected, and no other client, even
   await member.logged(({ msg }) => msg.startsWith(`revocation list ${list} expired at `))
   authority.revoke('revoked.pem', [lost], old)
   await member.logged(({ msg }) => msg === 'reloaded certificates')
-  await expect(ask(lost)).rejects.toThrow()
+  await expect(ask(lost)).rejects.toThrow(HUNG_UP)
   expect(await ask(kept)).toMatchObject({ status: 200 })
 })
 
@@ -425,7 +432,7 @@ test('a request without a certificate is rejected on the peer port', async () =>
   const [member] = cluster.members as [TestMember]
   const path = `https://127.0.0.1:${member.plan.peerPort}/version`
   expect(await get(path, { ca: authority.ca, ...client })).toMatchObject({ status: 200 })
-  await expect(get(path, { ca: authority.ca })).rejects.toThrow()
+  await expect(get(path, { ca: authority.ca })).rejects.toThrow(HUNG_UP)
   await member.logged(({ fields: { why } }) => why === "client didn't provide a certificate")
 })
 
@@ -457,7 +464,7 @@ test('rejected certificates are logged with the address, the subject and the rea
   ]
   for (const [files, { ca }, why] of refusals) {
     const asked = get(`https://${member.address}/health`, { ...files, ca })
-    await expect(asked).rejects.toThrow()
+    await expect(asked).rejects.toThrow(ca === authority.ca ? HUNG_UP : /self.signed certificate/)
     const { fields } = await member.logged(
       ({ msg, fields: { error } }) => msg === 'rejected connection' && String(error).includes(why),
     )

@@ -128,13 +128,13 @@ describe('slow operations', () => {
     const slow = ['slow_read_indexes_total', 'read_indexes_failed_total'].map(
       (name) => `etcd_server_${name}`,
     )
-    const ask = (): Promise<unknown> =>
-      expect(harness.client.call('KV/Range', { key: text('a') })).rejects.toThrow()
+    const ask = (error: string): Promise<unknown> =>
+      expect(harness.client.call('KV/Range', { key: text('a') })).rejects.toThrow(error)
     harness.node.failWith(new RaftError('STOPPED', 'staged'))
-    await ask()
+    await ask('server stopped')
     expect(await valuesOf(...slow)).toEqual([0, 1])
     harness.node.hold()
-    const asked = ask()
+    const asked = ask('request timed out')
     await harness.node.holding(1)
     time.advance(7_000)
     await asked

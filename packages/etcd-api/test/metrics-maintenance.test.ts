@@ -35,7 +35,9 @@ describe('maintenance', () => {
     expect(await secondsOf('etcd_mvcc_hash')).toEqual([1, 0])
     expect(await secondsOf('etcd_mvcc_hash_rev')).toEqual([0, 0])
     await harness.client.call('Maintenance/HashKV')
-    await expect(harness.client.call('Maintenance/HashKV', { revision: 99 })).rejects.toThrow()
+    await expect(harness.client.call('Maintenance/HashKV', { revision: 99 })).rejects.toThrow(
+      'future revision',
+    )
     expect(await secondsOf('etcd_mvcc_hash_rev')).toEqual([1, 0])
     await harness.client.stream('Maintenance/Snapshot')
     expect(await secondsOf('etcd_disk_backend_snapshot')).toEqual([1, 0])

@@ -190,7 +190,7 @@ describe('snapshots', () => {
     expect({ ...machine.counts }).toEqual(before)
     expect(growth(() => applyPut(machine, 'c'))).toEqual({ puts: 1, putBytes: 1 })
     const broken = machine.restore((async function* () {})())
-    await expect(broken).rejects.toThrow()
+    await expect(broken).rejects.toThrow('the snapshot is truncated')
     expect(machine.counts.isRestoring).toBe(false)
   })
 })
