@@ -1,0 +1,180 @@
+/** Tests of a storage on disk that need a second process: one that is killed, or finds the disk full. */
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+
+interface Entry {
+  readonly index: number
+  readonly term: number
+  readonly type: 'command'
+  readonly data: Uint8Array
+}
+
+/** The part of the contract that is used here. Tooling cannot import it from `raft-core`. */
+interface Storage extends AsyncDisposable {
+  load(): Promise<{ readonly lastIndex: number; readonly hardState: object }>
+  append(batch: {
+    readonly reset: null
+    readonly entries: readonly Entry[]
+    readonly hardState: ReturnType<typeof hardStateAt>
+  }): Promise<void> | undefined
+  entries(
+    from: number,
+    to: number,
+    options: { readonly maxBytes: number },
+  ): Promise<readonly { readonly index: number }[]>
+}
+
+type OpenStorage = (options: { readonly location: string; readonly fsync?: boolean }) => Storage
+
+const BATCH = [0, 1, 2]
+
+/** The second process: appends for ever, and prints the last index of each acknowledged batch. */
+export async function appendForEver(open: OpenStorage): Promise<void> {
+  const [location = '', fsync, dataBytes] = process.argv.slice(2)
+  const storage = open({ location, fsync: fsync === 'true' })
+  const { lastIndex } = await storage.load()
+  const data = new Uint8Array(Number(dataBytes)).fill(7)
+  for (let first = lastIndex + 1; ; first += BATCH.length) {
+    const entries = BATCH.map((i): Entry => ({
+      index: first + i,
+      term: first,
+      type: 'command',
+      data,
+    }))
+    try {
+      await storage.append({ reset: null, entries, hardState: hardStateAt(first) })
+    } catch (error) {
+      const { code, message } = error as { code?: unknown; message?: unknown }
+      process.stdout.write(`failed ${JSON.stringify({ code, message })}\n`)
+      return
+    }
+    process.stdout.write(`${first + BATCH.length - 1}\n`)
+  }
+}
+
+/** Registers the tests. `writer` is a program that calls {@link appendForEver} with the same `open`. */
+export function storageProcessTests({
+  test,
+  open,
+  writer,
+}: {
+  readonly test: (name: string, run: () => Promise<void>) => void
+  readonly open: OpenStorage
+  readonly writer: URL
+}): void {
+  for (const fsync of [true, false])
+    test(`with fsync ${fsync}, what was acknowledged survives SIGKILL, and no batch survives in part`, async () => {
+      await using child = await startWriter(writer, { fsync, dataBytes: 100 })
+      const { location } = child
+      let acknowledged = 0
+      let count = 0
+      for await (const line of child.lines) {
+        acknowledged = Number(line)
+        if (++count !== 50) continue
+        await assertLocked(open, location)
+        child.process.kill('SIGKILL')
+      }
+      assert.ok(count >= 50, `the writer ended after ${count} batches`)
+
+      await using storage = open({ location })
+      const { lastIndex, hardState } = await storage.load()
+      assert.equal(lastIndex % BATCH.length, 0)
+      assert.deepEqual(hardState, hardStateAt(lastIndex - BATCH.length + 1))
+      await assertEntries(storage, { lastIndex, acknowledged })
+    })
+
+  test('a full disk fails the append, and acknowledged entries are kept', async () => {
+    await using child = await startWriter(writer, {
+      fsync: true,
+      dataBytes: 20_000,
+      maxFileBytes: 1 << 20,
+    })
+    const { location } = child
+    let acknowledged = 0
+    let failure = ''
+    for await (const line of child.lines)
+      if (line.startsWith('failed')) failure = line
+      else acknowledged = Number(line)
+    assert.match(failure, /IO_FAILED/)
+    assert.ok(failure.includes(location), `the directory is not named in ${failure}`)
+    assert.ok(acknowledged > 0, 'nothing was acknowledged')
+
+    await using storage = open({ location })
+    const { lastIndex } = await storage.load()
+    await assertEntries(storage, { lastIndex, acknowledged })
+  })
+}
+
+/** Each batch has a hard state of its own, which shows whether the two were written together. */
+function hardStateAt(term: number): { term: number; votedFor: string; commitIndex: number } {
+  return { term, votedFor: `node ${term}`, commitIndex: 0 }
+}
+
+interface Writer extends AsyncDisposable {
+  readonly location: string
+  readonly process: ChildProcess
+  readonly lines: AsyncIterable<string>
+}
+
+/** Starts the writer in a new directory. It cannot write files larger than `maxFileBytes`. */
+async function startWriter(
+  program: URL,
+  options: { readonly fsync: boolean; readonly dataBytes: number; readonly maxFileBytes?: number },
+): Promise<Writer> {
+  const { fsync, dataBytes, maxFileBytes } = options
+  const root = await mkdtemp(join(tmpdir(), 'storage-process-'))
+  const location = join(root, 'data')
+  const path = fileURLToPath(program)
+  const limit = maxFileBytes === undefined ? 'unlimited' : maxFileBytes / 512
+  const shell = ['-c', `ulimit -f ${limit} && exec "$0" "$@"`, process.execPath]
+  const node = [
+    '--conditions=@coracle/source',
+    '--import',
+    '@coracle/tooling-vitest/typescript-loader',
+  ]
+  const child = spawn('sh', [...shell, ...node, path, location, `${fsync}`, `${dataBytes}`], {
+    cwd: dirname(path),
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const closed = new Promise((resolve) => child.once('close', resolve))
+  return {
+    location,
+    process: child,
+    lines: createInterface({ input: child.stdout })[Symbol.asyncIterator](),
+    async [Symbol.asyncDispose]() {
+      child.kill('SIGKILL')
+      child.stdout.destroy()
+      await closed
+      await rm(root, { recursive: true })
+    },
+  }
+}
+
+async function assertLocked(open: OpenStorage, location: string): Promise<void> {
+  await using storage = open({ location })
+  const start = `data directory ${location} is in use by another process`
+  await assert.rejects(storage.load(), (error: Error & { code: unknown; location: unknown }) => {
+    assert.deepEqual([error.code, error.location], ['LOCKED', location])
+    return error.message.startsWith(start)
+  })
+}
+
+async function assertEntries(
+  storage: Storage,
+  { lastIndex, acknowledged }: { readonly lastIndex: number; readonly acknowledged: number },
+): Promise<void> {
+  assert.ok(
+    lastIndex >= acknowledged,
+    `${acknowledged} was acknowledged, but the log ends at ${lastIndex}`,
+  )
+  const entries = await storage.entries(1, lastIndex + 1, { maxBytes: 2 ** 40 })
+  assert.deepEqual(
+    entries.map(({ index }) => index),
+    Array.from({ length: lastIndex }, (_, i) => i + 1),
+  )
+}
