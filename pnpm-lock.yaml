@@ -302,6 +302,9 @@ importers:
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+      p-map:
+        specifier: 'catalog:'
+        version: 7.1.2
     devDependencies:
       '@coracle/tooling-processes':
         specifier: workspace:*
@@ -376,6 +379,9 @@ importers:
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+      p-map:
+        specifier: 'catalog:'
+        version: 7.1.2
     devDependencies:
       '@coracle/tooling-processes':
         specifier: workspace:*

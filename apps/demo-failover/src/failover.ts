@@ -1,9 +1,10 @@
 /** The steps of the demo: write, kill the leader, verify, restart, compare. */
 import { agreedLeader } from '@coracle/server/processes'
 import { until } from '@coracle/tooling-test-support'
+import pMap from 'p-map'
 import type { DemoCluster, DemoMember } from './cluster.ts'
 import type { Output } from './output.ts'
-import { concurrently, createWriter, type Writer } from './writer.ts'
+import { createWriter, type Writer } from './writer.ts'
 
 export interface Figures {
   /** Acknowledged writes. */
@@ -41,10 +42,11 @@ async function writeKeys(
   progress: (text: string) => void,
 ): Promise<{ shows: string }> {
   const started = performance.now()
-  await concurrently(KEYS, WRITERS, async (i) => {
+  const write = async (i: number): Promise<void> => {
     await writer.put(`demo/${String(i).padStart(4, '0')}`, `value ${i}`)
     if (i % 50 === 0) progress(`${writer.acknowledged.size} of ${KEYS}`)
-  })
+  }
+  await pMap(Array(KEYS).keys(), write, { concurrency: WRITERS })
   const elapsedMs = performance.now() - started
   const rate = Math.round((KEYS / elapsedMs) * 1_000)
   return {
@@ -61,7 +63,7 @@ async function killLeader(
   // Some of these writes are in flight when the leader dies: their outcome is unknown.
   let killedAt = 0
   let firstAt = Number.POSITIVE_INFINITY
-  await concurrently(KEYS_DURING_FAILOVER, WRITERS, async (i) => {
+  const write = async (i: number): Promise<void> => {
     if (i === WRITERS * 2) {
       leader.process.kill('SIGKILL')
       killedAt = performance.now()
@@ -69,7 +71,8 @@ async function killLeader(
     const isAfter = killedAt > 0
     await writer.put(`demo/failover/${String(i).padStart(4, '0')}`, `value ${i}`)
     if (isAfter) firstAt = Math.min(firstAt, performance.now())
-  })
+  }
+  await pMap(Array(KEYS_DURING_FAILOVER).keys(), write, { concurrency: WRITERS })
   const failoverMs = firstAt - killedAt
   const successor = await findLeader(cluster)
   if (successor === leader) throw new Error(`${leader.name} was killed but is still the leader`)

@@ -44,16 +44,3 @@ export function createWriter(clients: readonly EtcdClient[]): Writer {
     },
   }
 }
-
-/** Runs `work` for 0 to `count - 1`, with this concurrency. */
-export async function concurrently(
-  count: number,
-  atATime: number,
-  work: (i: number) => Promise<void>,
-): Promise<void> {
-  let next = 0
-  const worker = async (): Promise<void> => {
-    while (next < count) await work(next++)
-  }
-  await Promise.all(Array.from({ length: atATime }, worker))
-}

@@ -1,4 +1,5 @@
 import type { EtcdClient } from '@coracle/etcd-client'
+import pMap from 'p-map'
 
 const KEYS_PER_TXN = 100
 const WORKERS = 8
@@ -10,18 +11,17 @@ export async function fill(
   { keys, leases }: { readonly keys: number; readonly leases: number },
 ): Promise<void> {
   const total = Math.max(keys, leases)
-  const putOf = async (at: number) => ({
+  const preparePut = async (at: number) => ({
     put: `filled/${at}`,
     value: VALUE,
     lease: at < leases ? await client.leases.grant(3_600) : undefined,
   })
-  const work = async (worker: number): Promise<void> => {
-    for (let first = worker * KEYS_PER_TXN; first < total; first += WORKERS * KEYS_PER_TXN) {
-      const length = Math.min(KEYS_PER_TXN, total - first)
-      await client.txn({
-        success: await Promise.all(Array.from({ length }, (_, at) => putOf(first + at))),
-      })
-    }
+  const write = async (txn: number): Promise<void> => {
+    const first = txn * KEYS_PER_TXN
+    const length = Math.min(KEYS_PER_TXN, total - first)
+    await client.txn({
+      success: await Promise.all(Array.from({ length }, (_, at) => preparePut(first + at))),
+    })
   }
-  await Promise.all(Array.from({ length: WORKERS }, (_, worker) => work(worker)))
+  await pMap(Array(Math.ceil(total / KEYS_PER_TXN)).keys(), write, { concurrency: WORKERS })
 }
