@@ -57,16 +57,19 @@ export interface Upgrade<Previous extends object, State> {
   readonly migrate?: ((state: Previous) => State) | undefined
 }
 
-/** What the compiler demands of commands: none is async, and each takes what its schema gives. */
+/**
+ * What the compiler demands of commands. Of generic ones it can tell nothing, and would refuse them:
+ * for the lookup it takes their constraint, which has every name.
+ */
 export type Checked<Own> = {
+  readonly generic: unknown
+  readonly known: Demands<Own>
+}[Own extends unknown ? (string extends keyof Own ? 'generic' : 'known') : never]
+
+/** No command is async, and each takes what its schema gives. */
+type Demands<Own> = {
   readonly commands: {
-    readonly [Name in keyof Own]: Own[Name] extends (...all: never) => infer Result
-      ? 0 extends 1 & Result
-        ? unknown
-        : [Extract<Result, PromiseLike<unknown>>] extends [never]
-          ? unknown
-          : 'a command must be synchronous'
-      : unknown
+    readonly [Name in keyof Own]: Passes[IfSynchronous<Own[Name]>] | 'a command must be synchronous'
   }
   readonly inputs?: {
     readonly [Name in keyof Own]?: Own[Name] extends (context: never, input: infer Input) => unknown
@@ -74,6 +77,17 @@ export type Checked<Own> = {
       : never
   }
 }
+
+/** A lookup, unlike a condition, lets a command with a generic result pass: by its only key. */
+type Passes = { readonly yes: unknown }
+
+type IfSynchronous<Command> = Command extends (...all: never) => infer Result
+  ? 0 extends 1 & Result
+    ? 'yes'
+    : [Extract<Result, PromiseLike<unknown>>] extends [never]
+      ? 'yes'
+      : never
+  : 'yes'
 
 /** A machine as the library sees it. */
 export type AnyMachine = Machine<object, Commands<object>> &
