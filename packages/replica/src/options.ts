@@ -29,8 +29,9 @@ export interface ReplicaLimits {
    */
   readonly maxStateBytes?: number
   /**
-   * A call with a larger encoded result is applied, but rejects. A result that is a Map or a Set may
-   * take a thirty-second of this, and each entry counts at least 32 bytes. Default 1 MiB.
+   * A call with a larger encoded result is applied, but rejects with a TypeError whose `code` is
+   * `INVALID_RESULT`. Calls that are made together and return the same large object share this limit.
+   * Default 2 MiB.
    */
   readonly maxResultBytes?: number
 }
@@ -51,6 +52,8 @@ export interface Settings extends Required<ReplicaLimits> {
   readonly location: string | undefined
   readonly node: NodeOptions
   readonly electionMs: number
+  /** For how long a member that has closed and has no vote holds up new code. */
+  readonly absenceMs: number
   readonly environment: Environment
   readonly log: Log
   readonly stamp: () => Stamp
@@ -64,8 +67,10 @@ export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
   checkIntervalMs: 60_000,
   warnStateBytes: 32 << 20,
   maxStateBytes: 64 << 20,
-  maxResultBytes: 1 << 20,
+  maxResultBytes: 2 << 20,
 }
+
+const DEFAULT_ABSENCE_MS = 30_000
 
 /** Bounds what a start must replay after a crash under load. */
 const CHECKS_PER_SNAPSHOT = 10
@@ -102,6 +107,7 @@ export function resolveSettings(options: ReplicaOptions): {
       location: options.location,
       node,
       electionMs,
+      absenceMs: options.replaceAfterMs ?? DEFAULT_ABSENCE_MS,
       environment,
       log: guardLog(log),
       stamp,

@@ -48,7 +48,7 @@ function replay(...entries: Entry[]) {
 test('before the first entry, selectors see the initial state', () => {
   const versions = new Versions(defineMachine({ ...v1, version: 2 }))
   const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
-  expect(interpreter.view()).toEqual({ count: 0 })
+  expect(finish(interpreter.view())).toEqual({ count: 0 })
 })
 
 test('a session keeps only the outcomes that are awaited', () => {
@@ -198,4 +198,56 @@ test('a check has one result: that of a majority, or the first ruling', () => {
 test('the same outcomes have the same checksum in every release', () => {
   const outcomes = [1.5, 'a', Uint8Array.of(0x80), { code: 'COMMAND_THREW', message: '' } as const]
   expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`2428140923`)
+})
+
+test('after a transfer, its receiver and the others store a constant alike', () => {
+  const constant = Object.freeze({})
+  const versions = new Versions(
+    defineMachine({
+      initial: () => ({ all: [] as object[] }),
+      commands: { add: ({ state }) => state.all.push(constant) },
+    }),
+  )
+  const create = () => new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
+  const [source, receiver] = [create(), create()]
+  const entries: Entry[] = [register('a', 0, 1), batch(0, 0), { type: 'transfer', source: 'a' }]
+  entries.forEach((entry, at) => finish(source.apply(entry, at + 1)))
+  finish(receiver.restore(finish(source.snapshot()).chunks))
+  const [sent, received] = [source, receiver].map((each) => {
+    finish(each.apply(batch(1, 1), 4))
+    return Buffer.concat(finish(each.encodeState()).chunks)
+  })
+  expect(received).toEqual(sent)
+})
+
+test('a member that has departed no longer holds up a command, but one that has closed does', () => {
+  const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
+  const { results } = replay(
+    reformat(1),
+    { ...register('b', 0, 1), release: older } as Entry,
+    { type: 'absence', session: 3, absence: 'closed' },
+    batch(0, 0),
+    { type: 'absence', session: 3, absence: 'departed' },
+    batch(1, 1),
+  )
+  expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
+})
+
+test('an upgrade takes the state of its dry run, unless a call or a selector came between', () => {
+  const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
+    let runs = 0
+    const migrate = (state: { count: number }) => (++runs, state)
+    const versions = new Versions(defineMachine({ ...v1, version: 2, previous: v1, migrate }))
+    const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
+    finish(interpreter.apply(register('a', 0, 1), 1))
+    finish(interpreter.apply(register('a', 1, 2), 2))
+    finish(interpreter.tryMigration())
+    between(interpreter)
+    expect(finish(interpreter.apply(UPGRADE, 4))).toBe(true)
+    return runs
+  }
+  const call = { ...batch(0, 0), session: 2 } as Entry
+  expect(countRuns(() => {})).toBe(1)
+  expect(countRuns((interpreter) => finish(interpreter.apply(call, 3)))).toBe(2)
+  expect(countRuns((interpreter) => finish(interpreter.view()))).toBe(2)
 })

@@ -1,8 +1,10 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
 import {
+  type Commands,
   type Context,
   defineMachine,
+  type Machine,
   type Replica,
   type startReplica,
   testReplicas,
@@ -169,14 +171,16 @@ test('an error keeps its plain fields, also those that it hides', async () => {
   })
 })
 
-test('a result has a limit, which is lower for a collection', async () => {
+test('a result has one limit, whatever its type', async () => {
   const fill = (bytes: number) => running(({ state }) => state.box.set('a', 'x'.repeat(bytes)))()
-  expect(await fill(30_000)).toBeInstanceOf(Map)
-  await expect(fill(33_000)).rejects.toThrow('run was applied, but its result has more than 32768')
-  const numbers = running(() => new Set(Array(1_025).keys()))
-  await expect(numbers()).rejects.toThrow('more than 1024 entries')
-  expect(await running(() => 'x'.repeat(1_000_000))()).toHaveLength(1_000_000)
-  await expect(running(() => 'é'.repeat(600_000))()).rejects.toThrow('raise maxResultBytes')
+  expect(await fill(2_000_000)).toBeInstanceOf(Map)
+  await expect(fill(2_100_000)).rejects.toMatchObject({
+    name: 'TypeError',
+    code: 'INVALID_RESULT',
+    message: expect.stringContaining('run was applied, but its result has more than 2097152'),
+  })
+  expect(await running(() => new Set(Array(5_000).keys()))()).toHaveLength(5_000)
+  await expect(running(() => 'é'.repeat(1_100_000))()).rejects.toThrow('raise maxResultBytes')
 })
 
 test('an argument is checked by its schema, and the command gets the output', async () => {
@@ -207,6 +211,28 @@ test('the compiler refuses an async command and a schema of another type', () =>
   // @ts-expect-error -- the schema gives a string
   defineMachine({ initial, inputs: { a: z.string() }, commands: { a: (_, by: number) => by } })
   defineMachine({ initial, commands: { a: () => JSON.parse('1'), b: () => expect.fail() } })
+})
+
+test('generic code can define a machine', async () => {
+  const whole = <State extends object, Own extends Commands<State>>(machine: Machine<State, Own>) =>
+    defineMachine<State, Own>(machine)
+  const inferred = <State extends object, Own extends Commands<State>>(
+    initial: () => State,
+    commands: Own,
+  ) => defineMachine({ initial, commands })
+  const counting = <Own extends Commands<{ count: number }>>(commands: Own) =>
+    defineMachine({ initial: () => ({ count: 0 }), commands })
+  const listOf = <Item>() =>
+    defineMachine({
+      initial: () => ({ items: [] as Item[] }),
+      commands: {
+        add: ({ state }, item: Item) => (state.items.push(item), item),
+        pop: ({ state }) => state.items.pop(),
+      },
+    })
+  const { initial, commands } = counting({ next: ({ state }) => ++state.count })
+  expect(await testReplicas(whole(inferred(initial, commands))).commands.next()).toBe(1)
+  expect(await testReplicas(listOf<string>()).commands.add('a')).toBe('a')
 })
 
 test('a replica is named by its machine, or by its state and commands', () => {

@@ -27,6 +27,7 @@ const START: Entry = {
 function leaderOf(machine: Machine) {
   let nowMs = 0
   let index = 0
+  const learners: string[] = []
   const { settings } = resolveSettings({
     environment: { ...systemEnvironment(), now: () => nowMs },
     snapshotAgeMs: 0,
@@ -52,18 +53,22 @@ function leaderOf(machine: Machine) {
     status = {
       role: leader === 'a' ? 'leader' : 'follower',
       leader,
-      membership: { voters, peers: voters.map((id) => ({ id, address: id })) },
+      membership: {
+        voters,
+        learners,
+        peers: [...voters, ...learners].map((id) => ({ id, address: id })),
+      },
       appliedIndex: index,
       commitIndex: index,
       membershipIndex: 0,
-      firstIndex: index,
+      firstIndex: index + 1,
     } as unknown as NodeStatus
     maintenance.run(status)
     upgrades.run(status)
     await settled()
     expect(failures).toEqual([])
   }
-  return { local, replicated: local.interpreter.replicated, append, register, tick }
+  return { local, replicated: local.interpreter.replicated, learners, append, register, tick }
 }
 
 test('a long timer is not late because short ones tick the clock', async () => {
@@ -147,4 +152,23 @@ test('a leader of old code that is leaving does not attempt the upgrade of the o
   await append({ type: 'unregister', member: 'a' })
   await tick(100, ['b'])
   expect(replicated.version).toBe(1)
+})
+
+test('an upgrade stops waiting for a member that has closed and stays without a vote', async () => {
+  const next = defineMachine({ ...counter, version: 2, previous: counter })
+  const { replicated, learners, append, register, tick } = leaderOf(next)
+  await register('b', 1)
+  await register('a', 2)
+  const versionAfter = async (ms: number, voters?: string[]): Promise<number> => {
+    for (const stepMs of [0, ms, 0]) await tick(stepMs, voters)
+    return replicated.version
+  }
+  learners.push('b')
+  expect(await versionAfter(60_000), 'a learner that may be running').toBe(1)
+  await append({ type: 'absence', session: 1, absence: 'closed' })
+  learners.pop()
+  expect(await versionAfter(60_000, ['a', 'b']), 'a voter that has closed').toBe(1)
+  learners.push('b')
+  expect(await versionAfter(29_999)).toBe(1)
+  expect(await versionAfter(1)).toBe(2)
 })

@@ -5,7 +5,7 @@ import { inProcessNetwork } from '@coracle/cluster'
 import { memoryStorage } from '@coracle/storage-memory'
 import { eventually } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decode } from '../src/codec/decode.ts'
 import { type Context, defineMachine, type Replica } from '../src/index.ts'
 import { alarmOf, clusterOf, type Count, counter, directory, start } from './support.ts'
@@ -75,6 +75,51 @@ describe('a single replica with edited code', () => {
     await (await run('a', counter)).commands.add(100)
     run.crash('a')
     await expect(run('a', doubling)).rejects.toThrow('add has changed')
+  })
+
+  describe('whose command returns nothing', () => {
+    const silent = (factor: number) => withAdd(({ state }, by) => void (state.count += factor * by))
+    const edited = withAdd(({ state }, by) => void (state.count += by + by))
+    const refactored = withAdd(({ state }, by) => void (state.count = by + state.count))
+
+    /** The entry after the call is its receipt, with a seal. */
+    async function crashAtRest() {
+      const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
+      const { commands, read, status } = await run('a', silent(1))
+      await commands.add(100)
+      await read(() => 0, { consistency: { atLeast: status().appliedIndex + 1 } })
+      run.crash('a')
+      return run
+    }
+
+    test('is refused if the state differs, while the previous code starts', async () => {
+      const run = await crashAtRest()
+      await expect(run('a', edited)).rejects.toThrow(/gives another state: start the previous code/)
+      expect(await count(await run('a', silent(1)))).toBe(100)
+    })
+
+    test('starts if the state is the same, also after the next crash', async () => {
+      const run = await crashAtRest()
+      await (await run('a', refactored)).commands.add(1)
+      run.crash('a')
+      expect(await count(await run('a', refactored))).toBe(101)
+      expect(run.logged('state-unverified')).toEqual([])
+    })
+
+    test('warns if the state differs although its text is the same', async () => {
+      const run = await crashAtRest()
+      await run('a', silent(2))
+      expect(run.logged('state-unverified')).toEqual([expect.stringContaining('another state')])
+    })
+  })
+
+  test('starts with a warning if a result has the date of the day', async () => {
+    const dated = withAdd(() => new Date().toDateString())
+    const run = await crashAfterCalls(dated)
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3 * 86_400_000 })
+    onTestFinished(() => void vi.useRealTimers())
+    await run('a', dated)
+    expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
   test('starts with a warning if no code could give the outcomes again', async () => {
@@ -159,6 +204,23 @@ test('an added command is refused until all members have it', async () => {
   await expect(a.commands.plus(1)).rejects.toMatchObject({ code: 'UPGRADE_PENDING' })
   await run('c', added)
   expect(await a.commands.plus(1)).toBe(1)
+})
+
+test('a command that returns its Map works, is reported, and costs a bounded copy', async () => {
+  const machine = defineMachine({
+    initial: () => ({ map: new Map(Array.from({ length: 2_000 }, (_, at) => [at, at])) }),
+    commands: { set: ({ state }, key: number) => state.map.set(key, key) },
+  })
+  const run = clusterOf(['a'], { electionTicks: 2, maxResultBytes: 100_000 })
+  const { commands, read } = await run('a', machine)
+  for (let call = 0; call < 20; call++) expect(await commands.set(0)).toHaveLength(2_000)
+  expect(run.logged('result-large')).toEqual([expect.stringContaining('set has returned')])
+  const calls = await Promise.allSettled(Array.from({ length: 100 }, (_, at) => commands.set(~at)))
+  expect(calls.filter(({ status }) => status === 'fulfilled')).toHaveLength(9)
+  expect(calls[99]).toMatchObject({
+    reason: { code: 'INVALID_RESULT', message: expect.stringContaining('set was applied') },
+  })
+  expect(await read(({ map }) => map.size)).toBe(2_100)
 })
 
 test('a member that cannot replay its log takes the state of the others', async () => {

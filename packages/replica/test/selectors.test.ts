@@ -3,8 +3,8 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { expect, test } from 'vitest'
 import { pack, unpack } from '../src/codec/packed.ts'
 import { defineMachine } from '../src/index.ts'
-import { selectReadOnly } from '../src/select/read-only.ts'
-import { start } from './support.ts'
+import { ReadOnly } from '../src/select/read-only.ts'
+import { clusterOf, start } from './support.ts'
 
 function createState() {
   const ada = { name: 'ada', tags: ['b', 'a'], since: new Date(1_001) }
@@ -27,10 +27,11 @@ test.each<[string, Selector]>([
   ['sets state.scores[0]', ({ scores }) => Array.prototype.fill.call(scores, 0)],
   ['calls state.admins.clear()', ({ admins }) => admins.clear()],
   ['deletes state.bytes', (state) => Reflect.deleteProperty(state, 'bytes')],
+  ['calls state.scores.pop()', ({ scores }) => scores.includes(1) || scores.pop()],
   ['freezes state.users', ({ users }) => Object.freeze(users)],
 ])('a selector that %s is refused, and changes nothing', (message, selector) => {
   const state = createState()
-  expect(() => selectReadOnly(state, selector)).toThrow(`the selector ${message}`)
+  expect(() => new ReadOnly().select(state, selector)).toThrow(`the selector ${message}`)
   expect(pack(state, 'state')).toEqual(pack(createState(), 'state'))
 })
 
@@ -51,8 +52,61 @@ test.each<Selector>([
   ({ scores }) => scores.reduce((sum, score) => sum + score),
   ({ limits, bytes }) => [limits.nested, bytes.toString('hex')],
 ])('selector %# gives what it would on the state itself', (selector) => {
-  const { value, resolve } = selectReadOnly(createState(), selector)
+  const { value, resolve } = new ReadOnly().select(createState(), selector)
   expect(unpack(pack(value, 'selection', { resolve }))).toEqual(selector(createState()))
+})
+
+test('a selector runs once, also if it reads much or throws', () => {
+  const [readOnly, state] = [new ReadOnly(), createState()]
+  const seen: number[] = []
+  const sum: Selector = ({ scores }) => scores.forEach((score) => seen.push(score))
+  readOnly.select(state, sum)
+  readOnly.select(state, sum)
+  const failing: Selector = () => (seen.push(0), JSON.parse(''))
+  expect(() => readOnly.select(state, failing)).toThrow(SyntaxError)
+  expect(seen).toHaveLength(40_001)
+})
+
+test('only the first run of a selector that needs the state itself is repeated', () => {
+  const [readOnly, state] = [new ReadOnly(), createState()]
+  let runs = 0
+  for (let read = 0; read < 3; read++)
+    readOnly.select(state, (({ users }) => (++runs, structuredClone(users))) satisfies Selector)
+  expect(runs).toBe(4)
+})
+
+test('objects keep their identity in a selector that reads much', () => {
+  const owners = [{}, {}]
+  const items = Array.from({ length: 20_000 }, (_, at) => ({ owner: owners[at % 2] }))
+  const state = { first: owners[0], last: owners[1], items }
+  const { value } = new ReadOnly().select(state, (view: typeof state) => {
+    const { first } = view
+    view.items.map(() => 0)
+    const late = view.items.filter(({ owner }) => owner === view.last)
+    return [view.items.filter(({ owner }) => owner === first).length, late.length]
+  })
+  expect(value).toEqual([10_000, 10_000])
+})
+
+test('the event loop turns while the copy for the selectors of a new version is made', async () => {
+  const previous = defineMachine({
+    initial: () => ({ items: Array.from({ length: 20_000 }, () => 0) }),
+    commands: { add: ({ state }) => state.items.push(0) },
+  })
+  let hasTurned = false
+  const migrate = ({ items }: { items: number[] }) => {
+    hasTurned = false
+    setImmediate(() => (hasTurned = true))
+    return { items }
+  }
+  const run = clusterOf(['a', 'b'])
+  await Promise.all([run('a', previous), run('b', previous)])
+  const a = await run('a', defineMachine({ ...previous, version: 2, previous, migrate }))
+  await a.commands.add()
+  expect(await a.read(({ items }) => [items.length, hasTurned])).toEqual([20_001, true])
+  await a.commands.add()
+  const watch = a.watch(({ items }) => [items.length, hasTurned])[Symbol.asyncIterator]()
+  expect((await watch.next()).value).toEqual([20_002, true])
 })
 
 test('watches of one selector share its work, and each gets its own copy', async () => {

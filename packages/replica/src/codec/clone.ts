@@ -1,7 +1,10 @@
 import { types } from 'node:util'
 import { isObject, setOwn } from './children.ts'
 import { classify } from './kinds.ts'
+import { chooseShard } from './seen.ts'
 import type { Work } from './work.ts'
+
+type Entries = Iterator<readonly [unknown, unknown], undefined>
 
 const SLICE_VALUES = 8_192
 
@@ -10,23 +13,32 @@ const SLICE_VALUES = 8_192
  * Functions and instances of classes are not copied, but shared.
  */
 export function* clone<Value>(value: Value): Work<Value> {
-  const copies = new Map<object, object>()
+  // One Map of all objects would grow in long steps.
+  const shards: Map<object, object>[] = []
+  const open: { readonly made: object; readonly entries: Entries }[] = []
   const copy = (child: unknown): unknown => {
     if (!isObject(child)) return child
-    const made = copies.get(child) ?? createEmpty(child)
-    if (made !== child) copies.set(child, made)
+    const isRecord = !Array.isArray(child) && !ArrayBuffer.isView(child)
+    const keys = isRecord ? Object.keys(child) : null
+    const copies = (shards[chooseShard(child, keys)] ??= new Map())
+    const known = copies.get(child)
+    if (known !== undefined) return known
+    const made = createEmpty(child)
+    if (made === child) return child
+    copies.set(child, made)
+    open.push({ made, entries: listEntries(child, keys) })
     return made
   }
   const root = copy(value) as Value
-  let count = 0
-  // The loop also visits the objects that it adds.
-  for (const [from, to] of copies)
-    for (const [key, child] of listEntries(from)) {
-      if (types.isMap(to)) to.set(copy(key), copy(child))
-      else if (types.isSet(to)) to.add(copy(child))
-      else setOwn(to, key as string, copy(child))
-      if (++count % SLICE_VALUES === 0) yield
-    }
+  for (let count = 1, top = open.at(-1); top !== undefined; count++, top = open.at(-1)) {
+    const { made, entries } = top
+    const entry = entries.next().value
+    if (entry === undefined) open.pop()
+    else if (made instanceof Map) made.set(copy(entry[0]), copy(entry[1]))
+    else if (made instanceof Set) made.add(copy(entry[1]))
+    else setOwn(made, entry[0] as string, copy(entry[1]))
+    if (count % SLICE_VALUES === 0) yield
+  }
   return root
 }
 
@@ -53,7 +65,12 @@ function createEmpty(value: object): object {
   }
 }
 
-function listEntries(value: object): Iterable<readonly [unknown, unknown]> {
+function listEntries(value: object, keys: readonly string[] | null): Entries {
+  if (keys !== null && classify(value) === 'Object') return listFields(value, keys)
   if (Array.isArray(value) || types.isMap(value) || types.isSet(value)) return value.entries()
-  return types.isUint8Array(value) ? [] : Object.entries(value)
+  return listFields(value, keys ?? [])
+}
+
+function listFields(value: object, keys: readonly string[]): Entries {
+  return keys.map((key) => [key, (value as Record<string, unknown>)[key]] as const).values()
 }

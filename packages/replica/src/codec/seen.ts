@@ -27,7 +27,7 @@ export class Seen {
 }
 
 /** JavaScript has no hash of an identity, so this is one of the contents. */
-function chooseShard(value: object, keys: readonly string[] | null): number {
+export function chooseShard(value: object, keys: readonly string[] | null): number {
   let hash = types.isDate(value) ? Number(value) % SHARDS : 0
   for (let at = 0; at < SAMPLES; at++) {
     const child = (value as Record<string | number, unknown>)[keys?.[at] ?? at]

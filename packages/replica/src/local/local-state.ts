@@ -7,13 +7,15 @@ import {
 } from '@coracle/raft-core'
 import { decode, decodeInSlices } from '../codec/decode.ts'
 import { digestInSlices } from '../codec/digest.ts'
-import type { Encoded } from '../codec/encode.ts'
-import type { Work } from '../codec/work.ts'
+import { type Encoded, TooLarge } from '../codec/encode.ts'
+import { finish, type Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import type { Settings } from '../options.ts'
-import type { Batch, Call, Entry, Part, Receipt, Release } from '../state/entries.ts'
+import { INVALID } from '../state/comparison.ts'
+import type { Batch, Call, Entry, Part, Receipt, Release, Seal } from '../state/entries.ts'
 import { Interpreter, type Result } from '../state/interpreter.ts'
-import { type Failure, failureOf } from '../state/outcome.ts'
+import { type Failure, failureOf, type Outcome } from '../state/outcome.ts'
+import { isLarge } from '../state/results.ts'
 import { Alarms } from './alarms.ts'
 import { reportHealing } from './evidence.ts'
 import { Notifier } from './notifier.ts'
@@ -21,7 +23,7 @@ import { Receipts } from './receipts.ts'
 import { Replay } from './replay.ts'
 import { Size } from './size.ts'
 import { Slices } from './slices.ts'
-import { INVALID, Standing } from './standing.ts'
+import { Standing } from './standing.ts'
 import { Incoming, splitChunks, splitIntoParts } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
@@ -31,6 +33,8 @@ export type LocalResult = Result | null
 const CHUNK_BYTES = 256 << 10
 /** The size of the entries that are applied in one turn of the event loop. */
 const SLICE_BYTES = 128 << 10
+/** A seal may be computed at every tick, so only a small state gets one. */
+const MAX_SEALED_BYTES = 64 << 10
 /** The pause after a state could not be encoded, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
@@ -59,6 +63,8 @@ export class LocalState implements StateMachine<LocalResult> {
   outgoing: Part[] = []
   readonly #versions: Versions
   readonly #settings: Settings
+  /** The commands whose large results have been reported. */
+  readonly #wasteful = new Set<string>()
   #receipts = new Receipts()
   /** Null from the registration of this process on. */
   #replay: Replay | null
@@ -81,6 +87,7 @@ export class LocalState implements StateMachine<LocalResult> {
         const { replicated } = this.interpreter
         if (replicated.format === 2) this.#receipts.ran(batch, outcomes)
         this.#replay?.ran(batch, caller, outcomes, replicated)
+        if (caller.member === this.#member) this.#warnOfLargeResults(batch, outcomes)
       },
       fired: (name, failure) => {
         this.#replay?.fired(this.interpreter.replicated)
@@ -144,6 +151,22 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
+  /** Null if the state is too large for one, or in doubt. */
+  seal(): Seal | null {
+    const digest =
+      this.isTrusted && this.size.bytes <= MAX_SEALED_BYTES ? this.#digestSmall() : null
+    return digest === null ? null : { changeIndex: this.interpreter.replicated.changeIndex, digest }
+  }
+
+  #digestSmall(): string | null {
+    try {
+      const { chunks } = finish(this.interpreter.encodeState({ maxBytes: MAX_SEALED_BYTES }))
+      return finish(digestInSlices(chunks))
+    } catch (error) {
+      return error instanceof TooLarge ? null : INVALID
+    }
+  }
+
   *#applyAll(commands: readonly Command[]): Work<readonly LocalResult[]> {
     const results: LocalResult[] = []
     let bytes = 0
@@ -155,6 +178,9 @@ export class LocalState implements StateMachine<LocalResult> {
       }
       bytes += command.data.length
       const entry = yield* decodeEntry(command)
+      // The registration ends the replay, and may add fields to the state.
+      if (entry.type === 'register' && entry.process === this.process)
+        this.#replay?.compareSeal(this.interpreter.replicated, () => this.#digestSmall())
       const result = yield* this.#apply(entry, command)
       results.push(entry.type === 'batch' && !this.isTrusted ? null : result)
       if (result === true) yield* this.#tookEffect(entry, command.index)
@@ -211,12 +237,10 @@ export class LocalState implements StateMachine<LocalResult> {
 
   *#endReplay(member: NodeId): Work<void> {
     if (this.#replay === null) return
-    const { unconfirmed } = this.#receipts
-    const finding = yield* this.#replay.conclude(
-      { member, unconfirmed },
-      this.interpreter.replicated,
-    )
+    const finding = yield* this.#replay.conclude(member, this.interpreter.replicated)
     if (finding !== null) this.standing.replayed(finding)
+    // After further calls, the log would have those of two releases, and neither could replay it.
+    else if (!this.#replay.isFaithful) this.standing.isUnsaved = true
     this.#replay = null
     this.#member = member
     // What the replay has computed for them is judged, and must not count as a new mismatch.
@@ -300,6 +324,19 @@ export class LocalState implements StateMachine<LocalResult> {
 
   get #nowMs(): number {
     return this.#settings.environment.now()
+  }
+
+  #warnOfLargeResults({ calls }: Batch, outcomes: readonly Outcome[]): void {
+    const { maxResultBytes, log } = this.#settings
+    calls.forEach(([name], at) => {
+      const outcome = outcomes[at]
+      if (!isLarge(outcome, maxResultBytes) || this.#wasteful.has(name)) return
+      this.#wasteful.add(name)
+      const message =
+        `${name} has returned ${outcome.length} bytes, which every replica copies, and the limit ` +
+        `is ${maxResultBytes}. If that is the Map or Set of set() or add(), put the call in braces`
+      log({ level: 'warn', type: 'result-large', message })
+    })
   }
 
   #logTimerFailure(name: string, { message, fields }: Failure): void {

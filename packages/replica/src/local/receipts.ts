@@ -13,12 +13,6 @@ export class Receipts {
   /** The batches without a receipt, by session and sequence number. */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
-  /** The calls of which nothing says what their callers were told. */
-  get unconfirmed(): readonly Call[] {
-    const batches = [...this.#awaited.values()].flatMap((session) => [...session.values()])
-    return batches.flatMap(({ calls }) => calls)
-  }
-
   ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
     const batches = this.#awaited.get(session) ?? new Map<number, Computed>()
     this.#awaited.set(session, batches.set(sequence, { calls, sum: sumOutcomes(outcomes) }))

@@ -1,11 +1,13 @@
 import type { Command, NodeId } from '@coracle/raft-core'
 import { decodeInSlices } from '../codec/decode.ts'
-import type { Work } from '../codec/work.ts'
+import { finish, type Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
-import type { Batch, Call, Entry, Release } from '../state/entries.ts'
+import { INVALID } from '../state/comparison.ts'
+import type { Batch, Call, Entry, Release, Seal } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
-import { listLacking, type Session } from '../state/sessions.ts'
+import { listLacking, listPresent, type Session } from '../state/sessions.ts'
+import { withSystemClock } from '../state/system-clock.ts'
 import { formatCalls } from './receipts.ts'
 
 /** Why a replayed state may not be the one that the cluster had. */
@@ -33,15 +35,19 @@ export class Replay {
   readonly #commands: Command[] = []
   /** Of all outcomes. */
   #sum = 0
-  /** The commands whose source text is not that of their caller. */
+  /** The commands, and `onTimer`, whose source text is not the one that first ran the entry. */
   readonly #edited = new Set<string>()
-  #isTimerEdited = false
   #missing: string | null = null
   #differing: readonly Call[] | null = null
   /** The members differed among themselves, so no code can give all that their callers were told. */
   #wasDivided = false
   #wasTransferred = false
   #isOtherEngine = false
+  /** The state could not be encoded, so the code that wrote the log cannot leave a snapshot. */
+  #wasInvalid = false
+  #seal: Seal | null = null
+  /** Whether the replay has ended in the state that was sealed; null if the log has no seal of it. */
+  #isSealed: boolean | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -52,13 +58,15 @@ export class Replay {
 
   /** Nothing so far casts doubt on the state. */
   get isFaithful(): boolean {
-    const isEdited = this.#edited.size > 0 || this.#isTimerEdited
-    return !isEdited && this.#missing === null && this.#differing === null && !this.#wasTransferred
+    const isSameCode = this.#edited.size === 0 && this.#missing === null
+    return isSameCode && this.#differing === null && !this.#wasTransferred
   }
 
   applied(command: Command, entry: Entry): void {
     this.#commands.push(command)
     if (entry.type === 'register') this.#registered.add(entry.member)
+    if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
+    this.#wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
     this.#wasTransferred ||= entry.type === 'transfer'
     this.#wasDivided ||= entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
   }
@@ -77,7 +85,7 @@ export class Replay {
       if (!wasRun || format === 1) continue
       const source = findSource(caller.release)
       if (source !== findSource(this.#release)) this.#edited.add(name)
-      for (const { release } of sessions.values())
+      for (const { release } of listPresent(sessions))
         this.#wasDivided ||= findSource(release) !== source
       this.#isOtherEngine ||= caller.release?.engine !== this.#release.engine
     }
@@ -85,8 +93,10 @@ export class Replay {
 
   fired({ format, version, sessions }: Replicated): void {
     const own = this.#release.code.get(version)?.onTimer
-    const known = [...sessions.values()].map(({ release }) => release?.code.get(version)?.onTimer)
-    this.#isTimerEdited ||= format === 2 && !known.includes(own)
+    const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
+    if (format === 1 || known.includes(own)) return
+    this.#edited.add('onTimer')
+    this.#wasDivided ||= new Set(known).size > 1
   }
 
   /** These calls gave their callers other outcomes than here. */
@@ -94,41 +104,52 @@ export class Replay {
     this.#differing ??= calls
   }
 
-  /** `unconfirmed` are the calls whose outcomes the log does not tell. */
-  *conclude(
-    { member, unconfirmed }: { readonly member: NodeId; readonly unconfirmed: readonly Call[] },
-    { wasThawed }: Replicated,
-  ): Work<Finding | null> {
-    if (this.isFaithful) return null
+  /** Call at the end of the log. Only the last seal counts, so a start encodes the state once. */
+  compareSeal({ changeIndex }: Replicated, computeDigest: () => string | null): void {
+    const seal = this.#seal
+    const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
+    this.#isSealed = isCurrent ? computeDigest() === seal.digest : null
+  }
+
+  *conclude(member: NodeId, { wasThawed }: Replicated): Work<Finding | null> {
+    if (this.isFaithful && this.#isSealed !== false) return null
     if (this.#missing !== null) {
       const why = `the log has calls of ${this.#missing}, a command that this code lacks`
       return { doubt: 'contradicted', why, isMissing: true }
     }
     const ifUnited = this.#wasDivided ? 'unverified' : 'contradicted'
-    const isEdited = this.#edited.size > 0 || this.#isTimerEdited
+    const isEdited = this.#edited.size > 0
     if (this.#differing !== null) {
       const why = `replaying ${formatCalls(this.#differing)} gives another outcome than its caller got`
       // A refusal must have a way out, and no code would give these outcomes again.
       const isExcused = !isEdited && (this.#isOtherEngine || wasThawed || (yield* this.#varies()))
-      if (isExcused) return { doubt: 'unverified', why: `${why}: it is not deterministic` }
+      const cause = this.#isOtherEngine
+        ? 'the version of Node has changed'
+        : 'it is not deterministic'
+      if (isExcused) return { doubt: 'unverified', why: `${why}: ${cause}` }
       return { doubt: ifUnited, why }
     }
-    const unknown = unconfirmed.filter(([name]) => this.#edited.has(name))
-    if (unknown.length > 0) {
-      const why = `${formatCalls(unknown)} has changed, and the log ends before the outcome of its last call`
+    if (isEdited && this.#isSealed !== true) {
+      const state = this.#isSealed === null ? 'cannot be shown to give the same' : 'gives another'
+      const why = `${[...this.#edited].join(', ')} has changed, and replaying it ${state} state`
       // The last member to close may leave calls in the log that only the next start commits.
       const wasClosed = this.#snapshot?.isFinal === true && !this.#registered.has(member)
-      return { doubt: wasClosed ? 'unverified' : ifUnited, why }
+      return { doubt: wasClosed || this.#wasInvalid ? 'unverified' : ifUnited, why }
     }
-    if (!isEdited) return { doubt: 'unverified', why: 'replicas had diverged before this start' }
-    const names = [...this.#edited, ...(this.#isTimerEdited ? ['onTimer'] : [])].join(', ')
-    return {
-      doubt: 'unverified',
-      why: `the log was replayed with changed code for ${names}: the results are the same, but the state may differ`,
-    }
+    if (this.#wasTransferred)
+      return { doubt: 'unverified', why: 'replicas had diverged before this start' }
+    if (this.#isSealed === true) return null
+    // The same text has many innocent ways to another state, and a start never fails on a digest alone.
+    const why =
+      'the replay gives the same results, but another state than before: a command is not ' +
+      'deterministic, or calls a function that has changed'
+    return { doubt: 'unverified', why }
   }
 
-  /** Whether a second replay gives other outcomes than the first. */
+  /**
+   * Whether a second replay gives other outcomes than the first. It sees the system clock as of each
+   * entry: a result with the date of today would be the same twice in a row.
+   */
   *#varies(): Work<boolean> {
     let sum = 0
     const interpreter = new Interpreter(this.#versions, {
@@ -138,7 +159,14 @@ export class Replay {
     })
     if (this.#snapshot !== null) yield* interpreter.restore(this.#snapshot.chunks)
     for (const { data, index } of this.#commands) {
-      yield* interpreter.apply((yield* decodeInSlices([data])) as Entry, index)
+      const entry = (yield* decodeInSlices([data])) as Entry
+      const applying = interpreter.apply(entry, index)
+      if ('now' in entry)
+        withSystemClock(
+          () => entry.now,
+          () => finish(applying),
+        )
+      else yield* applying
       yield
     }
     return sum !== this.#sum

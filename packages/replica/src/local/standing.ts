@@ -1,12 +1,9 @@
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import { ReplicaError } from '../errors.ts'
 import type { Settings } from '../options.ts'
-import { type Comparison, type Doubt, findAgreed, verdictOn } from '../state/comparison.ts'
+import { type Comparison, type Doubt, findAgreed, INVALID, verdictOn } from '../state/comparison.ts'
 import type { Alarms } from './alarms.ts'
 import type { Finding } from './replay.ts'
-
-/** The digest of every state that cannot be encoded. */
-export const INVALID = 'invalid'
 
 const CAUSES =
   'a command is not deterministic, stores a constant of its module, or differs between members'

@@ -1,4 +1,4 @@
-import type { NodeStatus } from '@coracle/raft-core'
+import type { LogIndex, NodeStatus } from '@coracle/raft-core'
 import { isContested } from '../state/comparison.ts'
 import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
@@ -10,6 +10,8 @@ const REST_FACTOR = 100
 /** Keeps the clock running, the sessions current, and the log short. */
 export class Maintenance {
   readonly #parts: Parts
+  /** Since when this leader has seen each closed session without a vote. */
+  #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
   constructor(parts: Parts) {
@@ -28,6 +30,7 @@ export class Maintenance {
     if (status.role !== 'leader') return
     this.#tick(status)
     this.#unregister(status)
+    this.#noteDeparted(status)
   }
 
   #tick({ appliedIndex }: NodeStatus): void {
@@ -51,6 +54,23 @@ export class Maintenance {
     for (const { member } of local.interpreter.replicated.sessions.values())
       if (!membership.peers.some(({ id }) => id === member))
         tasks.start('unregister', 0, () => propose(this.#parts, { type: 'unregister', member }))
+  }
+
+  /** A replaced machine stays a learner for long. One that only restarts registers again before this. */
+  #noteDeparted({ membership: { learners } }: NodeStatus): void {
+    const { local, settings, tasks } = this.#parts
+    const nowMs = settings.environment.now()
+    const absent = [...local.interpreter.replicated.sessions.values()].filter(
+      ({ member, absence }) => absence === 'closed' && learners.includes(member),
+    )
+    this.#absentSinceMs = new Map(
+      absent.map(({ id }) => [id, this.#absentSinceMs.get(id) ?? nowMs]),
+    )
+    for (const [session, sinceMs] of this.#absentSinceMs)
+      if (nowMs - sinceMs >= settings.absenceMs)
+        tasks.start('departed', 0, () =>
+          propose(this.#parts, { type: 'absence', session, absence: 'departed' }),
+        )
   }
 
   /** Leaves a crash nothing to replay after a divergence, or once the state has come to rest. */

@@ -19,5 +19,5 @@ export async function readBackup<State extends object, Own>(
   const { settings } = resolveSettings({})
   const local = new LocalState(versions, describeRelease(versions, settings), settings)
   const info = await readInto(backup, local)
-  return { ...info, state: local.interpreter.view() as State }
+  return { ...info, state: (await local.slices.run(local.interpreter.view())) as State }
 }

@@ -3,7 +3,7 @@ import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
 import { listInitialFields } from '../state/fields.ts'
-import { sessionOf } from '../state/sessions.ts'
+import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { Parts } from './tasks.ts'
 
 export function createRegistration(parts: Parts, versions: Versions): Register {
@@ -24,7 +24,7 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
 /** Another text may behave alike, as after a refactoring, so this refuses nothing. */
 export function warnOfOtherCode({ local, settings }: Parts): void {
   const { sessions, version } = local.interpreter.replicated
-  const others = [...sessions.values()].map(({ release }) => release?.code.get(version)?.commands)
+  const others = listPresent(sessions).map(({ release }) => release?.code.get(version)?.commands)
   const names = [...(local.release.code.get(version)?.commands ?? [])]
     .filter(([name, own]) => others.some((commands) => (commands?.get(name) ?? own) !== own))
     .map(([name]) => name)

@@ -28,7 +28,8 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
    * once otherwise. Calls that overlap may be applied in any order.
    *
    * Rejects with a {@link ReplicaError}; with a TypeError or a RangeError for an argument that cannot
-   * be encoded, is too large or fails its schema, which is not applied; with a TypeError for such a result.
+   * be encoded, is too large or fails its schema, which is not applied. A TypeError with the `code`
+   * `INVALID_RESULT` means that the call was applied, but its result cannot be encoded or is too large.
    */
   readonly commands: Calls<Own>
 

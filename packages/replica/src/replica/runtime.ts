@@ -2,12 +2,15 @@ import type { Health, Leadership, RunningMember } from '@coracle/cluster'
 import { RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
 import type { CallOptions } from '../calls.ts'
 import { isSame, type Packed, unpack } from '../codec/packed.ts'
+import type { Work } from '../codec/work.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalResult, LocalState } from '../local/local-state.ts'
 import { Notifier } from '../local/notifier.ts'
 import type { Versions } from '../machine.ts'
 import type { Settings } from '../options.ts'
-import { Selections, type Selector } from '../select/selections.ts'
+import type { Selector } from '../select/read-only.ts'
+import { Selections } from '../select/selections.ts'
+import { INVALID } from '../state/comparison.ts'
 import type { Call } from '../state/entries.ts'
 import { refuseUnknown, resultOf } from '../state/outcome.ts'
 import { listLacking, sessionOf } from '../state/sessions.ts'
@@ -17,11 +20,17 @@ import { Opening, unlessOperational } from './opening.ts'
 import { Reads } from './reads.ts'
 import type { LocalStatus } from './replica.ts'
 import { Session } from './session.ts'
-import { type Parts, Tasks } from './tasks.ts'
+import { type Parts, propose, Tasks } from './tasks.ts'
 import { Upgrades } from './upgrades.ts'
 
 /** How long a closing replica waits for its calls and reads, in election timeouts. */
 const DRAIN_TIMEOUTS = 5
+
+/** What a watch has selected, and from which revision of the state. */
+interface Seen {
+  readonly revision: number
+  readonly selection: Packed
+}
 
 /** A running replica, from the registration of its session to its end. */
 export class Runtime {
@@ -105,13 +114,16 @@ export class Runtime {
   async read<Value>(selector: Selector, options: ReadOptions): Promise<Value> {
     if (this.#isClosing) throw this.#refusal()
     await this.#reads.wait(options)
-    return unpack(this.#selections.select(selector)) as Value
+    const select = (): Packed => this.#selections.select(selector)
+    return unpack(
+      this.#local.interpreter.hasView ? select() : await this.#withView(select),
+    ) as Value
   }
 
   async *watch<Value>(selector: Selector, { signal }: Waiting): AsyncGenerator<Value> {
     const local = this.#local
     const selections = this.#selections
-    let last = null as { readonly revision: number; readonly selection: Packed } | null
+    let last = null as Seen | null
     while (!this.#isStopped) {
       signal?.throwIfAborted()
       const { revision } = local.interpreter
@@ -125,11 +137,15 @@ export class Runtime {
         await pause
         continue
       }
-      const selection: Packed =
-        last === null ? selections.select(selector) : selections.selectOnce(selector)
-      const isNew = last === null || !isSame(last.selection, selection)
-      last = { revision, selection }
-      if (isNew) yield unpack(selection) as Value
+      const previous: Seen | null = last
+      const select = (): Seen => ({
+        revision: local.interpreter.revision,
+        selection:
+          previous === null ? selections.select(selector) : selections.selectOnce(selector),
+      })
+      last = local.interpreter.hasView ? select() : await this.#withView(select)
+      const isNew = previous === null || !isSame(previous.selection, last.selection)
+      if (isNew) yield unpack(last.selection) as Value
     }
     if (this.#failure !== null) throw this.#refusal()
   }
@@ -173,7 +189,9 @@ export class Runtime {
   close(): Promise<void> {
     return this.shutDown(async () => {
       try {
-        if (this.#isOpen && !this.#isStopped) await this.#saveChanges()
+        if (!this.#isOpen || this.#isStopped) return
+        await this.#announceClose()
+        await this.#saveChanges()
       } finally {
         await this.#member.close()
       }
@@ -194,6 +212,30 @@ export class Runtime {
       this.#isClosing = this.#isStopped
       if (!this.#isStopped) this.#closing = new AbortController()
     }
+  }
+
+  /** Migrates the copy for selectors in slices, and selects before the next entry can outdate it. */
+  async #withView<Value>(select: () => Value): Promise<Value> {
+    const { slices, interpreter } = this.#local
+    function* work(): Work<Value> {
+      yield* interpreter.view()
+      return select()
+    }
+    return await slices.run(work())
+  }
+
+  /** Without a majority this fails, and the member then counts as one that has crashed. */
+  async #announceClose(): Promise<void> {
+    const { environment, electionMs } = this.#settings
+    const { leader, membership } = this.#member.node.status()
+    const isShared = this.#local.interpreter.replicated.format === 2 && membership.peers.length > 1
+    if (this.#session === null || !isShared || leader === null) return
+    const late = new AbortController()
+    const cancel = environment.every(electionMs / 2, () =>
+      late.abort(new RaftError('OUTCOME_UNKNOWN', 'no majority has noted the close')),
+    )
+    const entry = { type: 'absence', session: this.#session.id, absence: 'closed' } as const
+    await propose(this.#parts, entry, late).catch(unlessOperational).finally(cancel)
   }
 
   async #awaitOpening(signal: AbortSignal | undefined): Promise<void> {
@@ -224,7 +266,9 @@ export class Runtime {
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slices.run(local.measure())) === null
     // Without a snapshot, the receipts are what lets mended code replay the log.
-    const saving = isInvalid ? this.#session?.sendReceipts() : saveState(this.#parts)
+    const saving = isInvalid
+      ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
+      : saveState(this.#parts)
     await saving?.catch(unlessOperational)
   }
 

@@ -3,7 +3,7 @@ import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalResult } from '../local/local-state.ts'
-import type { Batch, Call } from '../state/entries.ts'
+import type { Batch, Call, Seal } from '../state/entries.ts'
 import { resultOf, sumOutcomes } from '../state/outcome.ts'
 import { describeTimeout, type Parts, propose } from './tasks.ts'
 
@@ -33,7 +33,7 @@ const MAX_RECEIPTS = 4_096
 
 /** The client side of a session (thesis 6.3): numbers batches of calls, and retries them. */
 export class Session {
-  readonly #id: LogIndex
+  readonly id: LogIndex
   readonly #parts: Parts
   /** By sequence number. */
   readonly #pending = new Map<number, Pending>()
@@ -48,7 +48,7 @@ export class Session {
   #receipts: number[] = []
 
   constructor(id: LogIndex, parts: Parts) {
-    this.#id = id
+    this.id = id
     this.#parts = parts
     this.#term = parts.node.status().term
   }
@@ -84,11 +84,18 @@ export class Session {
       else if (batch.proposals === 0 || (isNewLeader && batch.wasSent)) this.#propose(batch)
   }
 
-  /** Logs the receipts that no batch has taken along. Rejects with a `RaftError`. */
-  async sendReceipts(): Promise<void> {
+  /**
+   * Logs the receipts that no batch has taken along, and after the last call a seal. Rejects with a
+   * `RaftError`.
+   */
+  async sendReceipts(given?: Seal): Promise<void> {
+    const { local } = this.#parts
     const receipts = this.#receipts.splice(0, 2 * MAX_RECEIPTS)
-    if (receipts.length > 0)
-      await propose(this.#parts, { type: 'receipt', session: this.#id, receipts })
+    const isDue = receipts.length > 0 || given !== undefined
+    if (!isDue || local.interpreter.replicated.format === 1) return
+    const seal = given ?? (this.isIdle ? local.seal() : null)
+    const entry = { session: this.id, receipts, ...(seal && { seal }) }
+    await propose(this.#parts, { type: 'receipt', ...entry })
   }
 
   stop(): void {
@@ -115,7 +122,7 @@ export class Session {
     const { now, seed } = stamp()
     const entry: Batch = {
       type: 'batch',
-      session: this.#id,
+      session: this.id,
       sequence,
       floor: this.#floor,
       now,

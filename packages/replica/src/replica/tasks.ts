@@ -1,4 +1,4 @@
-import { type Applied, RaftError, type RaftNode } from '@coracle/raft-core'
+import { type Applied, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
 import { encode } from '../codec/encode.ts'
 import type { LocalResult, LocalState } from '../local/local-state.ts'
 import type { Settings } from '../options.ts'
@@ -43,8 +43,12 @@ export class Tasks {
   }
 }
 
-export function propose({ node }: Parts, entry: Entry): Promise<Applied<LocalResult>> {
-  return node.propose(encode(entry, 'entry'))
+export function propose(
+  { node }: Parts,
+  entry: Entry,
+  { signal }: Waiting = {},
+): Promise<Applied<LocalResult>> {
+  return node.propose(encode(entry, 'entry'), signal && { signal })
 }
 
 /** Why a call or a read has not ended in time. */

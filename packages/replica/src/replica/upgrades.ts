@@ -1,4 +1,4 @@
-import type { LogIndex, NodeStatus } from '@coracle/raft-core'
+import type { LogIndex, NodeStatus, Peer } from '@coracle/raft-core'
 import type { Reformat, Release } from '../state/entries.ts'
 import { sessionOf } from '../state/sessions.ts'
 import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
@@ -77,19 +77,28 @@ export class Upgrades {
     const { node, local } = this.#parts
     if (this.#listBehind(status).length > 0) return false
     // A leader that is removing itself (§6) was not counted, and may lack the version.
-    if (!status.membership.peers.some(({ id }) => id === node.id)) return false
+    if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
     return local.isTrusted && local.interpreter.canUpgrade
   }
 
-  #listBehind({ membership: { peers } }: NodeStatus): NodeStatus['membership']['peers'] {
+  /** The members that an upgrade needs: all but the learners that have departed. */
+  #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
+    const { sessions } = this.#parts.local.interpreter.replicated
+    return peers.filter(
+      ({ id }) => !learners.includes(id) || sessionOf(sessions, id)?.absence !== 'departed',
+    )
+  }
+
+  #listBehind(status: NodeStatus): readonly Peer[] {
     const { sessions, version } = this.#parts.local.interpreter.replicated
+    const peers = this.#listNeeded(status)
     return peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
   }
 
   #alarmIfWaiting(status: NodeStatus): void {
     const { local, settings } = this.#parts
     const behind = this.#listBehind(status)
-    if (behind.length === 0 || behind.length === status.membership.peers.length) {
+    if (behind.length === 0 || behind.length === this.#listNeeded(status).length) {
       this.#waitingSinceMs = null
       return local.alarms.clear('upgrade-waiting')
     }

@@ -1,10 +1,9 @@
 import type { Environment } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { pack, type Packed } from '../codec/packed.ts'
+import { finish } from '../codec/work.ts'
 import type { Interpreter } from '../state/interpreter.ts'
-import { selectReadOnly } from './read-only.ts'
-
-export type Selector = (state: never) => unknown
+import { ReadOnly, type Selector } from './read-only.ts'
 
 /** How long watches may work before the event loop gets a turn. */
 const SLICE_MS = 10
@@ -13,6 +12,7 @@ const SLICE_MS = 10
 export class Selections {
   readonly #interpreter: Interpreter
   readonly #environment: Environment
+  readonly #readOnly = new ReadOnly()
   #revision = -1
   #bySelector = new WeakMap<Selector, Packed>()
   /** By the object of the state: the watches of one route are closures that select the same. */
@@ -42,7 +42,7 @@ export class Selections {
   /** Runs the selector. */
   select(selector: Selector): Packed {
     this.#dropOutdated()
-    const { value, resolve } = selectReadOnly(this.#interpreter.view(), selector)
+    const { value, resolve } = this.#readOnly.select(finish(this.#interpreter.view()), selector)
     const source = isObject(value) ? resolve(value) : null
     if (source === null || source === value) return pack(value, 'selection', { resolve })
     const packed = this.#byObject.get(source) ?? pack(source, 'selection')

@@ -10,6 +10,9 @@ import type { LogIndex, NodeId } from '@coracle/raft-core'
  */
 export type Doubt = 'unverified' | 'invalid' | 'contradicted'
 
+/** The digest of every state that cannot be encoded. */
+export const INVALID = 'invalid'
+
 export interface Comparison {
   /** The index of the check; 0 before the first. */
   readonly index: LogIndex

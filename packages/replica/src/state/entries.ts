@@ -12,7 +12,7 @@ export type Entry = FirstFormat | SecondFormat
 
 type FirstFormat = Register | Unregister | Batch | Tick | Upgrade | Check | Report | NoOp
 
-type SecondFormat = Reformat | Receipt | Ruling | Transfer | Part
+type SecondFormat = Reformat | Absence | Receipt | Ruling | Transfer | Part
 
 /** The time and the randomness of an entry, chosen by its proposer. */
 export interface Stamp {
@@ -81,6 +81,17 @@ export interface Unregister {
   readonly member: NodeId
 }
 
+/**
+ * - `closed`: the process of the session has ended by `close`, and says so itself.
+ * - `departed`: the leader has since seen its member without a vote for a while, so that its code no
+ *   longer holds up new commands and versions.
+ */
+export interface Absence {
+  readonly type: 'absence'
+  readonly session: LogIndex
+  readonly absence: 'closed' | 'departed'
+}
+
 /** Calls that were made together. A retry proposes the same bytes. */
 export interface Batch extends Stamp {
   readonly type: 'batch'
@@ -100,6 +111,13 @@ export interface Receipt {
   readonly type: 'receipt'
   readonly session: LogIndex
   readonly receipts: Receipts
+  readonly seal?: Seal
+}
+
+/** The digest of the state after the entry that last changed it, for a replay to compare with. */
+export interface Seal {
+  readonly changeIndex: LogIndex
+  readonly digest: string
 }
 
 export type Call = readonly [command: string, argument: Packed, idempotencyKey?: string]

@@ -1,12 +1,14 @@
 import type { LogIndex } from '@coracle/raft-core'
+import { clone } from '../codec/clone.ts'
 import { decodeInSlices } from '../codec/decode.ts'
-import { type Encoded, encodeInSlices } from '../codec/encode.ts'
-import { finish, type Work } from '../codec/work.ts'
+import { type Encoded, encodeInSlices, type EncodeOptions } from '../codec/encode.ts'
+import type { Work } from '../codec/work.ts'
 import { ReplicaError } from '../errors.ts'
 import type { AnyMachine, Context, Versions } from '../machine.ts'
 import { type Comparison, findAgreed } from './comparison.ts'
 import { advance, advanceInOrder, type Deadlines, nextTickMs, noDeadlines } from './deadlines.ts'
 import type {
+  Absence,
   Batch,
   Call,
   Entry,
@@ -23,9 +25,11 @@ import { addField } from './fields.ts'
 import { applyOncePerKey, forgetKey, type Keys, noKeys } from './idempotency.ts'
 import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
 import { seededRandom } from './random.ts'
+import { Results } from './results.ts'
 import {
   applyOnce,
   listLacking,
+  listPresent,
   register,
   type Session,
   type Sessions,
@@ -60,6 +64,14 @@ export interface Replicated {
 /** The outcomes of a batch; for any other entry, whether it took effect. A void batch is false. */
 export type Result = readonly Outcome[] | boolean
 
+/** A migrated copy of one revision of the state. */
+interface Migrated {
+  readonly revision: number
+  readonly state: object
+}
+
+type Limit = Pick<EncodeOptions, 'maxBytes'>
+
 /** Learns what the user's code does. */
 export interface Observer {
   /** A batch was applied for the first time. */
@@ -88,7 +100,9 @@ export class Interpreter {
     changeIndex: 0,
   }
   #revision = 0
-  #preview: { readonly revision: number; readonly state: object } | null = null
+  #preview: Migrated | null = null
+  /** The state of the next version from the last dry run, so that the upgrade need not repeat it. */
+  #rehearsal: Migrated | null = null
 
   constructor(versions: Versions, observer: Observer) {
     this.#versions = versions
@@ -110,13 +124,22 @@ export class Interpreter {
     return Math.max(0, Math.min(nextTickMs(timers), nextTickMs(keys.expiry)) - clockMs)
   }
 
+  /** Whether `view` has nothing to compute. */
+  get hasView(): boolean {
+    const isNewest = this.#replicated.version === this.#versions.newest
+    return isNewest || this.#preview?.revision === this.#revision
+  }
+
   /**
    * The state in the shape of the newest version, for which selectors are written. Until the
    * upgrade that is a migrated copy. Throws if a migration fails.
    */
-  view(): object {
+  *view(): Work<object> {
+    if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
     if (this.#preview?.revision !== this.#revision)
-      this.#preview = { revision: this.#revision, state: finish(this.migrateToNewest()) }
+      this.#preview = { revision: this.#revision, state: yield* this.migrateToNewest() }
+    // A selector may change what it gets.
+    this.#rehearsal = null
     return this.#preview.state
   }
 
@@ -125,24 +148,25 @@ export class Interpreter {
     // Without a majority, a replica may not know that the first registration is committed.
     if (this.#replicated.version === 0)
       return initialState(this.#versions.get(this.#versions.newest))
-    let { state } = this.#replicated
-    for (let next = this.#replicated.version + 1; next <= this.#versions.newest; next++)
+    if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
+    let state = yield* this.#rehearse()
+    for (let next = this.#replicated.version + 2; next <= this.#versions.newest; next++)
       state = yield* migratedState(this.#versions.get(next), state)
     return state
   }
 
-  /** Whether every registered process has the next version. */
+  /** Whether every process that counts has the next version. */
   get canUpgrade(): boolean {
     const { sessions, version } = this.#replicated
-    return [...sessions.values()].every((session) => session.version > version)
+    return listPresent(sessions).every((session) => session.version > version)
   }
 
   /** The state of the next version; null, after reporting why, if the migration fails. */
   *tryMigration(): Work<object | null> {
-    const { version, state } = this.#replicated
-    const next = this.#versions.get(version + 1)
+    // Code that lacks the version must stop, which a failing migration does not.
+    this.#versions.get(this.#replicated.version + 1)
     try {
-      return yield* migratedState(next, state)
+      return yield* this.#rehearse()
     } catch (error) {
       this.#observer.notMigrated(failureOf(error))
       return null
@@ -153,9 +177,9 @@ export class Interpreter {
    * What replicas compare. Outcomes are left out: the text of an error may differ between versions of
    * Node. Throws a TypeError with a path if the user's state holds a value that cannot be encoded.
    */
-  encodeState(): Work<Encoded> {
+  encodeState(limit: Limit = {}): Work<Encoded> {
     const { version, state, timers } = this.#replicated
-    return this.#encode({ version, state, timers })
+    return this.#encode({ version, state, timers }, limit)
   }
 
   /** Throws as `encodeState` does. */
@@ -201,14 +225,28 @@ export class Interpreter {
         return this.#announce(entry)
       case 'reformat':
         return this.#reformat(entry)
+      case 'absence':
+        return this.#noteAbsence(entry)
+      case 'transfer':
+        return yield* this.#detach()
       // These concern only the replicas that check or heal their own state.
       case 'receipt':
-      case 'transfer':
       case 'part':
         return true
       default:
         throw unknownFormat(`entry ${index}`)
     }
+  }
+
+  *#rehearse(): Work<object> {
+    const { version, state } = this.#replicated
+    const revision = this.#revision
+    if (this.#rehearsal?.revision !== revision)
+      this.#rehearsal = {
+        revision,
+        state: yield* migratedState(this.#versions.get(version + 1), state),
+      }
+    return this.#rehearsal.state
   }
 
   #register(entry: Register, index: LogIndex): boolean {
@@ -236,6 +274,27 @@ export class Interpreter {
     return true
   }
 
+  #noteAbsence({ session: id, absence }: Absence): boolean {
+    const session = this.#replicated.sessions.get(id)
+    if (session === undefined || session.absence === 'departed') return false
+    session.absence = absence
+    return true
+  }
+
+  /**
+   * The receiver of a transfer gets a copy, which holds no constant of the user's module and nothing
+   * frozen. So all go on with a copy: otherwise the next command could make them differ again.
+   */
+  *#detach(): Work<boolean> {
+    try {
+      this.#replicated.state = yield* clone(this.#replicated.state)
+    } catch {
+      // A getter of the user has thrown. Such a state is not transferred, and has its own alarm.
+    }
+    this.#revision += 1
+    return true
+  }
+
   #reformat({ releases }: Reformat): boolean {
     const { format, sessions } = this.#replicated
     if (format !== 1 || [...sessions.keys()].some((id) => !releases.has(id))) return false
@@ -249,12 +308,13 @@ export class Interpreter {
     return applyOnce(sessions, batch, (session) => {
       const machine = this.#machine
       const context = this.#beginChange(batch, index)
+      const results = format === 1 ? null : new Results(session.release?.maxResultBytes ?? Infinity)
       const run = (call: Call): Outcome => {
-        if (format === 1) return runCommand(machine, context, call, undefined)
+        if (format === 1) return runCommand(machine, context, call, results)
         // The log decides, not the code at hand: all replicas apply the call, or none.
         const lacking = listLacking(sessions, version, call[0])
         if (lacking.length > 0) return refuseUnknown(call[0], lacking)
-        return runCommand(machine, context, call, session.release?.maxResultBytes)
+        return runCommand(machine, context, call, results)
       }
       const entry = { index, limits: session }
       const outcomes = batch.calls.map((call) => applyOncePerKey(keys, call, entry, run))
@@ -310,13 +370,14 @@ export class Interpreter {
     return true
   }
 
-  #encode(value: object): Work<Encoded> {
+  #encode(value: object, limit: Limit = {}): Work<Encoded> {
     const bare = this.#replicated.format === 1 ? 'refused' : 'kept'
-    return encodeInSlices(value, 'replica', { bare })
+    return encodeInSlices(value, 'replica', { ...limit, bare })
   }
 
   #changed(index: LogIndex): void {
     this.#replicated.changeIndex = index
+    this.#preview = this.#rehearsal = null
     this.#revision += 1
   }
 

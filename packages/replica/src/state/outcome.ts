@@ -34,7 +34,7 @@ export function isFailure(outcome: Outcome): outcome is Failure {
 export function resultOf(outcome: Outcome): unknown {
   if (!isFailure(outcome)) return unpack(outcome)
   const { code, message, fields } = outcome
-  if (code === 'INVALID_RESULT') throw new TypeError(message)
+  if (code === 'INVALID_RESULT') throw Object.assign(new TypeError(message), { code })
   if (fields === undefined) throw new ReplicaError(code, message)
   const cause = Object.assign(new Error(message), copy(fields, 'error'))
   throw new ReplicaError(code, message, { cause })

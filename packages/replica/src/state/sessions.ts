@@ -3,7 +3,7 @@
  * member, and none expires by time.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
-import type { Batch, KeyLimits, Register, Release } from './entries.ts'
+import type { Absence, Batch, KeyLimits, Register, Release } from './entries.ts'
 import type { Outcome } from './outcome.ts'
 
 export interface Session extends KeyLimits {
@@ -17,6 +17,7 @@ export interface Session extends KeyLimits {
   readonly outcomes: Map<number, readonly Outcome[]>
   /** In format 1, replicas may differ in whether they know it. */
   release?: Release
+  absence?: Absence['absence']
 }
 
 /** By id. */
@@ -27,11 +28,17 @@ export function sessionOf(sessions: Sessions, member: NodeId): Session | undefin
   return undefined
 }
 
+/** The sessions whose code counts for new commands and versions. */
+export function listPresent(sessions: Sessions): readonly Session[] {
+  return [...sessions.values()].filter(({ absence }) => absence !== 'departed')
+}
+
 /** The members whose code is known to lack a command in this version. */
 export function listLacking(sessions: Sessions, version: number, name: string): readonly NodeId[] {
   const members: NodeId[] = []
-  for (const { member, release } of sessions.values())
-    if (release?.code.get(version)?.commands.has(name) === false) members.push(member)
+  for (const { member, release, absence } of sessions.values())
+    if (absence !== 'departed' && release?.code.get(version)?.commands.has(name) === false)
+      members.push(member)
   return members
 }
 

@@ -1,31 +1,23 @@
 /** Calls of the user's code. What a command or a timer throws must not stop the replicas. */
-import { types } from 'node:util'
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { clone } from '../codec/clone.ts'
 import { decodeInSlices } from '../codec/decode.ts'
-import { encodeInSlices, TooLarge } from '../codec/encode.ts'
-import { pack, type Packed, unpack } from '../codec/packed.ts'
+import { encodeInSlices } from '../codec/encode.ts'
+import { pack, unpack } from '../codec/packed.ts'
 import { finish, type Work } from '../codec/work.ts'
 import type { AnyMachine, Context, Timers } from '../machine.ts'
 import { type Deadlines, deleteDeadline, hasDeadline, setDeadline } from './deadlines.ts'
 import type { Call } from './entries.ts'
 import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
+import type { Results } from './results.ts'
 
-/** The share of the limit for a result that is a Map or a Set: `set` and `add` return one by accident. */
-const COLLECTION_SHARE = 1 / 32
-/** Each of its entries counts at least this, so that a collection that keeps growing costs nothing. */
-const ENTRY_BYTES = 32
-
-/**
- * The changes before a `throw` stay, alike on all replicas. Without `maxResultBytes`, results are
- * those of format 1.
- */
+/** The changes before a `throw` stay, alike on all replicas. Format 1 has no `results`. */
 export function runCommand(
   { commands }: AnyMachine,
   context: Context<object>,
   [name, argument]: Call,
-  maxResultBytes: number | undefined,
+  results: Results | null,
 ): Outcome {
   if (!Object.hasOwn(commands, name)) return refuseUnknown(name, [])
   let result: unknown
@@ -35,8 +27,7 @@ export function runCommand(
     return failureOf(error)
   }
   try {
-    if (maxResultBytes === undefined) return pack(result, 'result', { bare: 'refused' })
-    return packResult(result, maxResultBytes)
+    return results === null ? pack(result, 'result', { bare: 'refused' }) : results.pack(result)
   } catch (error) {
     return {
       code: 'INVALID_RESULT',
@@ -80,24 +71,6 @@ export function timersOf(machine: AnyMachine, deadlines: Deadlines, index: LogIn
     },
     delete: (name) => deleteDeadline(deadlines, name),
     has: (name) => hasDeadline(deadlines, name),
-  }
-}
-
-function packResult(result: unknown, limit: number): Packed {
-  if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
-  const isCollection = types.isMap(result) || types.isSet(result)
-  const maxBytes = isCollection ? Math.ceil(limit * COLLECTION_SHARE) : limit
-  const maxEntries = Math.ceil(maxBytes / ENTRY_BYTES)
-  try {
-    if (isCollection && result.size > maxEntries)
-      throw new TooLarge(`result has more than ${maxEntries} entries`)
-    return pack(result, 'result', { maxBytes })
-  } catch (error) {
-    if (!(error instanceof TooLarge)) throw error
-    const remedy = isCollection
-      ? 'set() and add() return the whole collection, so put them in braces'
-      : 'return less and read the rest'
-    throw new RangeError(`${error.message}: ${remedy}, or raise maxResultBytes`, { cause: error })
   }
 }
 

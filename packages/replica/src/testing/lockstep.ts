@@ -70,7 +70,7 @@ export class Lockstep {
 
   /** Fails if the selector changes the state. */
   select<Value>(selector: (state: object) => Value): Value {
-    const state = this.first.view()
+    const state = finish(this.first.view())
     const before = copy(state, 'state')
     const selection = copy(selector(state), 'selection')
     const changed = differenceOf([before, state], 'state')
