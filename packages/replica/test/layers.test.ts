@@ -10,18 +10,19 @@ import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { counter, directory, start } from './support.ts'
 
-const secret = 's'.repeat(32)
-
 const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   memory: () => memoryDisk(),
   file: (location) => ({ open: () => fileStorage({ location, fsync: false }) }),
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
+// Without TLS, which the tests of @coracle/cluster cover. Every request between members has its own
+// handshake, and here all members share one event loop. On a slow machine, the handshakes of members
+// that look for a leader would outlast the short election timeout, and so depose each one they elect.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
-  TCP: () => ({ secret, transport: tcpTransport }),
-  gRPC: () => ({ secret, transport: grpcTransport }),
+  TCP: () => ({ insecure: true, transport: tcpTransport }),
+  gRPC: () => ({ insecure: true, transport: grpcTransport }),
 }
 
 describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
