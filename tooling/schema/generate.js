@@ -64,7 +64,7 @@ function readSchema() {
 
 /** Only what encodes and decodes: the types are written by `types.js`. */
 const PBJS_OPTIONS =
-  '--target static-module --wrap esm --root coracle --lint= --keep-case --null-semantics ' +
+  '--target static-module --wrap esm --lint= --keep-case --null-semantics ' +
   '--no-create --no-verify --no-convert --no-delimited --no-typeurl --no-service --no-comments'
 
 async function codecsOf(root) {
@@ -72,7 +72,10 @@ async function codecsOf(root) {
   try {
     const file = join(folder, 'schema.json')
     writeFileSync(file, JSON.stringify(root.toJSON()))
-    const code = await promisify(pbjs.main)([...PBJS_OPTIONS.split(' '), file])
+    const generated = await promisify(pbjs.main)([...PBJS_OPTIONS.split(' '), file])
+    // The codecs find each other in `$root`, which pbjs keeps inside protobufjs. There, a second copy
+    // of this package would replace the codecs of the first with those of its own version.
+    const code = generated.replace(/(?<=const \$root = ).*/, '{};')
     const byName = messagesIn(root).map(({ fullName }) => {
       const name = fullName.slice(1)
       return `  '${name}': ${name},\n`

@@ -1,5 +1,5 @@
 /** What the holder of a lock is given. */
-import type { Condition } from '@coracle/etcd-client'
+import { type Condition, recognizeCopies } from '@coracle/etcd-client'
 
 export interface Grant {
   /**
@@ -23,6 +23,10 @@ export type Holder<Result> = (grant: Grant) => Result | PromiseLike<Result>
 
 /** The callback has run, but the lock was not certainly held until its end. */
 export class LockLostError extends Error {
+  static {
+    recognizeCopies(this, 'LockLostError')
+  }
+
   override readonly name = 'LockLostError'
   readonly code = 'LOCK_LOST'
 }

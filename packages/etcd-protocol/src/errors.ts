@@ -4,9 +4,14 @@
  * Clients compare the texts, so they are part of the protocol.
  */
 import { Code } from './code.ts'
+import { recognizeCopies } from './copies.ts'
 
 /** An error response: a gRPC status code with etcd's text. */
 export class EtcdError extends Error {
+  static {
+    recognizeCopies(this, 'EtcdError')
+  }
+
   override readonly name = 'EtcdError'
   /** A gRPC status code. */
   readonly code: number

@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { Code } from './code.ts'
+export { recognizeCopies } from './copies.ts'
 export { type Freeze, freezeId, freezeOf } from './freeze.ts'
 export { FILES, MESSAGES, METHODS } from './generated/tables.ts'
 export type { Init } from './init.ts'

@@ -1,3 +1,4 @@
+import { recognizeCopies } from './copies.ts'
 import type { NodeId } from './types.ts'
 
 /**
@@ -36,7 +37,10 @@ export type RaftErrorCode =
 
 /** An operational error. The `code` is part of the API; the message may change. */
 export class RaftError extends Error {
-  /** Programs may have several copies of this package: an error of any of them is an instance. */
+  /**
+   * An error of any copy of this package is an instance. It is recognized by its name, because that is
+   * how copies of version 0.2 are recognized, too.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof Error && value.name === 'RaftError'
   }
@@ -62,6 +66,10 @@ export class RaftError extends Error {
  * state.
  */
 export class InvariantError extends Error {
+  static {
+    recognizeCopies(this, 'InvariantError')
+  }
+
   override readonly name = 'InvariantError'
 }
 

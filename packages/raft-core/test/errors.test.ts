@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type * as Errors from '../src/errors.ts'
-import { RaftError } from '../src/index.ts'
+import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 
 /** The same module, loaded a second time. */
 const COPY: string = '../src/errors.ts?copy'
@@ -11,4 +11,21 @@ test('an error of another copy of the package is a RaftError', async () => {
   expect(new copy.RaftError('STOPPED', 'the node was disposed')).toBeInstanceOf(RaftError)
   expect(new copy.InvariantError('broken')).not.toBeInstanceOf(RaftError)
   expect(new Error('the disk is full')).not.toBeInstanceOf(RaftError)
+})
+
+test('a marked error of another copy is an instance of its own class only', async () => {
+  const copy = (await import(COPY)) as typeof Errors
+  expect(copy.InvariantError).not.toBe(InvariantError)
+  const error = new copy.InvariantError('broken')
+  expect(error).toBeInstanceOf(InvariantError)
+  expect(error).not.toBeInstanceOf(StorageError)
+  for (const other of [new Error('broken'), null, 'broken'])
+    expect(other).not.toBeInstanceOf(InvariantError)
+})
+
+test('a subclass of a marked error recognizes only its own instances', () => {
+  class Special extends InvariantError {}
+  expect(new Special()).toBeInstanceOf(InvariantError)
+  expect(new Special()).toBeInstanceOf(Special)
+  expect(new InvariantError()).not.toBeInstanceOf(Special)
 })

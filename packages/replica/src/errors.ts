@@ -1,3 +1,5 @@
+import { recognizeCopies } from '@coracle/raft-core'
+
 /**
  * The error codes answer the caller's question after a failure: was the command applied?
  *
@@ -22,6 +24,10 @@ export type ReplicaErrorCode =
 
 /** An operational error. The `code` is part of the API; the message may change. */
 export class ReplicaError extends Error {
+  static {
+    recognizeCopies(this, 'ReplicaError')
+  }
+
   override readonly name = 'ReplicaError'
   readonly code: ReplicaErrorCode
 

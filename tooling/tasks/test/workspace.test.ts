@@ -84,6 +84,11 @@ test('both storages sync directories by the same code', () => {
   expect(textOf('packages/storage-level', file)).toBe(textOf('packages/storage-file', file))
 })
 
+test('both packages at the bottom recognize copies of their errors by the same code', () => {
+  const file = 'src/copies.ts'
+  expect(textOf('packages/etcd-protocol', file)).toBe(textOf('packages/raft-core', file))
+})
+
 test('npm, which knows no catalog, installs the same by the URL of the repository', () => {
   const { catalog } = parse(readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')) as {
     catalog: Readonly<Record<string, string>>

@@ -1,3 +1,4 @@
+import { recognizeCopies } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /**
@@ -15,6 +16,10 @@ interface Details {
 
 /** A failed call. `code` is gRPC's status code; a member's message is passed on unchanged. */
 export class ClientError extends EtcdError {
+  static {
+    recognizeCopies(this, 'ClientError')
+  }
+
   readonly outcome: Outcome
   /** Where the last attempt went, if there was a connection. */
   declare readonly endpoint?: string

@@ -9,7 +9,7 @@ const $Object = $util.global.Object,
   $Error = $util.global.Error,
   $RangeError = $util.global.RangeError
 
-const $root = $protobuf.roots['coracle'] || ($protobuf.roots['coracle'] = {})
+const $root = {}
 
 export const mvccpb = ($root.mvccpb = (() => {
   const mvccpb = {}

@@ -1,3 +1,4 @@
+import { recognizeCopies } from '@coracle/raft-core'
 import type { MaybePromise, Task } from '../tasks/task.ts'
 import type { KeyValue } from './key-value.ts'
 
@@ -8,6 +9,10 @@ export interface Pairs extends Iterable<KeyValue> {
 
 /** Thrown by {@link Pairs} when their read view has expired. */
 export class PairsGoneError extends Error {
+  static {
+    recognizeCopies(this, 'PairsGoneError')
+  }
+
   override readonly name = 'PairsGoneError'
 }
 

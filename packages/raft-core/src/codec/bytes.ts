@@ -2,12 +2,17 @@
  * The primitives of all binary formats: little-endian and bounds-checked, for Node and browsers.
  */
 import { checkBytes, checkString } from '../checks.ts'
+import { recognizeCopies } from '../copies.ts'
 
 /**
  * Invalid input of a decoder: truncated, corrupted, or of an unknown version. Decoders throw no
  * other error for any input.
  */
 export class CodecError extends Error {
+  static {
+    recognizeCopies(this, 'CodecError')
+  }
+
   override readonly name = 'CodecError'
 }
 

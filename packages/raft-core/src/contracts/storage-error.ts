@@ -1,3 +1,5 @@
+import { recognizeCopies } from '../copies.ts'
+
 /**
  * The reason of a storage error, by the action that resolves it.
  *
@@ -13,6 +15,10 @@ export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CO
 
 /** The `code` is part of the API; the message contains the directory and may change. */
 export class StorageError extends Error {
+  static {
+    recognizeCopies(this, 'StorageError')
+  }
+
   override readonly name = 'StorageError'
   readonly code: StorageErrorCode
   /** The data directory. */

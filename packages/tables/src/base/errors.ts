@@ -1,5 +1,5 @@
 /** The errors of this package, and what it makes of the client's. */
-import { ClientError, Code } from '@coracle/etcd-client'
+import { ClientError, Code, recognizeCopies } from '@coracle/etcd-client'
 
 /**
  * After every code but `OUTCOME_UNKNOWN`, the transaction has written nothing and never will.
@@ -29,6 +29,10 @@ export type TablesErrorCode =
 
 /** A failure that a program can act on. Codes are stable; messages are not. */
 export class TablesError extends Error {
+  static {
+    recognizeCopies(this, 'TablesError')
+  }
+
   override readonly name = 'TablesError'
   readonly code: TablesErrorCode
   /** Of `UNIQUE_VIOLATION` and `INDEX_NOT_READY`: the index, as `table.index`. */
