@@ -1,8 +1,10 @@
 /**
  * Hashes passwords with bcrypt in a worker thread: by design a hash takes as long as hundreds of
- * puts, and it must not block the event loop.
+ * puts, and it must not block the event loop. Only a bundle that has no file for the thread to load
+ * hashes on the event loop.
  */
 import { createRequire } from 'node:module'
+import { isAbsolute } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import type { Cancellable } from '../call/call.ts'
 import * as errors from '../../protocol/errors.ts'
@@ -23,8 +25,6 @@ export interface PasswordsOptions {
 export function passwords(options: PasswordsOptions): Passwords {
   return new BcryptThread(options)
 }
-
-const require = createRequire(import.meta.url)
 
 /** bcrypt ignores all bytes after these. */
 const MAX_PASSWORD_BYTES = 72
@@ -117,20 +117,31 @@ class BcryptThread implements Passwords {
   #begin(job: Job): void {
     this.#current = job
     const { password, hash } = job
+    const work = { password, hash, cost: this.#options.cost }
     const worker = (this.#worker ??= this.#start())
+    if (worker === null) {
+      answerOnEventLoop(work).then(
+        (answer) => this.#finish(answer),
+        (error: unknown) => this.#failAll(error),
+      )
+      return
+    }
     worker.ref()
-    worker.postMessage({ password, hash, cost: this.#options.cost })
+    worker.postMessage(work)
   }
 
-  #start(): Worker {
-    const workerData = require.resolve('bcryptjs')
+  #finish(answer: string | boolean): void {
+    const job = this.#current
+    this.#current = null
+    job?.resolve(answer)
+    this.#next()
+  }
+
+  #start(): Worker | null {
+    const workerData = locateBcrypt()
+    if (workerData === null) return null
     const worker = new Worker(THREAD, { eval: true, workerData })
-    worker.on('message', (answer: string | boolean) => {
-      const job = this.#current
-      this.#current = null
-      job?.resolve(answer)
-      this.#next()
-    })
+    worker.on('message', (answer: string | boolean) => this.#finish(answer))
     worker.on('error', (error) => {
       this.#worker = null
       this.#failAll(error)
@@ -144,4 +155,27 @@ class BcryptThread implements Passwords {
     for (const { reject } of failing.splice(0)) reject(reason)
     this.#queue.length = 0
   }
+}
+
+/**
+ * The file of bcryptjs, or null inside a bundle: that may have no `import.meta.url` and no
+ * node_modules, and its bundler may have replaced the path by the id of a module.
+ */
+function locateBcrypt(): string | null {
+  try {
+    const file = createRequire(import.meta.url).resolve('bcryptjs')
+    return isAbsolute(file) ? file : null
+  } catch {
+    return null
+  }
+}
+
+/** Answers as the thread does. bcryptjs lets other work run after every 100 ms. */
+async function answerOnEventLoop(
+  work: Pick<Job, 'password' | 'hash'> & { readonly cost: number },
+): Promise<string | boolean> {
+  const { password, hash, cost } = work
+  const bcrypt = await import('bcryptjs')
+  const answer = hash === null ? bcrypt.hash(password, cost) : bcrypt.compare(password, hash)
+  return answer.catch(() => false)
 }
