@@ -1,11 +1,11 @@
 import ts from 'typescript'
 
-/** Packages are compiled from here; what they take over from the language is no promise of theirs. */
+/** Our own declarations. Members that come from elsewhere, such as `Error.stack`, are not listed. */
 const OURS = /\/packages\/[^/]+\/dist\//
 
 /**
- * What an entry point exports, with the members of each type, inherited ones included: `startNode`,
- * `RaftNode.propose`. What is `@internal` is left out.
+ * Lists the exports of an entry point, such as `startNode`, and the members of each exported type, such
+ * as `RaftNode.propose`. Inherited members are included, and anything marked `@internal` is not.
  */
 export function namesOf(program, file) {
   const checker = program.getTypeChecker()

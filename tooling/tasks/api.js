@@ -1,10 +1,11 @@
 /**
- * Says what each public package offers, in a report for each of its entry points, and holds it to
- * the names that a release has promised. It reads the declarations that a build has written.
+ * Guards the API of the libraries in two ways. Each entry point has a report of what it exports, so
+ * that a reviewer sees every change. Each library has a list of its released names, of which none may
+ * disappear. Both are made from the declarations in `dist`, so the workspace must be built first.
  *
  *   node tooling/tasks/api.js            fails if a report is out of date, or a released name is gone
  *   node tooling/tasks/api.js --update   writes the reports
- *   node tooling/tasks/api.js --release  writes them, and promises every name there is
+ *   node tooling/tasks/api.js --release  writes the reports, and adds all names to the lists
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,7 +30,7 @@ try {
     ),
   }))
   const all = packages.flatMap(({ entries }) => entries)
-  // One program for all of them: what they share is read once.
+  // With one TypeScript program for all entry points, the files that they share are parsed once.
   const compilerState = CompilerState.create(all[0].config, {
     additionalEntryPoints: all.map(({ config }) => config.mainEntryPointFilePath),
   })
@@ -45,7 +46,7 @@ try {
   rmSync(work, { recursive: true })
 }
 
-/** One entry point: where its report goes, and how it is made. */
+/** Configures API Extractor for one entry point. */
 function entryOf(folder, path, types) {
   const name = path === '.' ? 'index' : path.slice('./'.length).replaceAll('/', '-')
   const temporary = join(work, folder, name)
@@ -80,7 +81,7 @@ function fileOf({ folder, name }) {
   return join(folder, 'api', `${name}.api.md`)
 }
 
-/** Writes the report first if that is what is wanted. */
+/** With `--update` or `--release`, this writes the report, which is then up to date. */
 function isUpToDate({ config }, compilerState) {
   const { apiReportChanged } = Extractor.invoke(config, {
     compilerState,
@@ -92,7 +93,7 @@ function isUpToDate({ config }, compilerState) {
   return isUpdate || !apiReportChanged
 }
 
-/** What stands in the list of released names, but not in the code. */
+/** The released names that the library no longer exports. With `--release`, it also extends the list. */
 function missingNames(folder, entries, program) {
   const file = join(folder, 'api/released.txt')
   const released = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []

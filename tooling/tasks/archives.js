@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 
-/** Of an LTS line. The npm packages `node-linux-*` contain the official binaries. */
+/** A version with long-term support. The npm packages `node-linux-*` contain the official binaries. */
 const NODE_VERSION = '24.24.0'
 const SERVER = 'apps/kv-server'
 
@@ -45,12 +45,12 @@ for (const arch of values.arch) {
   }
 }
 
-/** `bin/coracle`, and in `lib` Node and the server. */
+/** Fills the archive's folder: `bin/coracle` is a script that starts `lib/server` with `lib/node`. */
 function layOut(root, { arch, scratch }) {
   const server = join(root, 'lib/server')
   const target = ['--os=linux', `--cpu=${arch}`, '--libc=glibc']
-  // Dependency versions come from the lockfile. Copied, not hard-linked from pnpm's store: tar fails if
-  // another installation changes the link count of a file meanwhile.
+  // Dependency versions come from the lockfile. The files are copied from pnpm's store: if they were
+  // hard links, tar would fail when another installation changes a link count while tar reads the file.
   const how = [
     '--config.node-linker=hoisted',
     '--config.package-import-method=copy',
@@ -84,7 +84,7 @@ function removeForeign(server, arch) {
     if (system !== `linux-${arch}`) remove(join(level, 'prebuilds', system))
 }
 
-/** File order, times, owners and modes do not depend on this machine. */
+/** Fixes the order, times, owners and modes of the files, so that every machine writes the same bytes. */
 function pack(archive, { scratch, title }) {
   const same = [
     '--sort=name',

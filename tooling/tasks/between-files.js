@@ -1,4 +1,7 @@
-/** Undoes what the last file of tests in this process has left. */
+/**
+ * Runs before each test file that shares its process with others (see quick-tests.js), and undoes the
+ * global changes that the previous file may have left behind.
+ */
 import { statSync } from 'node:fs'
 import { vi } from 'vitest'
 
@@ -6,6 +9,7 @@ vi.restoreAllMocks()
 vi.useRealTimers()
 vi.unstubAllEnvs()
 vi.unstubAllGlobals()
-// Until it looks at another file than a socket, as in a removed data directory, Node 20 follows no links to
-// modules: it would load some twice, and miss others (nodejs/node#51142).
+// Node 20 stops resolving symbolic links in imports while the last file that it has examined is a socket
+// (nodejs/node#51142). That happens when a test removes a data directory, whose lock is a socket. Node would
+// then load some modules twice and not find others. Examining an ordinary file ends that state.
 statSync(import.meta.filename)

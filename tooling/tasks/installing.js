@@ -1,6 +1,7 @@
 /**
- * Before the first script of a fresh clone, pnpm installs the dependencies silently. This message explains the
- * wait. pnpm captures the output of this script, so the message is written to the terminal device.
+ * Before the first script of a fresh clone, pnpm installs the dependencies without printing anything.
+ * This message explains the wait. It is written to the terminal device, because pnpm hides the
+ * output of this script.
  */
 import { writeFileSync } from 'node:fs'
 

@@ -1,9 +1,13 @@
 /**
- * `npm install URL` clones this repository, installs there what it depends on, runs `prepare`, and packs
- * what is there then. With `--global` npm mistakes the clone for what is to be installed: it installs
- * nothing there, and leaves a link to the clone where the package belongs, which is broken once the clone
- * is gone (https://github.com/npm/cli/issues/8440, https://github.com/npm/cli/issues/4148). Both are put
- * right here. Everywhere else there is nothing to do.
+ * Works around two bugs of npm in `npm install --global GIT-URL`.
+ *
+ * For a git URL, npm clones the repository, installs the dependencies in the clone, runs the script
+ * `prepare`, and packs the result. With `--global`, its second step goes wrong: it installs no
+ * dependencies, and it links the clone into the global folder, where the link breaks as soon as the
+ * clone is removed (https://github.com/npm/cli/issues/8440, https://github.com/npm/cli/issues/4148).
+ *
+ * So this script installs the dependencies if they are missing, and else replaces the link by an empty
+ * folder. In an ordinary clone it does nothing.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from 'node:fs'

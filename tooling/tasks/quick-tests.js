@@ -1,7 +1,9 @@
 /**
- * All tests but the long ones, as `pnpm test` runs them. None needs the machine to itself. Loading
- * the sources takes most files longer than their tests, so the files of a package share a process,
- * except those that replace a module.
+ * The configuration of Vitest for `pnpm test`, which runs all tests but the long ones, several at a time.
+ *
+ * Vitest normally starts a process for each test file, and most of our files take longer to load the
+ * sources than to run their tests. So here the files of a package share a process. A file that calls
+ * `vi.mock` would replace the module for the others too, and therefore still gets its own.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -19,7 +21,8 @@ export function quickTests() {
     projects: folders.flatMap(projectsOf),
     // One more than there are cores, since a file spends about a third of its time waiting.
     maxWorkers: availableParallelism() + 1,
-    // Node parses this file at each of the hundreds of starts, and these tests reach no other host.
+    // Every Node process would parse these certificates when it starts. The tests start hundreds of
+    // processes, and none of them connects to another host.
     env: { NODE_EXTRA_CA_CERTS: '' },
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Counts a run in the words `N passed, N failed`, and `, N skipped` if there are any.
+ * A reporter for Vitest that sums a run up as `N passed, N failed`, with `, N skipped` if there are any.
  *
- * Whatever went wrong counts: a test, a hook, a file that does not load, an error that no test
- * caught, and a test that never came to its end. When `test.js` started the run, it gets the counts
- * and prints them after everything else; else they are printed on exit.
+ * Everything that goes wrong counts as a failure: a test, a hook, a file that does not load, an
+ * uncaught error, and a test that never finishes. If test.js started the run, the counts are sent to
+ * it, so that it can print them last. Otherwise they are printed when the process exits.
  */
 export default class SummaryReporter {
   onTestRunEnd(modules, unhandledErrors) {

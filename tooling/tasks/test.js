@@ -1,13 +1,14 @@
 /**
- * Builds the workspace, runs its tests, and ends with the line `N passed, N failed` whatever
- * happened. `--long` runs the long tests instead of the others; further arguments go to vitest.
+ * `pnpm test`: builds the workspace, runs its tests, and always ends with the line `N passed, N failed`.
+ * With `--long`, it runs the long tests instead of the others. All other arguments go to Vitest.
  */
 import { LONG_TESTS } from './long-tests.js'
 import { buildAndTest, turbo, vitest } from './steps.js'
 import { summary } from './summary-reporter.js'
 
 const args = process.argv.slice(2)
-// In the quick mode, the name of a project does not stand for all of its files.
+// The quick mode splits some packages into two projects (see quick-tests.js), so there `--project NAME`
+// would miss files. Such a run uses the ordinary mode, without the long tests.
 const quick = args.some((arg) => arg.startsWith('--project'))
   ? LONG_TESTS.map((path) => `--exclude=${path}`)
   : ['--mode=quick']

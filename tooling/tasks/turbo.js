@@ -1,4 +1,4 @@
-/** `node tooling/tasks/turbo.js build`: runs a turbo task, quiet unless it fails. */
+/** `node tooling/tasks/turbo.js TASK`: runs a task of turbo.json, and prints nothing unless it fails. */
 import { turbo } from './steps.js'
 
 const [task] = process.argv.slice(2)
