@@ -7,7 +7,7 @@ packages:
 
 # One version of each outside dependency for the whole workspace.
 catalog:
-  '@arethetypeswrong/cli': 0.18.5
+  '@arethetypeswrong/core': 0.18.5
   '@changesets/cli': ^2.29.0
   '@grpc/grpc-js': ^1.14.7
   '@microsoft/api-extractor': ^7.61.0
@@ -21,6 +21,7 @@ catalog:
   '@types/yauzl': ^2.10.3
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
   '@typescript/native': npm:typescript@7.0.2
+  asn1js: ^4.0.0
   axe-core: ^4.14.1
   bcryptjs: ^3.0.3
   cborg: ^6.2.1
@@ -69,7 +70,6 @@ overrides:
 # The root has what a server needs and no more, since npm installs it by its URL. What configurations
 # and scripts of all packages take from there belongs to tooling/tasks.
 publicHoistPattern:
-  - '@arethetypeswrong/cli'
   - '@changesets/cli'
   - '@coracle/tooling-tsup'
   - '@coracle/tooling-vitest'
@@ -80,7 +80,6 @@ publicHoistPattern:
   - 'oxfmt'
   - 'oxlint'
   - 'oxlint-tsgolint'
-  - 'publint'
   - 'tsup'
   - 'turbo'
   - 'typescript'

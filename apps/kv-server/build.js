@@ -39,12 +39,16 @@ const { metafile } = await build({
   },
   metafile: true,
 })
-// By its path, like the packages: an install from git has no links within the workspace.
+// By their paths, like the packages: an install from git has no links within the workspace.
 const { buildConsole } = await import(new URL('../console/build.js', import.meta.url).href)
+const { formatLicenses } = await import(
+  new URL('../../tooling/tasks/packing/licenses.js', import.meta.url).href
+)
 const ofConsole = await buildConsole(join(here, 'dist/console'))
+const bundled = [...Object.keys(metafile.inputs), ...ofConsole.map((file) => `../console/${file}`)]
 writeFileSync(
   join(here, 'dist/THIRD-PARTY-LICENSES'),
-  licenses([...Object.keys(metafile.inputs), ...ofConsole.map((file) => `../console/${file}`)]),
+  formatLicenses(bundled.map((file) => join(here, file))),
 )
 
 /**
@@ -75,20 +79,6 @@ function sourcesOfWorkspace() {
     ])
   })
   return Object.fromEntries(entries)
-}
-
-/** The terms of everything that others wrote and that is bundled. */
-function licenses(files) {
-  const folders = files.flatMap(
-    (file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
-  )
-  const texts = [...new Set(folders)].map((folder) => {
-    const { name, version, license } = manifestIn(join(here, folder))
-    const file = readdirSync(join(here, folder)).find((each) => /^licen[cs]e/i.test(each))
-    const text = file === undefined ? license : readFileSync(join(here, folder, file), 'utf8')
-    return `${name} ${version}\n\n${text.trim()}\n`
-  })
-  return texts.sort().join(`\n${'-'.repeat(80)}\n\n`)
 }
 
 function manifestIn(folder) {

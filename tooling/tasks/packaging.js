@@ -1,66 +1,80 @@
 /**
- * `pnpm packaging [--all]`: packs every public package and checks the archives: the manifest matches the files
- * (publint), the types resolve (attw), the API matches its report, the changelog has the version, and the
- * packages can be installed and run. With `--all`, by every package manager.
+ * `pnpm packaging [--all] [WORD...]`: checks what users would install. It packs every public package,
+ * lints the result, compares the API with its reports, and then runs the trials. A trial installs
+ * packages in an empty home directory and uses them as the manual says.
+ *
+ * Trials that are marked `isRare` take too long for every change, and run with `--all`. With words,
+ * only the checks and trials run whose name contains one of them: `pnpm packaging Yarn Jest`.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { atHome, SERVER_WAYS, tryLibraries, tryServer } from './installations.js'
-import { packAll, unpacked } from './pack.js'
-import { tryRecipes } from './recipes.js'
-import { bin, run } from './steps.js'
+import { publicPackages } from './libraries.js'
+import { archiveName, compress } from './packing/archive.js'
+import { lintPackage } from './packing/lint.js'
+import { withPacker } from './packing/pack.js'
+import { run } from './steps.js'
+import { withHome } from './trials/home.js'
+import { LIBRARY_TRIALS } from './trials/libraries.js'
+import { SERVER_TRIALS } from './trials/server.js'
+import { STACK_TRIALS } from './trials/stacks.js'
 
-const { values } = parseArgs({ options: { all: { type: 'boolean', default: false } } })
-const publint = bin('publint', 'src/cli.js')
-const attw = bin('@arethetypeswrong/cli', 'dist/index.js')
+const { values, positionals: words } = parseArgs({
+  options: { all: { type: 'boolean', default: false } },
+  allowPositionals: true,
+})
+const packages = publicPackages()
+const checks = [
+  { name: 'publint, Are The Types Wrong and the changelogs', run: lintAll },
+  { name: 'the API reports', run: checkApi },
+  ...LIBRARY_TRIALS,
+  ...STACK_TRIALS,
+  ...SERVER_TRIALS,
+].filter(({ name, isRare }) =>
+  words.length > 0 ? words.some((word) => name.includes(word)) : values.all || !isRare,
+)
+if (checks.length === 0) throw new RangeError(`no check has ${words.join(' or ')} in its name`)
 
-const destination = mkdtempSync(join(tmpdir(), 'coracle-packaging-'))
-try {
-  const { server, libraries } = packAll(destination)
-  for (const archive of [server, ...libraries]) {
-    await mustSucceed([publint, 'run', archive, '--strict'])
-    unpacked(archive, mustHaveChangelog)
-  }
-  for (const archive of libraries) await mustSucceed([attw, archive, '--profile', 'esm-only'])
-  await mustSucceed(['tooling/tasks/api.js'])
-  await atHome(async (home) => {
-    await mustInstall('npm install LIBRARIES', () => tryLibraries(libraries, home))
-    await mustInstall('the recipes for Vitest and Jest', () => tryRecipes(libraries, home))
-    const packed = { archive: server, clone: process.cwd() }
-    for (const way of SERVER_WAYS.filter(({ isRare = false }) => values.all || !isRare))
-      await mustInstall(way.name, () => tryServer(way, home, packed))
-  })
-} finally {
-  rmSync(destination, { recursive: true })
-}
+await withHome((home) =>
+  withPacker(packages, async (packer) => {
+    const archives = new Map(await Promise.all([...packages.keys()].map(archiveOne)))
+    for (const check of checks) await report(check, { home, packer, archives })
 
-/** A failure prints the command's output, and the remaining checks still run. */
-async function mustSucceed(args) {
-  const { ok, output } = await run(process.execPath, args, 'pipe')
-  if (ok) return
-  process.stderr.write(output)
-  process.exitCode = 1
-}
+    async function archiveOne(name) {
+      const content = await packer.published(name)
+      const archive = join(home.folder, archiveName(content))
+      await compress(content, archive)
+      return [name, archive]
+    }
+  }),
+)
 
-/** A package has the version 0.0.0 until its first release. */
-function mustHaveChangelog(folder) {
-  const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  const file = join(folder, 'CHANGELOG.md')
-  const changelog = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  if (version === '0.0.0' || changelog.includes(`\n## ${version}\n`)) return
-  console.error(`${name}: the archive has no CHANGELOG.md with a section for ${version}`)
-  process.exitCode = 1
-}
-
-async function mustInstall(name, install) {
+/** A failure is printed and sets the exit code, and the remaining checks still run. */
+async function report(check, context) {
   const begin = performance.now()
   try {
-    await install()
-    console.log(`${name}: works (${Math.round((performance.now() - begin) / 1_000)} s)`)
+    await check.run(context)
+    console.log(`${check.name}: ok (${Math.round((performance.now() - begin) / 1_000)} s)`)
   } catch (error) {
-    console.error(`${name}: ${error.message}`)
+    console.error(`${check.name}: FAILED\n${error.message}`)
     process.exitCode = 1
   }
+}
+
+async function lintAll({ packer }) {
+  const problems = []
+  const lint = async (title, content) => {
+    for (const problem of await lintPackage(content)) problems.push(`${title}: ${problem}`)
+  }
+  for (const name of packages.keys()) {
+    const published = await packer.published(name)
+    await lint(name, published)
+    const standalone = values.all ? await packer.standalone(name) : published
+    if (standalone !== published) await lint(`${name}, standalone`, standalone)
+  }
+  if (problems.length > 0) throw new Error(problems.join('\n'))
+}
+
+async function checkApi() {
+  const { ok, output } = await run(process.execPath, ['tooling/tasks/api.js'], 'pipe')
+  if (!ok) throw new Error(String(output))
 }

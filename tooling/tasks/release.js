@@ -1,34 +1,26 @@
 /**
- * `pnpm release`: every public package as an archive in archives/, and the branch `release`, from which
- * npm installs the server without a script. Nothing leaves this machine.
+ * `pnpm release`: writes every public package as an archive for a registry into archives/, and as a
+ * branch that installs by its git URL. It publishes and pushes nothing.
  */
-import { execFileSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { packAll, unpacked } from './pack.js'
+import { publicPackages } from './libraries.js'
+import { archiveName, compress } from './packing/archive.js'
+import { commitToBranch, git } from './packing/branch.js'
+import { withPacker } from './packing/pack.js'
 
-const BRANCH = 'refs/heads/release'
+const packages = publicPackages()
+const repository = git(['rev-parse', '--absolute-git-dir'])
+const head = git(['rev-parse', '--short', 'HEAD'])
 
-const { server, libraries } = packAll('archives')
-unpacked(server, commitFolder)
-console.log([server, ...libraries, 'and the branch release'].join('\n'))
-
-/** Adds the content of a folder to the branch as its next commit, whatever is checked out. */
-function commitFolder(folder) {
-  const env = {
-    ...process.env,
-    GIT_DIR: git(['rev-parse', '--absolute-git-dir']),
-    GIT_WORK_TREE: folder,
-    GIT_INDEX_FILE: join(folder, '../index'),
+mkdirSync('archives', { recursive: true })
+await withPacker(packages, async (packer) => {
+  for (const name of packages.keys()) {
+    const content = await packer.published(name)
+    const archive = join('archives', archiveName(content))
+    await compress(content, archive)
+    const message = `Release ${name} of ${head}`
+    const branch = commitToBranch(await packer.standalone(name), { repository, message })
+    console.log(`${archive}, and the branch ${branch}`)
   }
-  git(['add', '--all', '--force', '.'], { cwd: folder, env })
-  const tree = git(['write-tree'], { env })
-  const last = git(['for-each-ref', '--format=%(objectname)', BRANCH])
-  const parent = last === '' ? [] : ['-p', last]
-  const message = `Release the server of ${git(['rev-parse', '--short', 'HEAD'])}`
-  const commit = git(['commit-tree', tree, ...parent, '-m', message])
-  git(['update-ref', BRANCH, commit])
-}
-
-function git(args, options = {}) {
-  return execFileSync('git', args, { encoding: 'utf8', ...options }).trim()
-}
+})

@@ -1,13 +1,14 @@
+/** Starts the programs that the scripts of the workspace are made of: turbo, Vitest and others. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
-/** What is counted when the tests never got as far as being counted. */
+/** The counts of a run that ended before any test was counted. */
 const NOTHING_RAN = { passed: 0, failed: 1, skipped: 0 }
 
 /**
- * Runs a build and then the tests, and answers with the counts that the tests, a vitest with the
- * summary reporter, have sent. The counts name a failure whenever there was one, also if the build
- * failed, nothing was found to run, or the test runner died.
+ * Builds, runs the tests, and returns the counts that summary-reporter.js has sent. A run that went
+ * wrong always counts at least one failure, even if no test failed: the build may have failed, no
+ * test may have been found, or Vitest may have crashed.
  */
 export async function buildAndTest(build, tests) {
   if (!(await build()).ok) return NOTHING_RAN
@@ -22,9 +23,13 @@ const UNDER_WAY = {
   typecheck: 'Checking types ...',
 }
 
-/** Runs a turbo task over the workspace, with nothing left to see unless it fails. */
-export async function turbo(task) {
+/**
+ * Runs a task of turbo.json, and prints its output only if it fails. With `folders`, the task runs
+ * for these packages and for those that they need; without, for the whole workspace.
+ */
+export async function turbo(task, folders = []) {
   const options = ['run', task, '--output-logs=errors-only', '--continue=dependencies-successful']
+  options.push(...folders.map((folder) => `--filter=./${folder}`))
   const [shown, taken] = process.stderr.isTTY ? [UNDER_WAY[task] ?? '', '\r\x1b[K'] : ['', '']
   process.stderr.write(shown)
   const ended = await run(process.execPath, [bin('turbo', 'bin/turbo'), ...options], 'pipe')
@@ -39,8 +44,8 @@ export function vitest(args, output = 'inherit') {
 }
 
 /**
- * Runs a program to its end: whether it succeeded, what it printed if `output` is `pipe`, and the
- * counts of tests that it sent.
+ * Runs a program to its end. Resolves with whether it succeeded, with what it printed if `output` is
+ * `pipe`, and with the counts of tests if it sent any.
  */
 export function run(program, args, output) {
   return new Promise((resolve) => {
@@ -55,7 +60,7 @@ export function run(program, args, output) {
     child.on('message', (message) => {
       counts = message.counts ?? counts
     })
-    // A terminal interrupts the child as well; what is left to do here is to say how it ended.
+    // Ctrl-C reaches the child directly. This process stays alive, to report how the child ended.
     const wait = () => {}
     const terminate = () => child.kill()
     process.on('SIGINT', wait).on('SIGTERM', terminate)
@@ -71,7 +76,7 @@ export function run(program, args, output) {
   })
 }
 
-/** A program that the workspace has installed, as a file that Node runs. */
+/** The path of a file in a package that is installed at the root of the workspace. */
 export function bin(name, path) {
   return fileURLToPath(new URL(`../../node_modules/${name}/${path}`, import.meta.url))
 }

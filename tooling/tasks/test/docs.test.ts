@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { libraries } from '../libraries.js'
-import { anchorsOf, linksOf } from '../markdown.js'
+import { libraries, publicPackages } from '../libraries.js'
+import { anchorsOf, findInstallLines, linksOf } from '../markdown.js'
 
 const root = new URL('../../..', import.meta.url).pathname
 const core = 'packages/raft-core/src'
@@ -76,6 +76,17 @@ test('the first page of the manual leads to all others', () => {
   const listed = linksOf(read('apps/docs/README.md')).map((link) => join('apps/docs', link))
   const unlisted = pages.filter((page) => page.startsWith('apps/docs/') && !listed.includes(page))
   expect(unlisted).toEqual(['apps/docs/README.md'])
+})
+
+test('no page has its reader ask a registry for our packages', () => {
+  const fromRegistry = /\b(npm (i|install)|(pnpm|yarn|bun) add) .*@coracle\/[\w-]+(?![\w@-])/
+  const manual = pages.filter((page) => !page.endsWith('CHANGELOG.md'))
+  expect(manual.filter((page) => fromRegistry.test(read(page)))).toEqual([])
+})
+
+test('install lines name packages that exist', () => {
+  const named = pages.flatMap((page) => findInstallLines(read(page))).flatMap(({ ours }) => ours)
+  expect(new Set(named)).toEqual(new Set(publicPackages(root).keys()))
 })
 
 test('the table of packages has them all', () => {

@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { libraries } from '../libraries.js'
+import { findInstallLines } from '../markdown.js'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -21,8 +22,7 @@ const TIMEOUT_MS = 60_000
 
 /** The packages that a text has its reader install. */
 function installedBy(text: string): readonly string[] {
-  const commands = text.match(/^(?:pnpm add|npm install) .*/gm) ?? []
-  return commands.join(' ').match(/@coracle\/[\w-]+|\bzod\b/g) ?? []
+  return findInstallLines(text).flatMap(({ ours, others }) => [...ours, ...others])
 }
 
 /** An empty project with these packages, as they were last built. */

@@ -1,20 +1,16 @@
-/** Every way to install what was packed, tried in an empty home directory as a user would. */
+/** Installs the server in each way that the manual names, and uses a cluster of it. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdtemp, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import { homedir, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
 const START_TIMEOUT_MS = 60_000
 
-/**
- * Each way installs into an empty folder, which it is run in, and answers with the command that then starts
- * the server. `isRare` ways are left to `pnpm packaging --all`.
- */
-export const SERVER_WAYS = [
+/** `install` runs in an empty folder, and returns the command that starts the installed server. */
+const WAYS = [
   {
     name: 'npm install --global ARCHIVE',
     install: ({ run, folder, archive }) => installGlobally(run, folder, archive),
@@ -27,7 +23,7 @@ export const SERVER_WAYS = [
     name: 'npx ARCHIVE',
     isRare: true,
     async install({ folder, archive }) {
-      // By its whole path, npx would run the archive itself.
+      // Given an absolute path, npx would try to execute the archive.
       await copyFile(archive, join(folder, 'server.tgz'))
       return ['npx', '-y', './server.tgz']
     },
@@ -87,23 +83,14 @@ async function installGlobally(run, folder, what) {
   return [join(folder, 'bin/coracle')]
 }
 
-/** Runs `use` with a new home directory, and removes it afterwards. */
-export async function atHome(use) {
-  const home = await mkdtemp(join(tmpdir(), 'coracle-home-'))
-  const env = { ...process.env, HOME: home, npm_config_update_notifier: 'false' }
-  // The user's registry settings apply, but not the user's cache or installed packages.
-  env.npm_config_userconfig ??= join(homedir(), '.npmrc')
-  for (const name of ['cache', 'prefix', 'local_prefix', 'global_prefix'])
-    delete env[`npm_config_${name}`]
-  try {
-    return await use({ home, env })
-  } finally {
-    await rm(home, { recursive: true, force: true, maxRetries: 3 })
-  }
-}
+export const SERVER_TRIALS = WAYS.map(({ name, isRare, install }) => ({
+  name,
+  isRare,
+  run: ({ home, archives }) =>
+    tryServer(install, home, { archive: archives.get('@coracle/server'), clone: process.cwd() }),
+}))
 
-/** Installs the server, has it run a cluster, and uses that. */
-export async function tryServer({ install }, { home, env }, packed) {
+async function tryServer(install, { folder: home, env }, packed) {
   const folder = await mkdtemp(join(home, 'way-'))
   const run = (program, args, more) =>
     promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } })
@@ -119,7 +106,7 @@ export async function tryServer({ install }, { home, env }, packed) {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // A group of its own: Ctrl-C reaches whatever stands between this process and the server, too.
+    // In a process group of its own, SIGINT reaches both the server and a launcher such as npx.
     detached: true,
   })
   let output = ''
@@ -136,7 +123,7 @@ export async function tryServer({ install }, { home, env }, packed) {
   }
 }
 
-/** A key that is written at one member is read at another, passwords are hashed, and the console is there. */
+/** Touches each part that is installed as a file of its own: the members, bcrypt and the console. */
 async function useCluster([first, second, third], ended) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   const isOver = ended.then(() => {
@@ -172,7 +159,7 @@ async function isHealthy(port) {
   return response?.ok === true
 }
 
-/** A call by etcd's JSON gateway. */
+/** Calls a method through etcd's JSON gateway. */
 async function call(port, method, request) {
   const response = await fetch(`http://127.0.0.1:${port}/v3/${method}`, {
     method: 'POST',
@@ -182,35 +169,11 @@ async function call(port, method, request) {
   return response.json()
 }
 
-/** Held at the same time, so that none is given out twice. */
+/** All ports are open at the same time, so that the system cannot give one out twice. */
 async function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   const ports = servers.map((server) => server.address().port)
   await Promise.all(servers.map((server) => once(server.close(), 'close')))
   return ports
-}
-
-/** Installs all libraries in one command, and has a program import each of them and start a server. */
-export async function tryLibraries(archives, { home, env }) {
-  const cwd = await mkdtemp(join(home, 'libraries-'))
-  const run = (program, args) => promisify(execFile)(program, args, { cwd, env })
-  await writeFile(join(cwd, 'package.json'), '{ "private": true, "type": "module" }')
-  await run('npm', ['install', ...archives])
-  const { dependencies } = JSON.parse(await readFile(join(cwd, 'package.json'), 'utf8'))
-  await writeFile(
-    join(cwd, 'main.js'),
-    `
-${Object.keys(dependencies)
-  .map((name) => `import '${name}'`)
-  .join('\n')}
-import { startServer } from '@coracle/etcd-api'
-
-const etcd = await startServer()
-await etcd.client.put('greeting', 'hello')
-if ((await etcd.client.get('greeting'))?.text !== 'hello') throw new Error('what was written is not read')
-await etcd[Symbol.asyncDispose]()
-`,
-  )
-  await run(process.execPath, ['main.js'])
 }

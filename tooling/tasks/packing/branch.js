@@ -1,0 +1,34 @@
+/**
+ * Keeps packages in branches of git. A package manager installs such a branch by its URL, as it
+ * would an archive: it has nothing to build, and runs no script.
+ */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { readManifest } from './archive.js'
+
+/**
+ * Makes `content` the next commit of its package's branch, and returns the name of that: `release`
+ * for the server, and `release-tables` for `tables`. What is checked out is not touched.
+ */
+export function commitToBranch(content, { repository, message }) {
+  const [, name] = readManifest(content).name.split('/')
+  const branch = name === 'server' ? 'release' : `release-${name}`
+  const env = {
+    ...process.env,
+    GIT_DIR: repository,
+    GIT_WORK_TREE: content,
+    GIT_INDEX_FILE: join(content, '../index'),
+  }
+  const inContent = (...args) => git(args, { cwd: content, env })
+  inContent('add', '--all', '--force', '.')
+  const last = inContent('for-each-ref', '--format=%(objectname)', `refs/heads/${branch}`)
+  const parent = last === '' ? [] : ['-p', last]
+  const commit = inContent('commit-tree', inContent('write-tree'), ...parent, '-m', message)
+  inContent('update-ref', `refs/heads/${branch}`, commit)
+  return branch
+}
+
+/** Runs git, and returns what it printed. */
+export function git(args, options = {}) {
+  return execFileSync('git', args, { encoding: 'utf8', ...options }).trim()
+}

@@ -1,0 +1,44 @@
+/** Finds what is wrong with a packed package, without installing it. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { checkPackage, Package } from '@arethetypeswrong/core'
+import { publint } from 'publint'
+import { formatMessage } from 'publint/utils'
+import { listFiles, readManifest } from './archive.js'
+
+/** Resolves with one line for each problem. */
+export async function lintPackage(content) {
+  return [
+    ...(await lintManifest(content)),
+    ...(await lintTypes(content)),
+    ...lintChangelog(content),
+  ]
+}
+
+/** publint checks that the manifest matches the files, and that each file is in its declared format. */
+async function lintManifest(content) {
+  const { messages, pkg } = await publint({ pkgDir: content, pack: false, level: 'warning' })
+  return messages.map((message) => formatMessage(message, pkg))
+}
+
+/** Are The Types Wrong resolves each entry point in all of TypeScript's modes of module resolution. */
+async function lintTypes(content) {
+  const { name, version, bin } = readManifest(content)
+  if (bin !== undefined) return []
+  const files = listFiles(content).map((file) => [
+    `/node_modules/${name}/${file}`,
+    readFileSync(join(content, file)),
+  ])
+  const analysis = await checkPackage(new Package(Object.fromEntries(files), name, version))
+  if (!analysis.types) return ['it has no types']
+  return analysis.problems.map((problem) => JSON.stringify(problem))
+}
+
+function lintChangelog(content) {
+  const { version } = readManifest(content)
+  const file = join(content, 'CHANGELOG.md')
+  const changelog = existsSync(file) ? readFileSync(file, 'utf8') : ''
+  // A package has the version 0.0.0 until its first release.
+  if (version === '0.0.0' || changelog.includes(`\n## ${version}\n`)) return []
+  return [`it has no CHANGELOG.md with a section for ${version}`]
+}

@@ -1,0 +1,101 @@
+/**
+ * Turns the built packages of the workspace into what users install. A package has two forms:
+ *
+ * - The published form is for a registry. It depends on our other packages by name.
+ * - The standalone form is for an archive or a git branch. It contains those packages.
+ */
+import { execFile, execFileSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { extract, listFiles, readManifest, writeManifest } from './archive.js'
+import { addCommonJs } from './commonjs.js'
+import { ownDependencies, writeStandalone } from './standalone.js'
+
+/**
+ * Calls `use` with a packer for these packages. Its `published(name)` and `standalone(name)` resolve
+ * with a temporary folder that holds the package in that form, until `use` has ended.
+ */
+export async function withPacker(packages, use) {
+  const scratch = mkdtempSync(join(tmpdir(), 'coracle-pack-'))
+  const newFolder = () => mkdtempSync(join(scratch, 'package-'))
+  const origin = readOrigin()
+  const packed = new Map()
+
+  function published(name) {
+    if (!packed.has(name)) packed.set(name, pack(packages.get(name), { into: newFolder(), origin }))
+    return packed.get(name)
+  }
+
+  function neededBy(name) {
+    const direct = ownDependencies(packages.get(name).manifest)
+    return [...new Set([...direct, ...direct.flatMap(neededBy)])].sort()
+  }
+
+  async function standalone(name) {
+    const [content, ...needed] = await Promise.all([name, ...neededBy(name)].map(published))
+    if (needed.length === 0) return content
+    const target = join(newFolder(), 'package')
+    writeStandalone(content, { needed, target })
+    return target
+  }
+
+  try {
+    return await use({ published, standalone })
+  } finally {
+    // After a failure, other packages may still be writing to the folder.
+    await Promise.allSettled(packed.values())
+    rmSync(scratch, { recursive: true })
+  }
+}
+
+async function pack({ folder, manifest }, { into, origin }) {
+  // pnpm selects the files, and replaces `workspace:` and `catalog:` by ranges of versions.
+  await promisify(execFile)('pnpm', ['--dir', folder, 'pack', '--pack-destination', into])
+  const content = await extract(join(into, readdirSync(into)[0]))
+  const { scripts: _scripts, devDependencies: _tools, ...kept } = readManifest(content)
+  writeManifest(content, { ...kept, ...linksToSource(origin, folder) })
+  const isLibrary = manifest.bin === undefined
+  if (isLibrary) {
+    makeClassesStructural(join(content, 'dist'))
+    await addCommonJs(content, folder)
+  }
+  return content
+}
+
+/**
+ * TypeScript declares a class that has private fields with the line `#private;`, and then accepts
+ * only instances of that very declaration. A project can have several copies of a library, and the
+ * `Writer` of one must fit where another expects a `Writer`.
+ */
+function makeClassesStructural(dist) {
+  for (const file of listFiles(dist).filter((each) => each.endsWith('.d.ts'))) {
+    // The line stays, empty, so that the declaration's source map remains right.
+    const text = readFileSync(join(dist, file), 'utf8').replaceAll(/^ +#private;$/gm, '')
+    writeFileSync(join(dist, file), text)
+  }
+}
+
+function linksToSource(origin, folder) {
+  if (origin === null) return {}
+  return {
+    homepage: `${origin}#readme`,
+    repository: { type: 'git', url: `git+${origin}.git`, directory: folder },
+  }
+}
+
+/** The web address of the remote `origin`. Null if there is no such remote, or it is a local path. */
+function readOrigin() {
+  try {
+    const url = execFileSync('git', ['remote', 'get-url', 'origin'], {
+      encoding: 'utf8',
+      stdio: 'pipe',
+    })
+    const [, host, path] =
+      /^(?:https:\/\/|ssh:\/\/git@|git@)([^/:]+)[/:](.+?)(?:\.git)?\s*$/.exec(url) ?? []
+    return host === undefined ? null : `https://${host}/${path}`
+  } catch {
+    return null
+  }
+}

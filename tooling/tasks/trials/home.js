@@ -1,0 +1,66 @@
+/** The surroundings of a new user: an empty home directory with a clone, and projects beside that. */
+import { exec } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+
+const COMMAND_TIMEOUT_MS = 600_000
+/** A tool brings hundreds of packages, and a mirror may have a new one before what it depends on. */
+const MIN_TOOL_AGE_MS = 14 * 24 * 60 * 60 * 1_000
+
+/** Calls `use` with a new home directory, and removes that afterwards. */
+export async function withHome(use) {
+  const folder = mkdtempSync(join(tmpdir(), 'coracle-home-'))
+  symlinkSync(process.cwd(), join(folder, 'coracle'))
+  try {
+    return await use({ folder, env: environmentIn(folder) })
+  } finally {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
+  }
+}
+
+/** The user's registry settings apply, but not the user's caches, nor the tools of the workspace. */
+function environmentIn(home) {
+  const { INIT_CWD: _cwd, NODE_PATH: _modules, ...inherited } = process.env
+  const PATH = inherited.PATH.split(delimiter)
+    .filter((folder) => !folder.startsWith(join(process.cwd(), 'node_modules')))
+    .join(delimiter)
+  const env = { ...inherited, PATH, HOME: home, npm_config_update_notifier: 'false' }
+  env.npm_config_userconfig ??= join(homedir(), '.npmrc')
+  for (const name of ['cache', 'prefix', 'local_prefix', 'global_prefix', 'user_agent'])
+    delete env[`npm_config_${name}`]
+  return {
+    ...env,
+    NEXT_TELEMETRY_DISABLED: '1',
+    YARN_ENABLE_TELEMETRY: '0',
+    DENO_NO_UPDATE_CHECK: '1',
+  }
+}
+
+/** An empty project, from which the clone is `../coracle`. */
+export function newProject({ folder: home, env }) {
+  const folder = mkdtempSync(join(home, 'project-'))
+  const project = {
+    folder,
+    env,
+    write(file, text) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true })
+      writeFileSync(join(folder, file), text)
+    },
+    /** Runs a line in the shell and resolves with its output. A failure quotes all that it printed. */
+    async run(command) {
+      const options = { cwd: folder, env, timeout: COMMAND_TIMEOUT_MS }
+      const { stdout } = await promisify(exec)(command, options).catch((error) => {
+        throw new Error(`${error.message}\n${error.stdout}`, { cause: error })
+      })
+      return stdout
+    },
+    installTools(...tools) {
+      const before = new Date(Date.now() - MIN_TOOL_AGE_MS).toISOString()
+      return project.run(`npm install --before=${before} ${tools.join(' ')}`)
+    },
+  }
+  project.write('package.json', '{ "private": true }')
+  return project
+}

@@ -1,0 +1,110 @@
+/** Installs the libraries in each way that the manual names, and runs them. */
+import { deepEqual } from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { findInstallLines } from '../markdown.js'
+import { readManifest } from '../packing/archive.js'
+import { commitToBranch, git } from '../packing/branch.js'
+import { ownDependencies } from '../packing/standalone.js'
+import { MAIN_EXAMPLES, runExample } from './examples.js'
+import { newProject } from './home.js'
+
+const YARN_4 = 'npx -y --package=@yarnpkg/cli-dist@4 yarn'
+const PACKAGE_MANAGERS = [
+  { name: 'npm', add: 'npm install' },
+  { name: 'pnpm', add: 'npx -y pnpm@12 add' },
+  { name: 'Yarn 1', add: 'npx -y yarn@1 add' },
+  // Yarn 4 makes no node_modules, so programs start through it.
+  { name: 'Yarn 4', add: `${YARN_4} add`, node: `${YARN_4} node` },
+  { name: 'Bun', add: 'npx -y bun@1 add' },
+]
+
+export const LIBRARY_TRIALS = [
+  { name: 'all libraries, as a registry would have them', run: tryPublished },
+  { name: 'the install line of every page', isRare: true, run: tryEveryInstallLine },
+  ...PACKAGE_MANAGERS.flatMap((manager) => [
+    {
+      name: `${manager.name}: the first examples, each in an empty project`,
+      isRare: true,
+      run: (context) => tryExamples(manager, context),
+    },
+    {
+      name: `${manager.name}: a library by its git URL`,
+      isRare: true,
+      run: (context) => tryGitUrl(manager, context),
+    },
+  ]),
+]
+
+/** The archives satisfy each other's dependencies, because one command installs them all. */
+async function tryPublished({ home, archives }) {
+  const project = newProject(home)
+  const libraries = [...archives].filter(([name]) => name !== '@coracle/server')
+  await project.run(`npm install ${libraries.map(([, archive]) => archive).join(' ')}`)
+  await loadEveryEntryPoint(
+    project,
+    libraries.map(([name]) => name),
+  )
+  await runExample(project, MAIN_EXAMPLES[0], 'node')
+}
+
+async function tryEveryInstallLine({ home }) {
+  const pages = git(['ls-files', '*.md']).split('\n')
+  const lines = pages.flatMap((page) => findInstallLines(readFileSync(page, 'utf8')))
+  for (const [command, ours] of new Map(lines.map((line) => [line.command, line.ours]))) {
+    const project = newProject(home)
+    await project.run(command)
+    for (const name of ours) deepEqual(ownDependencies(readInstalled(project, name)), [])
+    await loadEveryEntryPoint(project, ours)
+  }
+}
+
+async function tryExamples({ add, node = 'node' }, { home }) {
+  for (const example of MAIN_EXAMPLES) {
+    const project = newProject(home)
+    await project.run(example.install.replace('npm install', add))
+    await runExample(project, example, node)
+  }
+}
+
+/** The branch is written to a repository of its own, so that the clone stays as it is. */
+async function tryGitUrl({ add, node = 'node' }, { home, packer }) {
+  const project = newProject(home)
+  const repository = `${project.folder}.git`
+  git(['init', '--quiet', '--bare', repository])
+  git(['-C', repository, 'config', 'user.name', 'Trial'])
+  git(['-C', repository, 'config', 'user.email', 'trial@example.invalid'])
+  const content = await packer.standalone('@coracle/replica')
+  const branch = commitToBranch(content, { repository, message: 'Release' })
+  git(['-C', repository, 'symbolic-ref', 'HEAD', `refs/heads/${branch}`])
+  await project.run(`${add} '@coracle/replica@git+file://${repository}#${branch}'`)
+  await runExample(
+    project,
+    MAIN_EXAMPLES.find(({ name }) => name === 'replica'),
+    node,
+  )
+}
+
+/** Each entry point must offer the same names as an ES module and as CommonJS. */
+async function loadEveryEntryPoint(project, names) {
+  const entryPoints = names.flatMap((name) =>
+    Object.keys(readInstalled(project, name).exports)
+      .filter((path) => path !== './package.json')
+      .map((path) => name + path.slice(1)),
+  )
+  project.write(
+    'load.cjs',
+    `const { deepEqual, notEqual } = require('node:assert/strict')
+    for (const name of ${JSON.stringify(entryPoints)})
+      import(name).then((esm) => {
+        notEqual(require(name), esm, name)
+        deepEqual(Object.keys(require(name)).sort(), Object.keys(esm), name)
+      })`,
+  )
+  // Without this flag, Node would give `require` the ES modules too.
+  await project.run('node --no-experimental-require-module load.cjs')
+}
+
+function readInstalled(project, name) {
+  return readManifest(join(project.folder, 'node_modules', name))
+}
