@@ -1,0 +1,69 @@
+# Releases the version that `pnpm changeset version` has committed: see "Releases" in CONTRIBUTING.md.
+name: release
+
+on: workflow_dispatch
+
+permissions: {}
+
+concurrency: release
+
+jobs:
+  release:
+    if: github.ref == 'refs/heads/main'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    permissions:
+      contents: write # for the branches, the tag and the release
+      id-token: write # for npm's provenance
+    env:
+      HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+
+      - name: Check that the changesets have become a new version
+        run: |
+          if compgen -G '.changeset/*.md'; then
+            echo '::error::Run "pnpm changeset version" and "pnpm promise", and commit the result.'
+            exit 1
+          fi
+          version=$(jq -r .version apps/kv-server/package.json)
+          if git show-ref --verify --quiet "refs/tags/v$version"; then
+            echo "::error::Version $version has been released already."
+            exit 1
+          fi
+          echo "VERSION=$version" >> "$GITHUB_ENV"
+
+      - name: Pack
+        run: |
+          git config user.name 'github-actions[bot]'
+          git config user.email 'github-actions[bot]@users.noreply.github.com'
+          # The new commit of each branch follows that of the last release.
+          git fetch origin 'refs/heads/release*:refs/heads/release*'
+          npx -y pnpm@12 packaging
+          npx -y pnpm@12 release
+          npx -y pnpm@12 archives
+
+      - name: Push the branches, and create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          git push --atomic origin release 'refs/heads/release-*'
+          awk -v version="$VERSION" '/^## / { within = ($2 == version); next } within' \
+            apps/kv-server/CHANGELOG.md > "$RUNNER_TEMP/notes.md"
+          gh release create "v$VERSION" --target "$GITHUB_SHA" --notes-file "$RUNNER_TEMP/notes.md" \
+            archives/coracle-server-*.tgz archives/*.tar.gz*
+
+      - name: Publish to npm
+        if: env.HAS_NPM_TOKEN == 'true'
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          for archive in archives/*.tgz; do npm publish "./$archive"; done
