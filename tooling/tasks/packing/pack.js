@@ -30,7 +30,7 @@ export async function withPacker(packages, use) {
 
   function neededBy(name) {
     const direct = ownDependencies(packages.get(name).manifest)
-    return [...new Set([...direct, ...direct.flatMap(neededBy)])].sort()
+    return [...new Set([...direct, ...direct.flatMap(neededBy)])]
   }
 
   async function standalone(name) {

@@ -4,10 +4,12 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { findBlocks, findInstallLines } from '../markdown.js'
 
+export const REPLICA_EXAMPLE = { ...readExample('replica'), prints: /^1$/m }
+
 /** The examples that are tried with every package manager, runtime and test runner. */
 export const MAIN_EXAMPLES = [
   { ...readExample('tables'), prints: /A1.*ada/s },
-  { ...readExample('replica'), prints: /^1$/m },
+  REPLICA_EXAMPLE,
   { ...readExample('coordination'), prints: /^paid with token \d+$/m },
 ]
 

@@ -6,7 +6,7 @@ import { findInstallLines } from '../markdown.js'
 import { readManifest } from '../packing/archive.js'
 import { commitToBranch, git } from '../packing/branch.js'
 import { ownDependencies } from '../packing/standalone.js'
-import { MAIN_EXAMPLES, runExample } from './examples.js'
+import { MAIN_EXAMPLES, REPLICA_EXAMPLE, runExample } from './examples.js'
 import { newProject } from './home.js'
 
 const YARN_4 = 'npx -y --package=@yarnpkg/cli-dist@4 yarn'
@@ -22,18 +22,17 @@ const PACKAGE_MANAGERS = [
 export const LIBRARY_TRIALS = [
   { name: 'all libraries, as a registry would have them', run: tryPublished },
   { name: 'the install line of every page', isRare: true, run: tryEveryInstallLine },
-  ...PACKAGE_MANAGERS.flatMap((manager) => [
-    {
-      name: `${manager.name}: the first examples, each in an empty project`,
-      isRare: true,
-      run: (context) => tryExamples(manager, context),
-    },
-    {
-      name: `${manager.name}: a library by its git URL`,
-      isRare: true,
-      run: (context) => tryGitUrl(manager, context),
-    },
-  ]),
+  ...PACKAGE_MANAGERS.map((manager) => ({
+    name: `${manager.name}: the first examples, each in an empty project`,
+    isRare: true,
+    run: (context) => tryExamples(manager, context),
+  })),
+  // Yarn 4 refuses every git+file: URL as invalid.
+  ...PACKAGE_MANAGERS.filter(({ name }) => name !== 'Yarn 4').map((manager) => ({
+    name: `${manager.name}: a library by its git URL`,
+    isRare: true,
+    run: (context) => tryGitUrl(manager, context),
+  })),
 ]
 
 /** The archives satisfy each other's dependencies, because one command installs them all. */
@@ -68,7 +67,7 @@ async function tryExamples({ add, node = 'node' }, { home }) {
 }
 
 /** The branch is written to a repository of its own, so that the clone stays as it is. */
-async function tryGitUrl({ add, node = 'node' }, { home, packer }) {
+async function tryGitUrl({ add }, { home, packer }) {
   const project = newProject(home)
   const repository = `${project.folder}.git`
   git(['init', '--quiet', '--bare', repository])
@@ -78,11 +77,7 @@ async function tryGitUrl({ add, node = 'node' }, { home, packer }) {
   const branch = commitToBranch(content, { repository, message: 'Release' })
   git(['-C', repository, 'symbolic-ref', 'HEAD', `refs/heads/${branch}`])
   await project.run(`${add} '@coracle/replica@git+file://${repository}#${branch}'`)
-  await runExample(
-    project,
-    MAIN_EXAMPLES.find(({ name }) => name === 'replica'),
-    node,
-  )
+  await runExample(project, REPLICA_EXAMPLE, 'node')
 }
 
 /** Each entry point must offer the same names as an ES module and as CommonJS. */

@@ -83,18 +83,18 @@ async function installGlobally(run, folder, what) {
   return [join(folder, 'bin/coracle')]
 }
 
-export const SERVER_TRIALS = WAYS.map(({ name, isRare, install }) => ({
-  name,
-  isRare,
+export const SERVER_TRIALS = WAYS.map((way) => ({
+  name: way.name,
+  isRare: way.isRare,
   run: ({ home, archives }) =>
-    tryServer(install, home, { archive: archives.get('@coracle/server'), clone: process.cwd() }),
+    tryServer(way, home, { archive: archives.get('@coracle/server'), clone: process.cwd() }),
 }))
 
-async function tryServer(install, { folder: home, env }, packed) {
+async function tryServer(way, { folder: home, env }, packed) {
   const folder = await mkdtemp(join(home, 'way-'))
   const run = (program, args, more) =>
     promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } })
-  const [program, ...args] = await install({ run, folder, ...packed })
+  const [program, ...args] = await way.install({ run, folder, ...packed })
   const ports = await freePorts(6)
   const [clients, peers] = [ports.slice(0, 3), ports.slice(3)]
   const flags = [

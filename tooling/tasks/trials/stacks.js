@@ -9,7 +9,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { findBlocks } from '../markdown.js'
-import { MAIN_EXAMPLES, removeData, runExample, splitImports } from './examples.js'
+import { MAIN_EXAMPLES, removeData, REPLICA_EXAMPLE, runExample, splitImports } from './examples.js'
 import { newProject } from './home.js'
 
 const PAGE = readFileSync('apps/docs/reference/stacks.md', 'utf8')
@@ -196,7 +196,7 @@ async function tryEsbuild(project, home) {
 async function tryNextJs({ home }) {
   const project = newProject(home)
   await project.installTools('next@16', 'react@19', 'react-dom@19')
-  await project.run(MAIN_EXAMPLES.find(({ name }) => name === 'replica').install)
+  await project.run(REPLICA_EXAMPLE.install)
   // The first line of each block names its file.
   for (const code of findBlocks(PAGE, ['js', 'jsx']))
     project.write(code.match(/\S+\.m?js/)[0], code)
