@@ -6,6 +6,7 @@ import {
   etcdClient,
 } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { MemberStatus } from './tools/processes/statuses.ts'
 
 export interface CallOptions {
   /** The deadline. Default 5000. */
@@ -63,15 +64,7 @@ export interface ListOptions extends CallOptions {
   readonly byCreation?: boolean
 }
 
-export interface MemberStatus {
-  /** In hexadecimal, as etcd prints ids. */
-  readonly id: string
-  /** The leader's id, or null. */
-  readonly leader: string | null
-  readonly term: number
-  readonly revision: number
-  readonly appliedIndex: number
-}
+export type { MemberStatus }
 
 export interface HashKv {
   readonly hash: number

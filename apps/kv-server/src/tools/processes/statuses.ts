@@ -1,6 +1,16 @@
 /** Queries the status of members. */
 import type { Status } from '@coracle/etcd-client'
-import type { MemberStatus } from '../../deprecated.ts'
+
+/** The status as the deprecated `memberClient` reports it. */
+export interface MemberStatus {
+  /** In hexadecimal, as etcd prints ids. */
+  readonly id: string
+  /** The leader's id, or null. */
+  readonly leader: string | null
+  readonly term: number
+  readonly revision: number
+  readonly appliedIndex: number
+}
 
 /** A client of one member: of `etcdClient`, or of the deprecated `memberClient`. */
 interface Asked<Answer = Status | MemberStatus> {
