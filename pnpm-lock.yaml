@@ -201,6 +201,9 @@ importers:
       d3-hierarchy:
         specifier: ^3.1.3
         version: 3.1.3
+      damerau-levenshtein:
+        specifier: ^1.0.8
+        version: 1.0.8
       diff:
         specifier: ^10.0.1
         version: 10.0.1
@@ -210,6 +213,9 @@ importers:
       jose:
         specifier: ^6.2.17
         version: 6.2.17
+      p-map:
+        specifier: ^7.0.3
+        version: 7.1.2
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
