@@ -11,6 +11,14 @@ import { build } from 'esbuild'
 import { listFiles, readManifest, writeManifest } from './archive.js'
 import { formatLicenses } from './licenses.js'
 
+/**
+ * Node 20 defines the two symbols of disposal in its main context only, and Jest 29 runs tests in another.
+ * These are Node's own values. The directive is repeated here, because it counts only at the top of a file.
+ */
+const PRELUDE = `'use strict';
+Symbol.dispose ??= Symbol.for('nodejs.dispose');
+Symbol.asyncDispose ??= Symbol.for('nodejs.asyncDispose');`
+
 /** `content` is the packed library, and `folder` is its place in the workspace. */
 export async function addCommonJs(content, folder) {
   const cjs = join(content, 'cjs')
@@ -36,6 +44,7 @@ async function convertModules(modules, { folder, outdir }) {
     format: 'cjs',
     platform: 'node',
     target: 'node20',
+    banner: { js: PRELUDE },
     // Jest refuses `import()` unless Node has an experimental flag.
     supported: { 'dynamic-import': false },
     // Its one use is as the argument of `createRequire`, which also accepts a path.

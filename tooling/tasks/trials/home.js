@@ -27,6 +27,8 @@ function environmentIn(home) {
     .filter((folder) => !folder.startsWith(join(process.cwd(), 'node_modules')))
     .join(delimiter)
   const env = { ...inherited, PATH, HOME: home, npm_config_update_notifier: 'false' }
+  // The cache starts empty, so what it holds is fresh.
+  env.npm_config_prefer_offline = 'true'
   env.npm_config_userconfig ??= join(homedir(), '.npmrc')
   for (const name of ['cache', 'prefix', 'local_prefix', 'global_prefix', 'user_agent'])
     delete env[`npm_config_${name}`]

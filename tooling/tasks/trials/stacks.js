@@ -126,7 +126,8 @@ function asTest(body) {
 
 function runJest(project, args) {
   removeData(project)
-  return project.run(`npx jest --runInBand ${args}`)
+  // An example that fails leaves its server open, and Jest would wait for that for ever.
+  return project.run(`npx jest --runInBand --forceExit ${args}`)
 }
 
 /** It hands values of one library's copy of a package to another library, which has its own copy. */
@@ -136,6 +137,10 @@ const TYPED_PROGRAM = `
   import type { EtcdClient } from '@coracle/etcd-client'
   import { defineMachine, startReplica } from '@coracle/replica'
   import { database, table, typed } from '@coracle/tables'
+  import type { Writer as One } from './node_modules/@coracle/replica/bundled/raft-core/cjs/codec/index.js'
+  import type { Writer as Other } from './node_modules/@coracle/etcd-api/bundled/raft-core/cjs/codec/index.js'
+
+  export const passClassWithPrivateFields = (writer: One): Other => writer
 
   export async function main() {
     const server = await startServer()
