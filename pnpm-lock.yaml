@@ -256,6 +256,9 @@ importers:
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/embedded':
+        specifier: workspace:*
+        version: link:../../packages/embedded
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client
@@ -277,6 +280,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../../packages/transport-memory

@@ -1,3 +1,7 @@
 import { application } from '@coracle/tooling-tsup'
 
-export default application({ main: 'src/main.ts', 'replica-member': 'src/replica/member.ts' })
+export default application({
+  main: 'src/main.ts',
+  'replica-member': 'src/replica/member.ts',
+  'tables-member': 'src/tables/member.ts',
+})

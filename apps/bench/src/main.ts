@@ -13,6 +13,7 @@ import { benchLibraries } from './libraries.ts'
 import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
 import { benchSimulation } from './simulation.ts'
+import { TABLES_BENCHES } from './tables/bench.ts'
 import { type Bench, line, machine, type Row, table } from './report.ts'
 
 const BENCHES: Readonly<Record<string, Bench>> = {
@@ -29,9 +30,12 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   capacity: benchCapacity,
   scale: benchScale,
   cleaning: benchCleaning,
+  ...TABLES_BENCHES,
 }
 
-const chosen = process.argv.slice(2)
+const chosen = process.argv
+  .slice(2)
+  .flatMap((name) => (name === 'tables' ? Object.keys(TABLES_BENCHES) : name))
 const unknown = chosen.find((name) => !(name in BENCHES))
 if (unknown !== undefined) {
   console.error(`unknown benchmark ${unknown}: choose from ${Object.keys(BENCHES).join(', ')}`)

@@ -1,0 +1,114 @@
+/** What every measurement of tables runs: a transaction that reads one row, changes it and puts it back. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { type Database, database, type DatabaseOptions, table } from '@coracle/tables'
+
+export interface Account {
+  readonly count: number
+  readonly note: string
+}
+
+export interface Load {
+  readonly inFlight: number
+  readonly seconds: number
+  /** The rows in [from, to) are chosen at random. */
+  readonly from: number
+  readonly to: number
+}
+
+export interface Usage {
+  /** Transactions per second. */
+  readonly rate: number
+  readonly cpuMsPerSecond: number
+  readonly longestWaitMs: number
+}
+
+const PREFIX = 'bench/'
+const TABLES: { accounts: ReturnType<typeof table<Account>> } = { accounts: table<Account>() }
+const ROWS_PER_TRANSACTION = 1_000
+
+/** What etcd's limit of 128 comparisons leaves beside those of the catalog and the session. */
+export const ROWS_PER_COMMIT = 126
+
+/** The limits of the server that is filled. All measurements run with the default ones. */
+export const FILL_LIMITS: NonNullable<DatabaseOptions['limits']> = {
+  maxTxnOps: 4 * ROWS_PER_TRANSACTION,
+  maxRequestBytes: 8 << 20,
+}
+
+export type Accounts = Database<typeof TABLES>
+
+export function openAccounts(
+  etcd: EtcdClient,
+  options: Pick<DatabaseOptions, 'limits'> = {},
+): Accounts {
+  return database(etcd, { prefix: PREFIX, tables: TABLES, ...options })
+}
+
+/** Writes rows that have `rowBytes` as JSON. */
+export async function fill(db: Accounts, rows: number, rowBytes: number): Promise<void> {
+  const row = { count: 0, note: 'x'.repeat(rowBytes - '{"count":0,"note":""}'.length) }
+  let filled = 0
+  const work = async (): Promise<void> => {
+    while (filled < rows) {
+      const [from, to] = [filled, (filled = Math.min(filled + ROWS_PER_TRANSACTION, rows))]
+      await db.transaction(({ accounts }) => {
+        for (let at = from; at < to; at++) accounts.put(formatKey(at), row)
+      })
+    }
+  }
+  await Promise.all([work(), work(), work()])
+}
+
+export function increment(db: Accounts, row: number): Promise<void> {
+  const key = formatKey(row)
+  return db.transaction(async ({ accounts }) => {
+    const account = await accounts.get(key)
+    if (account === undefined) throw new Error(`the row ${key} is missing`)
+    accounts.put(key, { ...account, count: account.count + 1 })
+  })
+}
+
+/**
+ * The two requests with which tables commit these many increments, made by the client alone and without
+ * JSON. No library on etcd's API can do with less.
+ */
+export async function rewriteRows(etcd: EtcdClient, firstRow: number): Promise<void> {
+  const keys = Array.from({ length: ROWS_PER_COMMIT }, (_, at) => locateRow(firstRow + at))
+  const pairs = (await etcd.txn({ success: keys.map((get) => ({ get })) })).results.flat()
+  await etcd.txn({
+    compare: pairs.map(({ key, modRevision }) => ({ key, modRevision })),
+    success: pairs.map(({ key, value }) => ({ put: key, value })),
+  })
+}
+
+/** Where a client of etcd finds the row. */
+export function locateRow(row: number): string {
+  return `${PREFIX}accounts/${formatKey(row)}`
+}
+
+/** Takes the load's time even with nothing in flight, so that it also tells what a bystander uses. */
+export async function measure(
+  transact: (row: number) => Promise<unknown>,
+  { inFlight, seconds, from, to }: Load,
+): Promise<Usage> {
+  const [start, cpuBefore] = [performance.now(), process.cpuUsage()]
+  const end = start + seconds * 1_000
+  let [count, longestWaitMs] = [0, 0]
+  const client = async (): Promise<void> => {
+    for (let now = performance.now(); now < end; count++) {
+      const before = now
+      await transact(from + Math.floor(Math.random() * (to - from)))
+      now = performance.now()
+      longestWaitMs = Math.max(longestWaitMs, now - before)
+    }
+  }
+  const time = new Promise((resolve) => setTimeout(resolve, seconds * 1_000))
+  await Promise.all([time, ...Array.from({ length: inFlight }, client)])
+  const elapsed = (performance.now() - start) / 1_000
+  const { user, system } = process.cpuUsage(cpuBefore)
+  return { rate: count / elapsed, cpuMsPerSecond: (user + system) / 1_000 / elapsed, longestWaitMs }
+}
+
+function formatKey(row: number): string {
+  return String(row).padStart(8, '0')
+}
