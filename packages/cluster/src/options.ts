@@ -80,6 +80,12 @@ export interface MemberOptions<Result>
    * @internal
    */
   readonly wrapNetwork?: (network: Network) => Network
+  /**
+   * Lets another package measure the storage that the node writes.
+   *
+   * @internal
+   */
+  readonly wrapStorage?: (storage: Storage) => Storage
 }
 
 export interface Settings {
@@ -126,6 +132,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   transport: true,
   network: true,
   wrapNetwork: true,
+  wrapStorage: true,
   voters: true,
   preferred: true,
   replaceAfterMs: true,

@@ -1,7 +1,14 @@
 /** Composes a member of a cluster, a key-value store on disk and etcd's services. */
+import { setTimeout } from 'node:timers/promises'
 import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
-import { type ClusteredServer, type EtcdServerOptions, startServer } from '@coracle/etcd-api'
+import {
+  type ClusteredServer,
+  etcdMetrics,
+  type EtcdServerOptions,
+  startServer,
+} from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
+import { StorageError, systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
 import { type Keys, locateLog, openKeys } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
@@ -30,13 +37,14 @@ export type Embedded = Pick<
   'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
 >
 
-const UNSUPPORTED = ['storage', 'environment', 'waitForMajority', 'lockTimeoutMs'] as const
+const UNSUPPORTED = ['storage', 'environment'] as const
+const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000
 const QUOTA_BYTES = 8 * 1024 ** 3
 
 /**
  * Starts a member with its keys on disk: alone, or with `address`, `founders` and `secret` as one of a
- * cluster. Resolves when it has caught up, and waits for a majority until `signal` aborts. Rejects as
+ * cluster. Resolves when it has caught up, and by default waits for a majority until `signal` aborts. Rejects as
  * `startMember` of `@coracle/cluster` does.
  *
  * @example
@@ -45,6 +53,21 @@ const QUOTA_BYTES = 8 * 1024 ** 3
  */
 export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded> {
   checkObject('options', options)
+  const clock = systemEnvironment()
+  const deadline = clock.now() + (options.lockTimeoutMs ?? 0)
+  for (let attempt = options; ; attempt = { ...options, lockTimeoutMs: 0 }) {
+    try {
+      return await start(attempt)
+    } catch (error) {
+      // The member waits for the log, but a process that ends releases the keys a moment later.
+      const isLocked = error instanceof StorageError && error.code === 'LOCKED'
+      if (!isLocked || clock.now() >= deadline) throw error
+    }
+    await setTimeout(LOCK_RETRY_MS)
+  }
+}
+
+async function start(options: EmbeddedOptions): Promise<Embedded> {
   const {
     listenClients = [],
     autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
@@ -59,6 +82,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
   const location = await locateLog(member.location)
   const keys = openKeys(member.location)
   const forwarding = new Forwarding()
+  const metrics = etcdMetrics()
   try {
     const server = await startServer({
       listen: listenClients,
@@ -69,6 +93,8 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
         name: member.address,
         stateMachine: keys.stateMachine,
         forward: forwarding.forward,
+        metrics,
+        waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },
       cluster: (parts) =>
@@ -80,6 +106,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
           ...parts,
           location,
           wrapNetwork: forwarding.wrapNetwork,
+          wrapStorage: (storage) => metrics.measureStorage(storage),
           trace(event) {
             parts.trace?.(event)
             member.trace?.(event)

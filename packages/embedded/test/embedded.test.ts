@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
 import { startServer } from '@coracle/etcd-api'
-import { eventually, freeAddresses } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test } from 'vitest'
+import { fileStateFiles } from '@coracle/storage-file'
+import { eventually, freeAddresses, until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   type Embedded,
   type EmbeddedOptions,
@@ -107,6 +108,56 @@ test('a member reports on its peers, and a survivor can be recovered', async () 
   await Promise.all([a.close(), b.close()])
   await recoverEmbedded({ location: locations[0]! })
   expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
+})
+
+test('the console is told how long the disk takes', async () => {
+  const { client } = await start({ location: await newDirectory(), listenClients: ['127.0.0.1:0'] })
+  await client.put('a', '1')
+  const { fsync_micros } = await client.raw.call('coracle.Inspection/Report', {})
+  expect(Number(fsync_micros)).toBeGreaterThan(0)
+})
+
+test('a successor waits until the log and the keys are released', async () => {
+  const location = await newDirectory()
+  const first = await start({ location })
+  await fill(first)
+  const second = start({ location, lockTimeoutMs: 60_000 })
+  await first.close()
+  await (await second).close()
+  const keys = fileStateFiles({ location: join(location, 'state') })
+  await keys.names()
+  await expect(start({ location, lockTimeoutMs: 1 })).rejects.toMatchObject({ code: 'LOCKED' })
+  const attempts = vi.fn(() => [])
+  const options = { ...QUIET, location, lockTimeoutMs: 60_000 }
+  const third = startEmbedded(
+    Object.defineProperty(options, 'listenClients', { get: attempts, enumerable: true }),
+  )
+  await Promise.race([third, until(() => attempts.mock.calls.length > 1)])
+  await keys[Symbol.asyncDispose]()
+  await using server = await third
+  expect(await listKeys(server)).toEqual(['a', 'b'])
+})
+
+test('without waiting for a majority, a member answers from its own state, and publishes its address later', async () => {
+  const founders = await freeAddresses(2)
+  const locations = [await newDirectory(), await newDirectory()]
+  const [first, second] = founders.map((address, at): EmbeddedOptions => ({
+    address,
+    founders,
+    secret: 's'.repeat(32),
+    location: locations[at]!,
+  })) as [EmbeddedOptions, EmbeddedOptions]
+  const before = await Promise.all([start(first), start(second)])
+  await eventually(() => fill(before[0]))
+  await Promise.all(before.map(({ close }) => close()))
+  const impatient = { ...first, waitForMajority: false, listenClients: ['127.0.0.1:0'] }
+  await (await start(impatient)).close()
+  const { client, addresses } = await start(impatient)
+  expect((await client.get('a', { serializable: true }))?.text).toBe('1')
+  await start(second)
+  await eventually(async () =>
+    expect(JSON.stringify(await client.members.list())).toContain(addresses[0]),
+  )
 })
 
 test('wrong options and the directory of a server are refused', async () => {

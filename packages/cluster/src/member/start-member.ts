@@ -103,7 +103,7 @@ async function start<Result>(
       ...admission,
       ...self,
       stateMachine,
-      storage: data.storage,
+      storage: options.wrapStorage?.(data.storage) ?? data.storage,
       transport: links.transport,
       signal,
     }),

@@ -1,13 +1,22 @@
 /** A server in each replica of a service. The cluster is handed in, so this package needs no sockets for peers. */
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
-import { RaftError, type RaftNode, type StartOptions, systemEnvironment } from '@coracle/raft-core'
+import {
+  type Environment,
+  RaftError,
+  type RaftNode,
+  type StartOptions,
+  systemEnvironment,
+} from '@coracle/raft-core'
 import { checkFunction } from '@coracle/raft-core/checks'
+import { sleep } from '../services/call/sleep.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { clusterId, memberIdOf } from '../protocol/ids.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
 import { type EmbeddedOptions, type Member, publish } from './member.ts'
+
+const REPUBLISH_MS = 100
 
 /** What a server needs of the result of `startMember` in `@coracle/cluster`. */
 export interface StartedMember extends AsyncDisposable {
@@ -25,9 +34,14 @@ export interface ClusteredServerOptions<Started extends StartedMember>
    *
    * @internal
    */
-  readonly parts?: Pick<EtcdServerOptions, 'stateMachine' | 'forward' | 'statistics'> & {
+  readonly parts?: Pick<
+    EtcdServerOptions,
+    'stateMachine' | 'forward' | 'statistics' | 'metrics'
+  > & {
     /** In the member list. Default: the id. */
     readonly name: string | undefined
+    /** If false, the server starts before its name is in that list. */
+    readonly waitForMajority: boolean
   }
 }
 
@@ -45,7 +59,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   checkFunction('cluster', cluster)
   if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
   const { environment = systemEnvironment() } = options
-  const metrics = etcdMetrics(others)
+  const metrics = parts?.metrics ?? etcdMetrics(others)
   const stateMachine = parts?.stateMachine ?? kvStateMachine()
   const started = await cluster({
     stateMachine: stateMachine.cooperative(environment),
@@ -56,12 +70,13 @@ export async function startClusteredServer<Started extends StartedMember>(
   const clients = new Clients(environment)
   let server: RunningEtcdServer | undefined
   let stopped: Promise<void> | undefined
+  let published: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = started
     clients.end()
     await server?.close()
   }
-  const close = (): Promise<void> => (stopped ??= stop())
+  const close = (): Promise<void> => (stopped ??= stop().then(() => published))
   try {
     const { electionTicks, tickMs } = await node.reconfigure({})
     server = await serveEtcd({
@@ -78,7 +93,9 @@ export async function startClusteredServer<Started extends StartedMember>(
       tickMs,
     })
     const member = { node, stateMachine, server, close }
-    await publishUntilKnown(member, parts?.name ?? node.id)
+    const name = parts?.name ?? node.id
+    if (parts?.waitForMajority === false) published = publishEventually(member, name, environment)
+    else await publishUntilKnown(member, name)
     const connect: Controls['connect'] = (how) =>
       clients.connect([{ name: 'in-process', member }], how)
     return {
@@ -105,5 +122,20 @@ async function publishUntilKnown(member: Member, name: string): Promise<void> {
     // Rejects if the majority is gone.
     await member.node.read()
     await publishUntilKnown(member, name)
+  }
+}
+
+/** Through outages of any length, until the node stops. Its `stopped` tells of a failure that lasts. */
+async function publishEventually(
+  member: Member,
+  name: string,
+  environment: Environment,
+): Promise<void> {
+  const { node } = member
+  const hasStopped = node.stopped.then(() => true)
+  for (;;) {
+    const [attempt] = await Promise.allSettled([publish(member, name)])
+    if (attempt.status === 'fulfilled') return
+    if (await Promise.race([hasStopped, sleep(environment, REPUBLISH_MS)])) return
   }
 }
