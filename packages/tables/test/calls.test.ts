@@ -68,6 +68,21 @@ test.for(['its own', 'another'])(
   },
 )
 
+test('a slow body holds up another process for as long as it runs, and only where it has read', async () => {
+  const [db, rival] = [server.open(TABLES), server.open(TABLES)]
+  const countReservations = async () =>
+    (await server.etcd.range({ prefix: 'db/.reservations/' })).count
+  let heldUp: Promise<void> | undefined
+  await increment(db, 'hot', async () => {
+    if ((await countReservations()) === 0) return await increment(rival, 'hot')
+    heldUp ??= rival.transaction(({ counts }) => counts.put('hot', -1))
+    for (let count = 0; count < 5; count++) await increment(rival, 'other')
+  })
+  await heldUp
+  expect([await read(db, 'hot'), await read(db, 'other')]).toEqual([-1, 5])
+  await until(async () => (await countReservations()) === 0)
+})
+
 test('the place of a dead process in the queue holds a commit up only for a moment', async () => {
   await server.etcd.put('db/.locks/turn/dead', '')
   const db = server.open(TABLES)
@@ -204,6 +219,24 @@ test('a job that has killed all its workers is dead without another attempt', as
   ])
   expect(handler).not.toHaveBeenCalled()
   await Promise.all([db.close(), working])
+})
+
+test.for([
+  ['#a0 odd', 'no JSON'],
+  ['#a0 odd', '{"payload":"no id"}'],
+  ['!no time', '{"id":"odd","payload":"x","attempts":0}'],
+])('what is no job, as %s with %s, goes to the dead and stops no worker', async ([key, text]) => {
+  await server.etcd.put(`db/jobs/${key}`, text!)
+  const db = server.open(TABLES)
+  await db.transaction(({ jobs }) => jobs.add('sound'))
+  const handled = deferred<string>()
+  const working = [1, 2].map(() => db.work('jobs', handled.resolve))
+  expect(await Promise.race([handled.promise, ...working])).toBe('sound')
+  expect(await db.read(({ jobs }) => jobs.listDead())).toMatchObject([
+    { payload: text, attempts: 0, error: expect.stringContaining(`db/jobs/${key}`) },
+  ])
+  await Promise.all([db.close(), ...working])
+  expect(server.reported).toMatchObject([{ cause: { code: 'UNREADABLE' } }])
 })
 
 test('a job is refused if it could not be written again with an error', async () => {

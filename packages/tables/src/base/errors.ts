@@ -49,6 +49,20 @@ export class TablesError extends Error {
   }
 }
 
+export function unknownOutcome(cause: unknown): TablesError {
+  const advice = 'repeat it with the same idempotencyKey, or read what it writes'
+  return new TablesError('OUTCOME_UNKNOWN', `the transaction may have been committed: ${advice}`, {
+    cause,
+  })
+}
+
+export function tooLarge(reason: string, cause?: unknown): TablesError {
+  const advice = 'split it, or raise the limit of the server and in the option limits'
+  return new TablesError('TOO_LARGE', `the transaction is too large: ${reason}; ${advice}`, {
+    cause,
+  })
+}
+
 export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof ClientError && codes.includes(error.code)
 }
@@ -56,6 +70,11 @@ export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
 /** By text, since etcd gives one code to errors that need different answers. */
 export function hasMessage(error: unknown, pattern: RegExp): boolean {
   return error instanceof ClientError && pattern.test(error.message)
+}
+
+/** Whether the database has reached its quota, and refuses puts and leases. */
+export function isFull(error: unknown): boolean {
+  return hasMessage(error, /database space exceeded$/)
 }
 
 /** Whether another attempt may succeed. OUT_OF_RANGE is a revision that the member does not have. */

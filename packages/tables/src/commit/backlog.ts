@@ -42,6 +42,7 @@ export class Backlog {
 
   /** Parks the call if its latest attempt writes what another has reserved. */
   maybePark(call: Call): boolean {
+    if (call.isPublished) return false
     for (const [holder, reserved] of this.#reservations) {
       if (holder === call) break
       for (const key of call.attempt?.writes.keys() ?? [])

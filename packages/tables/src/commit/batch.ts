@@ -16,13 +16,22 @@ export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
   /** By the key, or by both ends of the range. */
   readonly conditions: Map<string, Condition> = new Map()
+  /** The deletion markers on which the conditions rely. */
+  readonly markers: Set<string> = new Set()
   /** The latest revision at which a row was written that the batch has read. */
   latestRead = 0
   readonly #store: Store
   readonly #snapshot: Snapshot
+  readonly #mayPut: boolean
   #bytes: number
 
-  constructor(store: Store, snapshot: Snapshot) {
+  /** A full database takes no put. There, a batch deletes the markers, and cannot rely on them. */
+  constructor(
+    store: Store,
+    snapshot: Snapshot,
+    { mayPut = true }: { readonly mayPut?: boolean } = {},
+  ) {
+    this.#mayPut = mayPut
     this.#store = store
     this.#snapshot = snapshot
     this.#bytes = RESERVED_BYTES + 3 * Buffer.byteLength(store.layout.prefix)
@@ -42,9 +51,9 @@ export class Batch {
     const { maxTxnOps, maxRequestBytes, layout } = this.#store
     const writes = new Map(attempt.writes)
     for (const [key, value] of attempt.writes)
-      if (value === undefined) writes.set(layout.deletionMarker(key), '')
-    let conditions = this.#listConditions(attempt, MAX_COMPARED_KEYS)
-    if (this.writes.size === 0 && conditions.size + SESSION_OPS > maxTxnOps)
+      if (value === undefined) writes.set(layout.deletionMarker(key), this.#mayPut ? '' : undefined)
+    let conditions = this.#listConditions(attempt, this.#mayPut ? MAX_COMPARED_KEYS : Infinity)
+    if (this.#mayPut && this.writes.size === 0 && conditions.size + SESSION_OPS > maxTxnOps)
       conditions = this.#listConditions(attempt, 0)
 
     let bytes = this.#bytes
@@ -64,7 +73,8 @@ export class Batch {
     for (const [key, value] of writes) this.writes.set(key, value)
     for (const [id, condition] of conditions) {
       this.conditions.set(id, condition)
-      if ('modRevision' in condition && condition.is === undefined)
+      if ('version' in condition) this.markers.add(condition.key as string)
+      else if ('modRevision' in condition && condition.is === undefined)
         this.latestRead = Math.max(this.latestRead, condition.modRevision)
     }
     return null
@@ -86,8 +96,10 @@ export class Batch {
       require(`${range.from}\n${range.to}`, { key: range, ...unwritten })
       // The comparison of a range looks at the keys that exist, so it misses deletions.
       const marker = this.#store.layout.deletionMarker(range.from)
-      if (stored.length > maxComparedKeys) require(marker, { key: marker, ...unwritten })
-      else for (const { key } of stored) requireSame(key)
+      if (stored.length > maxComparedKeys) {
+        require(marker, { key: marker, ...unwritten })
+        require(`${marker}\n`, { key: marker, is: '>', version: 0 })
+      } else for (const { key } of stored) requireSame(key)
     }
     return conditions
   }

@@ -1,8 +1,7 @@
 /** A call of `transaction` or `read`, from its arrival until its promise settles. */
-import { TablesError } from '../base/errors.ts'
+import { TablesError, unknownOutcome } from '../base/errors.ts'
 import { deferred, MAX_TIMER_MS, onAbort } from '../base/waiting.ts'
 import type { Attempt, Body, Outcome } from './attempt.ts'
-import { unknownOutcome } from './session.ts'
 
 export interface Patience {
   readonly signal: AbortSignal | undefined
@@ -18,6 +17,8 @@ export class Call {
   isSlow = false
   /** Whether the body has run while its reads were reserved. */
   hasRunReserved = false
+  /** Whether other processes were told of its reservation, which then has its place among theirs. */
+  isPublished = false
   /** Whether it is in a commit whose outcome is not known yet. */
   isInDoubt = false
   isSettled = false

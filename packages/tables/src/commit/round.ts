@@ -1,6 +1,6 @@
 /** Runs waiting transactions on one snapshot, and gathers those that can commit together. */
 import { setImmediate } from 'node:timers/promises'
-import { isTransient, TablesError } from '../base/errors.ts'
+import { isTransient, tooLarge } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
 import { Attempt, type Outcome, type Writes } from './attempt.ts'
 import { Batch } from './batch.ts'
@@ -13,9 +13,9 @@ export interface Host {
   /** The call needs another round. */
   putBack(call: Call): void
   /** Whether the call must wait for another one; if so, the host has taken it back. */
-  maybePark(call: Call): boolean
+  maybePark(call: Call, snapshot: Snapshot): boolean
   /** What the call has read is out of date. Whether it may run again now; if not, the host has taken it back. */
-  mayRunAgain(call: Call): boolean
+  mayRunAgain(call: Call, snapshot: Snapshot): boolean
 }
 
 /** For so long, a round waits for bodies that keep reading. It never waits for one that does not. */
@@ -55,14 +55,15 @@ export class Round {
     await this.#awaitBodies(PATIENCE_MS)
     const deadline = performance.now() + PATIENCE_MS
     for (const call of calls) {
-      if (!ready.delete(call) || call.isSettled || this.#host.maybePark(call)) continue
+      if (!ready.delete(call) || call.isSettled || this.#host.maybePark(call, this.snapshot))
+        continue
       if (this.isFull) this.#host.putBack(call)
       else if (this.batch.agreesWith(call.attempt as Attempt)) this.#admit(call)
       else if (call.isSlow || performance.now() > deadline) this.#host.putBack(call)
       else {
         this.#start(call, ready, new Map(this.batch.writes))
         await this.#awaitBodies(PATIENCE_MS)
-        if (ready.has(call) && !this.#host.maybePark(call)) this.#admit(call)
+        if (ready.has(call) && !this.#host.maybePark(call, this.snapshot)) this.#admit(call)
       }
     }
   }
@@ -71,7 +72,7 @@ export class Round {
     try {
       if (await attempt.moveTo(this.snapshot)) {
         if (!this.#maybeConclude(call, attempt)) ready.add(call)
-      } else if (this.#host.mayRunAgain(call)) this.#start(call, ready)
+      } else if (this.#host.mayRunAgain(call, this.snapshot)) this.#start(call, ready)
     } catch (error) {
       this.#fail(call, error)
     }
@@ -132,11 +133,4 @@ export class Round {
     clearTimeout(timer)
     this.#running.clear()
   }
-}
-
-export function tooLarge(reason: string, cause?: unknown): TablesError {
-  const advice = 'split it, or raise the limit of the server and in the option limits'
-  return new TablesError('TOO_LARGE', `the transaction is too large: ${reason}; ${advice}`, {
-    cause,
-  })
 }

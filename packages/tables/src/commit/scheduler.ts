@@ -1,11 +1,20 @@
 /** Takes the calls of a process. Transactions go through one round and one commit at a time. */
 import { setImmediate } from 'node:timers/promises'
-import { formatError, hasMessage, isTransient, TablesError } from '../base/errors.ts'
-import { pause, RETRY_MS, Scope } from '../base/waiting.ts'
+import {
+  formatError,
+  hasMessage,
+  isFull,
+  isTransient,
+  TablesError,
+  tooLarge,
+} from '../base/errors.ts'
+import { pause, RETRY_MS } from '../base/waiting.ts'
 import { Attempt, type Body, type Outcome } from './attempt.ts'
 import { Backlog } from './backlog.ts'
 import { Call, type Patience } from './call.ts'
-import { type Host, Round, tooLarge } from './round.ts'
+import { commitDeletions, onlyDeletes, restoreMarkers } from './full-database.ts'
+import { Reservations } from './reservations.ts'
+import { type Host, Round } from './round.ts'
 import { Session } from './session.ts'
 import { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
@@ -13,27 +22,29 @@ import { Turns } from './turns.ts'
 
 const MAX_CALLS = 100_000
 const MAX_WIDTH = 1_024
+/** How often a call looks whether a reservation has ended, and how long the others get to see a new one. */
+const RESERVATION_MS = 20
 
 export class Scheduler implements Host {
   readonly #store: Store
   readonly #session: Session
   readonly #turns: Turns
   readonly #backlog = new Backlog()
-  /** Slow calls that have lost to another process. A turn lasts until they have ended. */
-  readonly #starving = new Set<Call>()
+  readonly #reservations: Reservations
   /** The calls that have not settled. */
   #calls = 0
   /** How many calls a round takes. It follows what fits into a commit. */
   #width: number
   #isRunning = false
   /** The commit under way, which is given up when none of its members waits any more. */
-  #commit: { readonly scope: Scope; waiting: number } | null = null
+  #commit: { readonly stop: AbortController; waiting: number } | null = null
   #snapshot: Snapshot
 
   constructor(store: Store) {
     this.#store = store
     this.#session = new Session(store)
     this.#turns = new Turns(store)
+    this.#reservations = new Reservations(store)
     this.#width = store.maxTxnOps
     this.#snapshot = new Snapshot(store)
   }
@@ -73,21 +84,29 @@ export class Scheduler implements Host {
     this.#wake()
   }
 
-  maybePark(call: Call): boolean {
-    return this.#backlog.maybePark(call)
+  maybePark(call: Call, snapshot: Snapshot): boolean {
+    if (this.#backlog.maybePark(call)) return true
+    if (!this.#reservations.holdsUp(call, snapshot)) return false
+    this.#store.tasks.add(this.#putBackLater(call))
+    return true
   }
 
-  mayRunAgain(call: Call): boolean {
+  mayRunAgain(call: Call, snapshot: Snapshot): boolean {
     if (!call.isSlow || call.isSettled) return true
-    this.#backlog.reserve(call, call.attempt as Attempt)
-    if (this.#backlog.maybePark(call)) return false
+    const lost = call.attempt as Attempt
+    this.#backlog.reserve(call, lost)
+    if (this.maybePark(call, snapshot)) return false
     if (!call.hasRunReserved) return (call.hasRunReserved = true)
-    // A reservation holds back only this process, so the call has lost to another.
-    this.#starving.add(call)
-    this.#turns.demand()
-    call.attempt = null
-    this.putBack(call)
+    // The backlog holds back only this process, so the call has lost to another.
+    call.hasRunReserved = false
+    const published = this.#reservations.publish(call, lost)
+    this.#store.tasks.add(published.then(() => this.#putBackLater(call)))
     return false
+  }
+
+  async #putBackLater(call: Call): Promise<void> {
+    await pause(RESERVATION_MS, this.#store.closed)
+    this.putBack(call)
   }
 
   #accept(body: Body, patience: Patience): Call {
@@ -100,8 +119,8 @@ export class Scheduler implements Host {
 
   readonly #forget = (call: Call): void => {
     if (call.isInDoubt && this.#commit !== null && --this.#commit.waiting === 0)
-      this.#commit.scope.abort()
-    this.#starving.delete(call)
+      this.#commit.stop.abort()
+    this.#reservations.release(call)
     if (this.#backlog.release(call)) this.#wake()
     this.#calls--
   }
@@ -127,7 +146,7 @@ export class Scheduler implements Host {
       // The callers that were just answered may send their next transactions.
       await setImmediate()
       const { isEmpty } = this.#backlog
-      if ((isEmpty || this.#turns.isUsedUp) && this.#starving.size === 0) this.#turns.end()
+      if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
       if (isEmpty) break
       await this.#turns.maybeTake()
       const calls = this.#backlog.take(this.#width)
@@ -145,7 +164,7 @@ export class Scheduler implements Host {
       this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
     try {
       const mayCommit = members.length > 0 && !this.#turns.mustYield(snapshot)
-      const isCommitted = mayCommit && (await this.#send(round))
+      const isCommitted = mayCommit && (await this.#commitBatch(round))
       for (const call of members)
         if (isCommitted) call.settle(call.attempt?.outcome as Outcome)
         else this.putBack(call)
@@ -156,18 +175,32 @@ export class Scheduler implements Host {
   }
 
   /** Resolves with whether the batch was committed. */
-  async #send({ batch, members }: Round): Promise<boolean> {
-    await this.#session.prepare(batch)
+  async #commitBatch({ batch, members }: Round): Promise<boolean> {
+    try {
+      await this.#session.prepare(batch)
+      const isContended = batch.latestRead > this.#session.revision
+      const isCommitted = await this.#send(members, (signal) => this.#session.commit(batch, signal))
+      this.#turns.count(isCommitted, isContended)
+      if (!isCommitted) await restoreMarkers(this.#store, batch)
+      return isCommitted
+    } catch (error) {
+      const alone = members.length === 1 ? members[0]?.attempt : null
+      if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
+      return await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
+    }
+  }
+
+  async #send(
+    members: readonly Call[],
+    commit: (signal: AbortSignal) => Promise<boolean>,
+  ): Promise<boolean> {
     // A caller that has given up was told that nothing is written.
     if (members.some(({ isSettled }) => isSettled)) return false
-    using scope = new Scope()
-    this.#commit = { scope, waiting: members.length }
+    const stop = new AbortController()
+    this.#commit = { stop, waiting: members.length }
     for (const call of members) call.isInDoubt = true
     try {
-      const isContended = batch.latestRead > this.#session.revision
-      const isCommitted = await this.#session.commit(batch, scope.signal)
-      this.#turns.count(isCommitted, isContended)
-      return isCommitted
+      return await commit(stop.signal)
     } finally {
       this.#commit = null
       for (const call of members) call.isInDoubt = false

@@ -1,6 +1,6 @@
 /** Sends commits, and finds out what became of one whose answer was lost. */
 import { ClientError, Code, type Operation, type Pair } from '@coracle/etcd-client'
-import { hasCode, hasMessage, TablesError } from '../base/errors.ts'
+import { hasCode, isFull, unknownOutcome } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import type { Batch } from './batch.ts'
 import type { Store } from './store.ts'
@@ -96,7 +96,7 @@ export class Session {
     const { etcd } = this.#store
     const { key, lease, modRevision } = own
     // A full database takes no fence. It needs none, since it has answered.
-    const isFull = hasMessage(failure, /database space exceeded$/)
+    const wasFull = isFull(failure)
     const get = { get: key }
     const fence = {
       compare: [{ key, modRevision }],
@@ -106,17 +106,17 @@ export class Session {
     let pair: Pair | undefined
     try {
       const { results } = await persist(
-        () => etcd.txn(isFull ? { success: [get] } : fence, { signal }),
+        () => etcd.txn(wasFull ? { success: [get] } : fence, { signal }),
         signal,
       )
       pair = results.at(-1)?.[0]
-      if (pair === undefined && !(isFull && modRevision === 0)) throw new Error(`${key} is gone`)
+      if (pair === undefined && !(wasFull && modRevision === 0)) throw new Error(`${key} is gone`)
     } catch (cause) {
       this.#own = null
       throw unknownOutcome(signal.aborted ? failure : cause)
     }
     const isCommitted = this.#adopt(own, pair)
-    if (isFull && !isCommitted) throw new ClientError(failure as ClientError)
+    if (wasFull && !isCommitted) throw new ClientError(failure as ClientError)
     return isCommitted
   }
 
@@ -135,11 +135,4 @@ export class Session {
     this.#results.count++
     return { put: key, value, lease: this.#results.lease }
   }
-}
-
-export function unknownOutcome(cause: unknown): TablesError {
-  const advice = 'repeat it with the same idempotencyKey, or read what it writes'
-  return new TablesError('OUTCOME_UNKNOWN', `the transaction may have been committed: ${advice}`, {
-    cause,
-  })
 }

@@ -19,6 +19,7 @@ export interface ScanOptions {
 }
 
 const PAGE_SIZE = 1_000
+const MAX_RESERVATIONS = 100
 const decoder = new TextDecoder()
 
 /**
@@ -32,6 +33,7 @@ export class Snapshot {
   revision = 0
   /** Whether a process held the turn, or waited for it. */
   hasTurnQueue = false
+  reservations: readonly Pair[] = []
   readonly fetches: Tasks = new Tasks()
   readonly #store: Store
   readonly #known = new Map<string, Stored>()
@@ -68,8 +70,8 @@ export class Snapshot {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // The first request also asks for the catalog and the queue of the turn.
-    const maxKeys = this.#store.maxTxnOps - 2
+    // The first request also asks for the catalog, the queue of the turn and the reservations.
+    const maxKeys = this.#store.maxTxnOps - 3
     if (
       this.#next === null ||
       this.#next.keys.length === maxKeys ||
@@ -124,9 +126,13 @@ export class Snapshot {
     const { etcd, layout, closed: signal } = this.#store
     const keys = wanted.includes(layout.catalog) ? wanted : [...wanted, layout.catalog]
     const success: Operation[] = keys.map((get) => ({ get }))
-    success.push({ get: { prefix: `${layout.locks}${TURN_LOCK}/` }, limit: 1, keysOnly: true })
+    success.push(
+      { get: { prefix: layout.reservations }, limit: MAX_RESERVATIONS },
+      { get: { prefix: `${layout.locks}${TURN_LOCK}/` }, limit: 1, keysOnly: true },
+    )
     const { results, revision } = await etcd.txn({ success }, { signal })
     this.revision = revision
+    this.reservations = results.at(-2) ?? []
     this.hasTurnQueue = results.at(-1)?.length === 1
     keys.forEach((key, at) => this.#remember(key, results[at]?.[0]))
   }

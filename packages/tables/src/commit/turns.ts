@@ -42,16 +42,11 @@ export class Turns {
     this.#lock = coordination(store.etcd, options).lock
   }
 
-  /** Asks for a turn before the next commit. */
-  demand(): void {
-    this.#pressure = MAX_PRESSURE
-  }
-
   /** Whether a commit on this snapshot would jump the queue. If so, a turn is due. */
   mustYield(snapshot: Snapshot): boolean {
     if (!snapshot.hasTurnQueue || this.#turn !== null || performance.now() < this.#abstainUntil)
       return false
-    this.demand()
+    this.#pressure = MAX_PRESSURE
     return true
   }
 

@@ -13,6 +13,8 @@ export class Layout {
   /** The number of the latest commit of each process. */
   readonly sessions: string
   readonly locks: string
+  /** What slow transactions have read, and ask other processes not to write. */
+  readonly reservations: string
 
   constructor(prefix: string) {
     this.prefix = prefix
@@ -20,6 +22,7 @@ export class Layout {
     this.results = `${prefix}.results/`
     this.sessions = `${prefix}.sessions/`
     this.locks = `${prefix}.locks/`
+    this.reservations = `${prefix}.reservations/`
   }
 
   /** The name is that of a table or queue, `table.index`, `queue.claims` or `queue.dead`. */
@@ -33,7 +36,7 @@ export class Layout {
     return end < 0 ? key : key.slice(0, end + 1)
   }
 
-  /** Every commit that deletes from the space of this key also rewrites the marker. */
+  /** Every commit that deletes from the space of this key also rewrites the marker, or deletes it. */
   deletionMarker(key: string): string {
     return `${this.prefix}.deleted/${this.findSpace(key).slice(this.prefix.length, -1)}`
   }

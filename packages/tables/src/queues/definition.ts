@@ -22,7 +22,10 @@ export interface Job<Payload = unknown> {
 export interface ReadonlyQueue<Payload = unknown> {
   /** The jobs that wait or run, in the order in which they are due. Default: all. */
   list(options?: { readonly limit?: number }): Promise<Job<Payload>[]>
-  /** The jobs that have used up their attempts, by id. They stay until they are retried or discarded. */
+  /**
+   * The jobs that have used up their attempts, by id. They stay until they are retried or discarded. One
+   * with 0 attempts could not be read by a worker, and its payload is the text that was stored.
+   */
   listDead(options?: { readonly limit?: number; readonly after?: string }): Promise<Job<Payload>[]>
 }
 

@@ -1,4 +1,5 @@
 /** Where the jobs of a queue are. This is a stored format. */
+import { randomBytes } from 'node:crypto'
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import { decodeKey, encodeKey } from '../format/keys.ts'
@@ -37,6 +38,15 @@ export class QueueLayout {
     if (Array.isArray(parts) && typeof parts[0] === 'number') return parts[0]
     throw new TablesError('UNREADABLE', `the key ${key} is not encoded as the key of a job`)
   }
+}
+
+let origin: string | undefined
+let count = 0
+
+/** The ids of a process ascend, so that jobs which it adds in one millisecond keep their order. */
+export function nextJobId(): string {
+  origin ??= randomBytes(10).toString('hex')
+  return `${origin}-${(count++).toString(16).padStart(11, '0')}`
 }
 
 export function parseJob(key: string, text: string): Job {

@@ -1,5 +1,4 @@
 /** A queue, as one attempt sees it. */
-import { randomBytes } from 'node:crypto'
 import { checkOptions, checkType } from '../base/checks.ts'
 import { prefixRange } from '../format/keys.ts'
 import { type Context, formatValue, write } from '../tables/context.ts'
@@ -7,19 +6,10 @@ import type { ListOptions } from '../tables/definition.ts'
 import { planListing } from '../tables/listing.ts'
 import { validate } from '../tables/schema.ts'
 import type { Job, Queue, QueueDefinition } from './definition.ts'
-import { parseJob, QueueLayout } from './jobs.ts'
+import { nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
 /** A job that fails is written again with its error, which must fit too. */
 const SPARE_BYTES = 8_192
-
-let origin: string | undefined
-let count = 0
-
-/** The ids of a process ascend, so that jobs which it adds in one millisecond keep their order. */
-function nextId(): string {
-  origin ??= randomBytes(10).toString('hex')
-  return `${origin}-${(count++).toString(16).padStart(11, '0')}`
-}
 
 export class QueueHandle implements Queue {
   readonly #context: Context
@@ -40,7 +30,7 @@ export class QueueHandle implements Queue {
     checkType('delayMs', delayMs, 'number')
     if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs must be finite, not ${delayMs}`)
     const payload = validate(`${this.#name}.payload`, this.#definition.schema, input)
-    const id = nextId()
+    const id = nextJobId()
     this.#enqueue({ id, payload, attempts: 0 }, delayMs)
     return id
   }

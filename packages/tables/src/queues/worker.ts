@@ -14,7 +14,7 @@ import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import { prefixRange } from '../format/keys.ts'
 import type { Delivery, Job, WorkOptions } from './definition.ts'
-import { parseJob, QueueLayout } from './jobs.ts'
+import { nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
 export interface Workplace<Tables> {
   readonly store: Store
@@ -142,16 +142,39 @@ export class Worker<Tables> {
       limit,
       reverse: false,
     })) {
-      const job = parseJob(key, text)
-      const holder = claims.get(layout.claim(job.id))
+      let job: Job, holder: string | undefined, dueAt: number
+      try {
+        job = parseJob(key, text)
+        holder = claims.get(layout.claim(job.id))
+        dueAt = layout.parseDueAt(key)
+      } catch (error) {
+        await this.#bury(key, text, error)
+        continue
+      }
       if (running.has(job.id) || own.length + due.length === free) continue
       if (holder === lease.id.toString(16)) own.push({ key, text, job })
       if (holder !== undefined) continue
-      const dueAt = layout.parseDueAt(key)
       if (dueAt > Date.now()) return { own, due, nextAt: dueAt }
       due.push({ key, text, job })
     }
     return { own, due, nextAt: Infinity }
+  }
+
+  /** Moves what another program has written into the queue to the dead, with its text as the payload. */
+  async #bury(key: string, text: string, cause: unknown): Promise<void> {
+    const { maxRequestBytes, report } = this.#place.store
+    // JSON needs up to six bytes for a character.
+    const payload = text.slice(0, maxRequestBytes / 8)
+    const error = formatError(cause).slice(0, MAX_ERROR_LENGTH)
+    const job = { id: nextJobId(), payload, attempts: 0, error }
+    try {
+      await this.#move({ key, text, job }, this.#layout.deadJob(job.id), job)
+      report(`the job ${job.id} of ${this.#name} is dead, since it cannot be read`, cause)
+    } catch (failure) {
+      if (!isLost(failure)) throw failure
+      // Another worker was faster, unless the key is no UTF-8 and cannot be named at all.
+      if (key.includes('\ufffd')) throw cause
+    }
   }
 
   /** Not as a transaction: workers race for the same jobs, and a lost race must not fail a batch. */

@@ -1,0 +1,56 @@
+/**
+ * A database at its quota refuses every `txn` with a put, and an ordinary commit has two kinds: that of
+ * its session, and those of the deletion markers. Deletions are the way out, so they commit without both.
+ */
+import { ClientError } from '@coracle/etcd-client'
+import { tooLarge, unknownOutcome } from '../base/errors.ts'
+import type { Attempt } from './attempt.ts'
+import { Batch } from './batch.ts'
+import type { Store } from './store.ts'
+
+export function onlyDeletes({ writes }: Attempt): boolean {
+  return [...writes.values()].every((value) => value === undefined)
+}
+
+/**
+ * Resolves and rejects as the commit of a session does, but a lost answer stays unknown. In place of the
+ * session's key, one of the deleted keys keeps a request that a proxy repeats from being applied twice.
+ */
+export async function commitDeletions(
+  store: Store,
+  attempt: Attempt,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { snapshot, writes } = attempt
+  const batch = new Batch(store, snapshot, { mayPut: false })
+  const excess = batch.add(attempt)
+  if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
+  await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
+  const witnesses = [...writes.keys()]
+    .flatMap((key) => snapshot.peek(key) ?? [])
+    .filter(({ value }) => value !== undefined)
+    .slice(0, 1)
+  const txn = {
+    compare: [
+      ...witnesses.map(({ key, modRevision }) => ({ key, modRevision })),
+      ...batch.conditions.values(),
+    ],
+    success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
+    failure: witnesses.map(({ key }) => ({ get: key })),
+  }
+  const { succeeded, results } = await store.etcd.txn(txn, { signal }).catch((error: unknown) => {
+    const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
+    throw isRefused ? error : unknownOutcome(error)
+  })
+  if (!succeeded && results[0]?.length === 0) throw unknownOutcome(undefined)
+  return succeeded
+}
+
+/** A missing marker fails each commit that relies on it, since it may stand for such deletions. */
+export async function restoreMarkers({ etcd, closed }: Store, { markers }: Batch): Promise<void> {
+  for (const key of markers)
+    await etcd.txn(
+      { compare: [{ key, version: 0 }], success: [{ put: key, value: '' }] },
+      { signal: closed },
+    )
+}
