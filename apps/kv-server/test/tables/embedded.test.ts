@@ -1,4 +1,17 @@
-import { TARGETS } from '../client/targets.ts'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startEmbedded } from '@coracle/embedded'
 import { testTables } from './suite.ts'
 
-testTables(TARGETS.find(({ name }) => name === 'in-process')!)
+testTables(async () => {
+  const location = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  const server = await startEmbedded({ location, auth: { bcryptCost: 4 }, log() {} })
+  return {
+    connect: (options) => server.connect({ timeoutMs: 30_000, ...options }),
+    async [Symbol.asyncDispose]() {
+      await server.close()
+      await rm(location, { recursive: true })
+    },
+  }
+})

@@ -3,6 +3,8 @@
  * linearizable with the whole database as one object, so the checker only needs a model of that.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 import { checkLinearizability, type Model, type Operation } from '@coracle/linearizability'
 import { database, table, TablesError, type Transaction, typed } from '@coracle/tables'
 
@@ -232,6 +234,17 @@ export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },
   ...COLORS.map((color) => ({ type: 'by-color', color }) as const),
 ]
+
+/** Raises the alarm of a database at its quota, until the result is disposed. */
+export async function pretendFull(admin: EtcdClient): Promise<AsyncDisposable> {
+  const { memberId } = await admin.status()
+  await admin.raw.call('etcdserverpb.Maintenance/Alarm', {
+    action: AlarmRequest_AlarmAction.ACTIVATE,
+    alarm: AlarmType.NOSPACE,
+    memberID: fromBigInt(memberId),
+  })
+  return { [Symbol.asyncDispose]: () => admin.alarms.disarm({ memberId, type: 'NOSPACE' }) }
+}
 
 export const LOST_ANSWER: ClientError = new ClientError(
   { code: Code.UNAVAILABLE, message: 'lost' },

@@ -4,5 +4,5 @@ import { testTables } from './suite.ts'
 
 for (const target of TARGETS.filter(({ name }) => name === 'Coracle' || name === 'etcd'))
   describe.runIf(target.canRun)(target.name, () => {
-    testTables(target)
+    testTables(() => target.start(1))
   })

@@ -10,7 +10,10 @@ import {
 } from '@coracle/tables'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import type { Cluster, Target } from '../client/targets.ts'
+import type { Cluster } from '../client/targets.ts'
+import { pretendFull } from './history.ts'
+
+type Server = Pick<Cluster, 'connect' | typeof Symbol.asyncDispose>
 
 interface Seat {
   readonly buyer: string
@@ -47,13 +50,13 @@ function times<Result>(count: number, action: (at: number) => Promise<Result>): 
 const keysOf = (entries: readonly { key: unknown }[]): unknown[] => entries.map(({ key }) => key)
 
 /** The server has its default limits, and the client's user has rights to one prefix. */
-export function testTables(target: Target): void {
-  let cluster: Cluster
+export function testTables(start: () => Promise<Server>): void {
+  let cluster: Server
   let prefix: string
   let reported: string[]
   let tests = 0
 
-  beforeAll(async () => void (cluster = await target.start(1)))
+  beforeAll(async () => void (cluster = await start()))
   afterAll(() => cluster[Symbol.asyncDispose]())
   beforeEach(async () => {
     if (tests === 0) await restrictToPrefix(cluster.connect())
@@ -348,6 +351,25 @@ export function testTables(target: Target): void {
     expect(late).toMatchObject({ code: 'JOB_LOST' })
     expect(await second.read(({ counts }) => counts.list())).toEqual([{ key: 'second', value: 2 }])
     await Promise.all([second.close(), ...working])
+  })
+
+  test('a full database takes transactions that only delete, and refuses their neighbours', async () => {
+    const db = open()
+    await times(30, (at) =>
+      db.transaction(({ seats }) => seats.put(`s${at}`, { buyer: 'ada', code: `c${at}` })),
+    )
+    await using _ = await pretendFull(cluster.connect({ user: ROOT }))
+    const shed = (each: typeof db) =>
+      each.transaction(async ({ seats }) => {
+        for (const { key } of (await seats.list()).slice(0, 10)) seats.delete(key)
+      })
+    expect(
+      await Promise.allSettled([shed(db), db.transaction(({ counts }) => counts.put('a', 1))]),
+    ).toMatchObject([{ status: 'fulfilled' }, { reason: { outcome: 'not-applied' } }])
+    // A new process cannot even get a lease.
+    await shed(open())
+    const { pairs } = await connect().range({ prefix: `${prefix}seats` })
+    expect(pairs).toHaveLength(2 * 10)
   })
 
   test('a prefix without rights is refused at once', async () => {

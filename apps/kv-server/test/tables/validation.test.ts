@@ -9,6 +9,7 @@ import {
   History,
   LOST_ANSWER,
   newRow,
+  pretendFull,
   randomSteps,
   seeded,
   type Step,
@@ -60,14 +61,20 @@ async function race(
   sabotage: Sabotage,
   first: readonly Step[],
   second: readonly Step[],
+  { isFull = false, neighbour }: { isFull?: boolean; neighbour?: readonly Step[] } = {},
 ): Promise<string | null> {
   const history = new History(`db${databases++}/`)
   const hook: Parameters<typeof interrupted>[1] = {}
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  hook.before = () => b.run(second)
-  await a.run(first)
+  // This creates the marker even if deletions should fail to write it.
+  await b.run([list(0), put(23, 100)])
+  hook.before = async () => {
+    await using _ = isFull ? await pretendFull(cluster.client) : null
+    await b.run(second)
+  }
+  await Promise.all([a.run(first), neighbour && a.run(neighbour)])
   await b.run(AUDIT)
   return history.findAnomaly()
 }
@@ -103,6 +110,67 @@ test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
 ])('a commit must compare %s', async ([, pattern, first, second]) => {
   expect(await race((etcd) => etcd, first, second)).toBeNull()
   expect(await race(withoutComparing(pattern), first, second)).toBeTypeOf('string')
+})
+
+const append = (key: number): Step => ({ type: 'append', key, item: 1 })
+const transfer: Step = { type: 'transfer', key: 5, to: 20 }
+
+// These rules are kept before a request is made, so no sabotage of the client can take them out.
+test.for<[string, Step[], Step[], Step[]]>([
+  ['sees a row that its neighbour writes', [append(0)], [append(0)], []],
+  [
+    'sees a row that its neighbour adds to a range',
+    [get(0), put(21, 2)],
+    [list(20), put(0, 1)],
+    [],
+  ],
+  [
+    'lists again if its neighbour has not committed',
+    [transfer],
+    [list(20), put(0, 1)],
+    [remove(5)],
+  ],
+  [
+    'has no outcome until its neighbour has committed, even if it writes nothing',
+    [remove(20), put(1, 1, 'red', 7)],
+    [append(20)],
+    [put(5, 2, 'red', 7)],
+  ],
+])('in a batch, a transaction %s', async ([, first, neighbour, second]) => {
+  expect(await race((etcd) => etcd, first, second, { neighbour })).toBeNull()
+})
+
+test('a commit must find the marker of a long range, which a deletion in a full database removes', async () => {
+  const withoutExistence = rewriting((txn) => ({
+    ...txn,
+    compare: txn.compare?.filter(({ is }) => is !== '>') ?? [],
+  }))
+  const run = (sabotage: Sabotage) =>
+    race(sabotage, [list(1), put(0, 1)], [get(0), remove(22)], { isFull: true })
+  expect(await run((etcd) => etcd)).toBeNull()
+  expect(await run(withoutExistence)).toBeTypeOf('string')
+})
+
+test('a deletion in a full database must look for a key that it deletes, or a repeated request makes it run twice', async () => {
+  async function deleteFirst(sabotage: Sabotage): Promise<unknown[]> {
+    const etcd = sabotage(cluster.client)
+    const txn: EtcdClient['txn'] = async (each, options) => {
+      if (each.success?.every((operation) => 'delete' in operation)) await etcd.txn(each, options)
+      return await etcd.txn(each, options)
+    }
+    const tables = { rows: table<number>() }
+    await using db = database({ ...etcd, txn }, { prefix: `db${databases++}/`, tables })
+    await db.transaction(({ rows }) => ['a', 'b'].forEach((key) => rows.put(key, 1)))
+    await using _ = await pretendFull(cluster.client)
+    await Promise.allSettled([
+      db.transaction(async ({ rows }) => {
+        for (const { key } of await rows.list({ limit: 1 })) rows.delete(key)
+      }),
+    ])
+    return await db.read(({ rows }) => rows.list())
+  }
+  expect(await deleteFirst((etcd) => etcd)).toHaveLength(1)
+  expect(await deleteFirst(rewriting((txn) => ({ ...txn, failure: [] })))).toHaveLength(0)
 })
 
 test('a commit must compare the catalog, or it misses an index that was added meanwhile', async () => {
