@@ -7,13 +7,14 @@ import {
   builtProgram,
   coracle,
   flagsOf,
+  type Links,
+  newLinks,
   planCluster,
   planMember,
   startSingleMember,
 } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 import { type Backup, restore, save } from './backups.ts'
-import { type Links, newLinks } from './links.ts'
 import { connect, Member } from './member.ts'
 import type { Report } from './report.ts'
 

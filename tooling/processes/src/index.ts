@@ -13,6 +13,7 @@ export {
   startSingleMember,
 } from './cluster.ts'
 export { Instance } from './instance.ts'
+export { type Links, newLinks } from './links.ts'
 export { Member, type StartOptions } from './member.ts'
 export { type ClusterPlan, flagsOf, type MemberPlan, planCluster, planMember } from './plan.ts'
 export { builtProgram, coracle, etcd, type Product } from './products.ts'
