@@ -58,14 +58,15 @@ export function newLinks(): Links {
     }
     let handshake = Buffer.alloc(0)
     let from: string | null = null
-    const senderOf = (chunk: Buffer): string => {
+    const senderOf = (chunk: Buffer = Buffer.alloc(0)): string => {
       // Early connections are opened before the ids are registered.
       if (handshake.length < 512) handshake = Buffer.concat([handshake, chunk])
       if (from === null || from === 'unknown') from = senderIn(handshake, to)
       return from
     }
     const there = pass(caller, listener, (chunk) => flowOf(senderOf(chunk), to))
-    const back = pass(listener, caller, () => flowOf(to, from ?? 'unknown'))
+    // On a stream of etcd, the caller sends nothing after its request.
+    const back = pass(listener, caller, () => flowOf(to, senderOf()))
     await Promise.allSettled([there, back])
   }
 

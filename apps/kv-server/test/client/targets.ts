@@ -2,7 +2,7 @@
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import * as processes from '@coracle/tooling-processes'
-import { isInstalled, until } from '@coracle/tooling-test-support'
+import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 import { startGrpcProxy } from './grpc-proxy.ts'
 import { startNginx } from './nginx.ts'
@@ -35,18 +35,19 @@ export interface Target {
 export interface Product {
   readonly name: string
   readonly canRun: boolean
-  start(options: processes.ClusterOptions): Promise<processes.Cluster>
+  /** With links, the members reach each other through them. */
+  start(options: processes.ClusterOptions, links?: processes.Links): Promise<processes.Cluster>
 }
 
 const CORACLE: Product = {
   name: 'Coracle',
   canRun: true,
-  start: (options) => processes.startCluster(processes.coracle(), options),
+  start: (...args) => startProcesses(processes.coracle(), ...args),
 }
 const ETCD: Product = {
   name: 'etcd',
   canRun: isInstalled('etcd'),
-  start: (options) => processes.startCluster(processes.etcd(), options),
+  start: (...args) => startProcesses(processes.etcd(), ...args),
 }
 
 export const PRODUCTS: readonly Product[] = [CORACLE, ETCD]
@@ -61,15 +62,25 @@ export const TARGETS: readonly Target[] = [
   {
     name: 'nginx',
     canRun: isInstalled('nginx'),
-    start: (size = 3) => overNetwork(CORACLE, size, startNginx),
+    start: (size = 3) => overNetwork(CORACLE, size, { startFront: startNginx }),
   },
+]
+
+/** Their faults include partitions between the members. */
+export const PARTITIONED_TARGETS: readonly Target[] = [
+  TARGETS[0]!,
+  ...PRODUCTS.map((product) => ({
+    name: product.name,
+    canRun: product.canRun,
+    start: (size = 3) => overNetwork(product, size, { links: processes.newLinks() }),
+  })),
 ]
 
 /** For the suite of all calls. It answers some of them itself. */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
   canRun: ETCD.canRun,
-  start: (size = 3) => overNetwork(CORACLE, size, startGrpcProxies),
+  start: (size = 3) => overNetwork(CORACLE, size, { startFront: startGrpcProxies }),
 }
 
 /** Starts what stands between the clients and the members at these ports. */
@@ -122,8 +133,32 @@ const FLAGS = [
   '--auth-token-ttl=1',
 ]
 
-async function overNetwork(product: Product, size: number, startFront?: Front): Promise<Cluster> {
-  const servers = await product.start({ size, flags: FLAGS })
+async function startProcesses(
+  product: processes.Product,
+  options: processes.ClusterOptions,
+  links?: processes.Links,
+): Promise<processes.Cluster> {
+  if (links === undefined) return await processes.startCluster(product, options)
+  const ports = await freePorts(options.size ?? 3)
+  const cluster = await processes.createCluster((all, plan, at) => {
+    const flags = [...(all.flags ?? []), `--listen-peer-urls=http://127.0.0.1:${ports[at]}`]
+    return new processes.Member(product, { ...all, flags }, plan)
+  }, options)
+  for (const [at, { plan }] of cluster.members.entries())
+    await links.forward(plan.name, plan.peerPort, ports[at]!)
+  for (const member of cluster.members) member.start()
+  await cluster.ready()
+  for (const member of cluster.members)
+    links.identify(member.plan.name, (await fetchStatus(member)).memberId.toString(16))
+  return cluster
+}
+
+async function overNetwork(
+  product: Product,
+  size: number,
+  { startFront, links }: { startFront?: Front; links?: processes.Links } = {},
+): Promise<Cluster> {
+  const servers = await product.start({ size, flags: FLAGS }, links)
   const ports = servers.members.map(({ plan }) => plan.clientPort)
   const front = await startFront?.(servers.directory, ports)
   const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
@@ -137,9 +172,12 @@ async function overNetwork(product: Product, size: number, startFront?: Front): 
     faults: [
       ...proxyFaults(proxies),
       { name: 'the leader is killed', inject: () => killLeaderOf(servers) },
+      ...(links
+        ? [{ name: 'the leader is cut off', inject: () => cutLeaderOff(servers, links) }]
+        : []),
     ],
     async [Symbol.asyncDispose]() {
-      for (const part of [...proxies, front, servers]) await part?.[Symbol.asyncDispose]()
+      for (const part of [...proxies, front, servers, links]) await part?.[Symbol.asyncDispose]()
     },
   }
   try {
@@ -178,15 +216,35 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
   ]
 }
 
-async function killLeaderOf({ members }: processes.Cluster): Promise<Heal> {
-  const leader = await until('a member leads', async () => {
+async function fetchStatus({ address }: processes.Member): ReturnType<EtcdClient['status']> {
+  await using client = etcdClient({ endpoints: address, ...PATIENT })
+  return await client.status()
+}
+
+function findLeader(members: readonly processes.Member[]): Promise<processes.Member> {
+  return until('a member leads', async () => {
     for (const member of members) {
-      await using client = etcdClient({ endpoints: member.address, ...PATIENT })
-      const { leader, memberId } = await client.status()
+      const { leader, memberId } = await fetchStatus(member)
       if (leader === memberId) return member
     }
     return null
   })
+}
+
+/** Clients still reach it. Resolves when the others have a leader, which shows that the cut holds. */
+async function cutLeaderOff({ members }: processes.Cluster, links: processes.Links): Promise<Heal> {
+  const leader = await findLeader(members)
+  const others = members.filter((member) => member !== leader)
+  const heals = others.flatMap(({ plan }) => [
+    links.cut(leader.plan.name, plan.name),
+    links.cut(plan.name, leader.plan.name),
+  ])
+  await findLeader(others)
+  return () => heals.forEach((heal) => heal())
+}
+
+async function killLeaderOf({ members }: processes.Cluster): Promise<Heal> {
+  const leader = await findLeader(members)
   await leader.kill()
   return () => leader.restart().then(() => untilItServes(leader.address))
 }

@@ -1,14 +1,14 @@
 /** Histories of transactions while members are killed and cut off, answers are lost and history is compacted. */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { TARGETS } from '../client/targets.ts'
+import { PARTITIONED_TARGETS } from '../client/targets.ts'
 import { AUDIT, FILL, History, randomSteps, seeded, unreliable } from './history.ts'
 
 /** For longer runs: TABLES_SEED=7 TABLES_PER_FAULT=2000 */
 const SEED = Number(process.env['TABLES_SEED'] ?? 1)
 const PER_FAULT = Number(process.env['TABLES_PER_FAULT'] ?? 30)
 
-test.for(TARGETS.filter(({ name }) => name !== 'nginx'))(
+test.for(PARTITIONED_TARGETS)(
   '$name: transactions are strictly serializable under faults',
   { timeout: 600_000 },
   async (target, { skip }) => {
@@ -34,7 +34,8 @@ test.for(TARGETS.filter(({ name }) => name !== 'nginx'))(
       await Promise.race([load, until('transactions end', () => history.operations.length >= goal)])
     }
     try {
-      for (const fault of cluster.faults) {
+      // The clients here delay their requests themselves.
+      for (const fault of cluster.faults.filter(({ name }) => name !== 'the network is slow')) {
         const heal = await fault.inject()
         await progress()
         await heal()
