@@ -195,6 +195,28 @@ describe('the durable store', { timeout: 60_000 }, () => {
     expect(readNow).not.toHaveBeenCalled()
   })
 
+  test('the gets of a transaction wait for the disk at the same time', async () => {
+    const files = memoryStateDisk().open()
+    const machine = await open(files)
+    for (let at = 0; at < 300; at++) applyPut(machine, `k${at}`, `v${at}`)
+    await machine.persist(metaAt(1), { signal })
+    const events: string[] = []
+    vi.spyOn(files, 'read').mockImplementation(async (name, offset, length) => {
+      events.push('begin')
+      await rounds(3)
+      events.push('end')
+      return files.readNow(name, offset, length)
+    })
+    const requests = ['k200', 'missing', 'k1'].map((key) => range(key))
+    const answer = await machine.cooperative({ schedule: queueMicrotask, now: () => 0 }).readTxn({
+      compare: [],
+      success: requests.map((request) => ({ type: 'range', request })),
+      failure: [],
+    })
+    expect(answer).toMatchObject({ results: requests.map((request) => machine.range(request)) })
+    expect(events).toEqual(['begin', 'begin', 'end', 'end'])
+  })
+
   test('a read fails if the disk does', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)

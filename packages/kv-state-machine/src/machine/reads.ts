@@ -5,7 +5,10 @@ import { failure } from '../commands/failure.ts'
 import type { RangeInit, TxnInit } from '../commands/inits.ts'
 import type { KvFailure } from '../commands/types.ts'
 import type { KeyValue } from '../engine/key-value.ts'
+import { fetchRecords } from '../engine/log/fetch.ts'
 import type { Unpin } from '../engine/log/pins.ts'
+import { FETCH_BYTES, RecordList } from '../engine/log/record-list.ts'
+import { readPair } from '../engine/log/record.ts'
 import { countedSnapshot, type Counts } from '../engine/mvcc/counts.ts'
 import { KeyList } from '../engine/mvcc/key-list.ts'
 import { isShort, type ReadSource } from '../engine/mvcc/read-view.ts'
@@ -28,6 +31,7 @@ import {
   type KvHash,
 } from '../snapshot/hash.ts'
 import type { KvState } from '../snapshot/snapshot-codec.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { type Cancellable, type IoTask, tryAtOnce } from '../tasks/task.ts'
 import type { StateMachineTasks } from './cooperative-state-machine.ts'
@@ -135,7 +139,10 @@ export class Reads {
   }
 
   /** As {@link range}. */
-  *readTxn<Kvs>(init: TxnInit, answer: Answer<Kvs>): IoTask<TxnOf<RangeOf<Kvs>> | KvFailure> {
+  *readTxn<Kvs>(
+    init: TxnInit,
+    answer: Answer<Kvs>,
+  ): IoTask<TxnOf<RangeOf<Kvs | KeyValue[]>> | KvFailure> {
     const request = completeTxn(init)
     if (!isReadOnly(request)) throw new TypeError('not a read-only transaction')
     let counted = { ranges: 0 }
@@ -150,13 +157,15 @@ export class Reads {
       this.#machine.counts.ranges += counted.ranges
       this.#machine.counts.endTxn()
       if (plan.type === 'failure') return plan
-      // The store may change while an earlier range waits for the disk.
-      for (const { found } of plan.results.slice(1)) {
+      // The store may change while another range waits for the disk.
+      for (const { found } of plan.results.length > 1 ? plan.results : []) {
         if (found instanceof KeyList) found.freeze()
         else unpins.push(found.pins.pin(found.segments))
       }
-      const results: RangeOf<Kvs>[] = []
-      for (const range of plan.results) results.push(resultOf(range, yield* answer(range)))
+      const fetched = yield* fetchSinglePairs(plan.results)
+      const results: RangeOf<Kvs | KeyValue[]>[] = []
+      for (const range of plan.results)
+        results.push(resultOf(range, fetched.get(range) ?? (yield* answer(range))))
       return { ...plan, results }
     } finally {
       for (const unpin of unpins) unpin()
@@ -246,6 +255,21 @@ export class Reads {
 export type Answer<Kvs> = (plan: RangePlan) => IoTask<Kvs>
 
 export const allPairs: Answer<KeyValue[]> = ({ found }) => found.pairs()
+
+/** Fetches the ranges of one pair together, or a `txn` of gets would wait for the disk once for each. */
+function* fetchSinglePairs(plans: readonly RangePlan[]): IoTask<Map<RangePlan, KeyValue[]>> {
+  const list = new RecordList()
+  const listed: RangePlan[] = []
+  for (const plan of plans) {
+    const { found } = plan
+    if (found instanceof KeyList || found.length !== 1) continue
+    if (list.bytes + found.bytes > FETCH_BYTES || list.length === BATCH_SIZE) continue
+    list.add(found.segment(0), found.slot(0))
+    listed.push(plan)
+  }
+  const records = yield* fetchRecords(list)
+  return new Map(listed.map((plan, at) => [plan, [readPair(records[at] as Uint8Array)]]))
+}
 
 function pin({ pins, log }: HistoryView): Unpin {
   return pins.pin(log.segments)
