@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { EmbeddedOptions } from '@coracle/embedded'
@@ -89,6 +89,7 @@ export async function startService(options: ServiceOptions): Promise<Service> {
       await writeFile(file, JSON.stringify(await freeAddresses(3)))
     }
     const founders = JSON.parse(await readFile(file, 'utf8')) as string[]
+    await fillPageCache(directory)
     const listenClients = servesClients ? ['127.0.0.1:0'] : []
     for (const [at, address] of founders.entries())
       members.push(
@@ -100,6 +101,12 @@ export async function startService(options: ServiceOptions): Promise<Service> {
     await dispose()
     throw error
   }
+}
+
+/** Files that were kept are read, so that the run is like one on files that were just written. */
+async function fillPageCache(directory: string): Promise<void> {
+  const paths = await readdir(directory, { recursive: true })
+  for (const path of paths) if (path.includes('segments-')) await readFile(join(directory, path))
 }
 
 async function sortByRole(members: readonly Member[]): Promise<readonly [Member, ...Member[]]> {
