@@ -41,9 +41,12 @@ export class Writer {
       return
     }
     const size = argument < 2 ** 8 ? 0 : argument < 2 ** 16 ? 1 : argument < 2 ** 32 ? 2 : 3
-    chunk[this.#at++] = major | (ONE_BYTE + size)
-    if (size === 3) this.#at = chunk.writeUInt32BE(Math.floor(argument / 2 ** 32), this.#at)
-    this.#at = chunk.writeUIntBE(argument % 2 ** 32, this.#at, Math.min(4, 1 << size))
+    let at = this.#at
+    chunk[at++] = major | (ONE_BYTE + size)
+    if (size === 3) at = chunk.writeUInt32BE(Math.floor(argument / 2 ** 32), at)
+    for (let shift = Math.min(32, 8 << size) - 8; shift >= 0; shift -= 8)
+      chunk[at++] = argument >>> shift
+    this.#at = at
   }
 
   float(value: number): void {

@@ -177,11 +177,17 @@ export class LocalState implements StateMachine<LocalResult> {
         yield
       }
       bytes += command.data.length
-      const entry = yield* decodeEntry(command)
+      const isSmall = command.data.length <= SLICE_BYTES
+      const entry = (
+        isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
+      ) as Entry
       // The registration ends the replay, and may add fields to the state.
       if (entry.type === 'register' && entry.process === this.process)
         this.#replay?.compareSeal(this.interpreter.replicated, () => this.#digestSmall())
-      const result = yield* this.#apply(entry, command)
+      const result =
+        entry.type === 'batch'
+          ? this.#applyBatch(entry, command)
+          : yield* this.#apply(entry, command)
       results.push(entry.type === 'batch' && !this.isTrusted ? null : result)
       if (result === true) yield* this.#tookEffect(entry, command.index)
       this.#replay?.applied(command, entry)
@@ -193,10 +199,19 @@ export class LocalState implements StateMachine<LocalResult> {
     return results
   }
 
-  *#apply(entry: Entry, { index, data }: Command): Work<Result> {
+  #applyBatch(batch: Batch, { index, data }: Command): Result {
+    this.#compareOutcomes(batch)
+    const result = this.interpreter.applyBatch(batch, index)
+    if (this.interpreter.replicated.changeIndex === index) this.size.changed(data.length)
+    return result
+  }
+
+  *#apply(entry: Entry, command: Command): Work<Result> {
+    if (entry.type === 'batch') return this.#applyBatch(entry, command)
+    const { index, data } = command
     const { interpreter } = this
     const { revision } = interpreter
-    if (entry.type === 'batch' || entry.type === 'receipt') this.#compareOutcomes(entry)
+    if (entry.type === 'receipt') this.#compareOutcomes(entry)
     const result = yield* interpreter.apply(entry, index)
     if (entry.type === 'tick' && result === true) this.tickedAtMs = this.uptime.now()
     // A tick may also expire idempotency keys.
@@ -272,7 +287,7 @@ export class LocalState implements StateMachine<LocalResult> {
     const discarded = { state: interpreter.replicated.state, encoded: yield* this.measure() }
     yield* this.#restore(incoming.chunks)
     for (const [at, later] of incoming.later.entries()) {
-      yield* this.#apply(yield* decodeEntry(later), later)
+      yield* this.#apply((yield* decodeInSlices([later.data])) as Entry, later)
       if (at % 16 === 15) yield
     }
     this.standing.healed()
@@ -345,10 +360,6 @@ export class LocalState implements StateMachine<LocalResult> {
     const event = { type: 'timer-failed', message: `onTimer threw for ${name}: ${what}` }
     this.#settings.log({ level: 'error', ...event })
   }
-}
-
-function* decodeEntry({ data }: Command): Work<Entry> {
-  return (data.length > SLICE_BYTES ? yield* decodeInSlices([data]) : decode(data)) as Entry
 }
 
 async function* stream(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

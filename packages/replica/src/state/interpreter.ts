@@ -205,7 +205,7 @@ export class Interpreter {
   *apply(entry: Entry, index: LogIndex): Work<Result> {
     switch (entry.type) {
       case 'batch':
-        return this.#batch(entry, index) ?? false
+        return this.applyBatch(entry, index)
       case 'tick':
         return this.#tick(entry, index)
       case 'register':
@@ -236,6 +236,11 @@ export class Interpreter {
       default:
         throw unknownFormat(`entry ${index}`)
     }
+  }
+
+  /** Like `apply`, but a batch needs no slices, and most entries are batches. */
+  applyBatch(batch: Batch, index: LogIndex): Result {
+    return this.#batch(batch, index) ?? false
   }
 
   *#rehearse(): Work<object> {
@@ -309,11 +314,13 @@ export class Interpreter {
       const machine = this.#machine
       const context = this.#beginChange(batch, index)
       const results = format === 1 ? null : new Results(session.release?.maxResultBytes ?? Infinity)
+      let admitted: string | null = null
       const run = (call: Call): Outcome => {
-        if (format === 1) return runCommand(machine, context, call, results)
+        if (format === 1 || call[0] === admitted) return runCommand(machine, context, call, results)
         // The log decides, not the code at hand: all replicas apply the call, or none.
         const lacking = listLacking(sessions, version, call[0])
         if (lacking.length > 0) return refuseUnknown(call[0], lacking)
+        admitted = call[0]
         return runCommand(machine, context, call, results)
       }
       const entry = { index, limits: session }

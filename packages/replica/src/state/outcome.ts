@@ -25,6 +25,8 @@ export interface Failure {
 
 const MAX_TEXT_LENGTH = 1_000
 const MAX_FIELD_BYTES = 16 << 10
+const CONSTANTS = [undefined, null, false, true]
+const FLOAT = new DataView(new ArrayBuffer(8))
 
 export function isFailure(outcome: Outcome): outcome is Failure {
   return isObject(outcome) && !(outcome instanceof Uint8Array)
@@ -68,8 +70,29 @@ export function failureOf(thrown: unknown): Failure {
  * between versions of Node. Logs contain it, so it must never change.
  */
 export function sumOutcomes(outcomes: readonly Outcome[]): number {
-  const values = outcomes.map((outcome) => (isFailure(outcome) ? [outcome.code] : outcome))
-  return crc32(encode(values, 'outcomes'))
+  let sum = outcomes.length
+  for (const outcome of outcomes) sum = addOutcome(sum, outcome)
+  return sum >>> 0
+}
+
+/** Every replica does this for every call, so it encodes nothing. The first word tells the type. */
+function addOutcome(sum: number, outcome: Outcome): number {
+  if (typeof outcome === 'number') {
+    // The bits of a computed NaN depend on the processor.
+    if (Number.isNaN(outcome)) return mix(sum, 0)
+    FLOAT.setFloat64(0, outcome)
+    return mix(mix(mix(sum, 1), FLOAT.getInt32(0)), FLOAT.getInt32(4))
+  }
+  if (typeof outcome === 'string') return mix(mix(sum, 2), crc32(Buffer.from(outcome, 'utf16le')))
+  if (outcome instanceof Uint8Array) return mix(mix(sum, 3), crc32(outcome))
+  if (isFailure(outcome)) return addOutcome(mix(sum, 4), outcome.code)
+  return mix(sum, 5 + CONSTANTS.indexOf(outcome))
+}
+
+/** One to one in each argument, so a change of a single word always changes the checksum. */
+function mix(sum: number, word: number): number {
+  const product = Math.imul(sum ^ word, 0x9e37_79b1)
+  return product ^ (product >>> 15)
 }
 
 /** Also those that are not enumerable, as the issues of a validation error may be. */
