@@ -105,7 +105,7 @@ export async function startCluster(
         async [Symbol.asyncDispose]() {
           await learner.kill()
           await remove()
-          await rm(plan.dataDir, { recursive: true })
+          await rm(plan.dataDir, { recursive: true, force: true })
         },
       }
     },
