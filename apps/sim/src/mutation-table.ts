@@ -1,3 +1,4 @@
+import { basename } from 'node:path'
 import type { MutationResult } from './simulate-mutant.ts'
 
 export const TABLE_HEAD = '| id | mutation | bug | as in | killed by | violation |'
@@ -29,7 +30,9 @@ export function nameIn(row: string): string {
 
 function rowOf({ mutation, found, tried }: MutationResult): string {
   const [trap = '', ...words] = mutation.name.split('-')
-  const outcome = found === null ? `survived ${tried}` : found.by
+  // The seed that kills a mutant changes with the code, so the page would soon name a wrong one.
+  const killer = mutation.test === null ? 'the simulation' : basename(mutation.test.file)
+  const outcome = found === null ? `survived ${tried}` : killer
   const cells = [
     trap,
     words.join(' '),

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { simulateMutant } from '../src/simulate-mutant.ts'
 import { buildMutant, mutations, PATCHES } from '../src/mutant.ts'
-import { nameIn } from '../src/mutation-table.ts'
+import { nameIn, withRows } from '../src/mutation-table.ts'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -29,6 +29,14 @@ describe('mutations', () => {
     expect(rows.map(nameIn), 'pnpm mutations NAME --table apps/sim/mutations.md').toEqual(
       all.map(({ name }) => name),
     )
+  })
+
+  test('a row names the simulation, and not the seed that killed the mutant', () => {
+    const mutation = all.find((each) => each.test === null)
+    if (mutation === undefined) throw new Error('no mutation is simulated')
+    const found = { by: 'seed 7', rule: 'liveness' }
+    const page = withRows('', [{ mutation, found, tried: '7 seeds', seconds: 1 }], [mutation.name])
+    expect(page).toContain(' | the simulation | liveness |\n')
   })
 
   test('a mutant is killed', async () => {
