@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type EmbeddedServer, startCluster, startServer } from '@coracle/etcd-api'
 import { hasTerminals, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { COMMANDS } from '../../src/commands.ts'
 import { builtProgram } from '../members.ts'
 import { type Ended, type Program, startProgram } from '../program.ts'
 import { runInProcess } from './in-process.ts'
@@ -165,4 +166,10 @@ describe('with authentication', () => {
     }
     expect((await terminal.ended).stdout).toMatch(/^(?:.*: \r\n){3}User bob created\r\n$/)
   })
+})
+
+test('every command has a help', async () => {
+  for (const [name, { mayFollowFlags }] of COMMANDS)
+    if (mayFollowFlags && name !== 'snapshot')
+      expect((await runInProcess(['help', name])).stdout).toContain(`coracle ${name}`)
 })
