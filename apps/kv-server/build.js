@@ -11,19 +11,10 @@ const here = fileURLToPath(new URL('.', import.meta.url))
 const packages = join(here, '../../packages')
 const { dependencies, optionalDependencies } = manifestIn(here)
 
-rmSync(join(here, 'dist'), { recursive: true, force: true })
-const { metafile } = await build({
+const shared = {
   absWorkingDir: here,
-  entryPoints: {
-    main: 'src/main.ts',
-    'local-cluster': 'src/local-cluster.ts',
-    client: 'src/deprecated.ts',
-    colors: 'src/base/terminal/colors.ts',
-    processes: 'src/tools/processes/index.ts',
-  },
   outdir: 'dist',
   bundle: true,
-  splitting: true,
   format: 'esm',
   platform: 'node',
   target: 'node20',
@@ -32,24 +23,59 @@ const { metafile } = await build({
     '@coracle/console/requests': join(here, '../console/src/requests.ts'),
   },
   external: Object.keys({ ...dependencies, ...optionalDependencies }),
-  plugins: [httpByRequire()],
   // Bundled CommonJS calls it.
   banner: {
     js: "import { createRequire as _of } from 'node:module'; const require = _of(import.meta.url)",
   },
   metafile: true,
-})
+}
+
+rmSync(join(here, 'dist'), { recursive: true, force: true })
+const builds = await Promise.all([
+  build({
+    ...shared,
+    entryPoints: {
+      main: 'src/main.ts',
+      'local-cluster': 'src/local-cluster.ts',
+      client: 'src/deprecated.ts',
+      colors: 'src/base/terminal/colors.ts',
+      processes: 'src/tools/processes/index.ts',
+    },
+    splitting: true,
+    plugins: [httpByRequire(), withoutClientCommands()],
+  }),
+  // Scripts start these in loops, and Node takes longer for thirty shared chunks than for one file.
+  build({
+    ...shared,
+    entryPoints: { 'client-commands': 'src/client/commands.ts' },
+    minifyWhitespace: true,
+    lineLimit: 500,
+    plugins: [httpByRequire()],
+  }),
+])
+const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs))
 // By their paths, like the packages: an install from git has no links within the workspace.
 const { buildConsole } = await import(new URL('../console/build.js', import.meta.url).href)
 const { formatLicenses } = await import(
   new URL('../../tooling/tasks/packing/licenses.js', import.meta.url).href
 )
 const ofConsole = await buildConsole(join(here, 'dist/console'))
-const bundled = [...Object.keys(metafile.inputs), ...ofConsole.map((file) => `../console/${file}`)]
+const bundled = [...inputs, ...ofConsole.map((file) => `../console/${file}`)]
 writeFileSync(
   join(here, 'dist/THIRD-PARTY-LICENSES'),
   formatLicenses(bundled.map((file) => join(here, file))),
 )
+
+/** Leaves the commands that talk to a cluster to their own file. */
+function withoutClientCommands() {
+  return {
+    name: 'without-client-commands',
+    setup(bundler) {
+      const path = './client-commands.js'
+      bundler.onResolve({ filter: /\/client\/commands\.ts$/ }, () => ({ path, external: true }))
+    },
+  }
+}
 
 /**
  * Loads `node:http` by `require`. An `import` evaluates all exports, and with them Node's `fetch`: a tenth of a

@@ -2,12 +2,9 @@
 import { ETCDCTL_COMMANDS, expand } from './base/arguments/abbreviations.ts'
 import type { Run } from './base/arguments/command.ts'
 import { splitCommand } from './base/arguments/split-command.ts'
-import { ConfigFileError, UsageError } from './base/arguments/usage.ts'
+import { reportUsageError } from './base/arguments/usage.ts'
 import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { COMMAND_WORDS, COMMANDS } from './commands.ts'
-
-const FAILED = 1
-const BAD_USAGE = 2
 
 /**
  * Resolves with the exit code. `program` is the path of the main program, which starts a member. `onLoaded`
@@ -23,9 +20,7 @@ export async function runCommand(
     onLoaded?.()
     return await run(rest, { program, commands: COMMAND_WORDS })
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error
-    process.stderr.write(`coracle: ${error.message}\n`)
-    return error instanceof ConfigFileError ? FAILED : BAD_USAGE
+    return reportUsageError(error)
   }
 }
 

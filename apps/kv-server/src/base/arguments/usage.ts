@@ -1,6 +1,9 @@
 /** Errors of the command line and the configuration. Messages are one line. */
 import { didYouMean } from './suggestions.ts'
 
+const FAILED = 1
+const BAD_USAGE = 2
+
 /** An invalid flag, variable or combination of them. */
 export class UsageError extends Error {
   override readonly name: string = 'UsageError'
@@ -9,6 +12,13 @@ export class UsageError extends Error {
 /** A configuration file that is unreadable or invalid. */
 export class ConfigFileError extends UsageError {
   override readonly name = 'ConfigFileError'
+}
+
+/** Prints a {@link UsageError}, and returns the exit code. Throws any other error. */
+export function reportUsageError(error: unknown): number {
+  if (!(error instanceof UsageError)) throw error
+  process.stderr.write(`coracle: ${error.message}\n`)
+  return error instanceof ConfigFileError ? FAILED : BAD_USAGE
 }
 
 /** Converts an error of commander, and suggests the nearest of the given names. */
