@@ -23,13 +23,13 @@ function fetchText(socketPath: string, path: string): Promise<string> {
   })
 }
 
-interface Place {
+interface SocketPaths {
   readonly directory: string
   readonly clients: string
   readonly flags: readonly string[]
 }
 
-function placeOf({ directory }: TestCluster): Place {
+function planSockets({ directory }: TestCluster): SocketPaths {
   const clients = join(directory, 'clients.sock')
   const flags = [`--listen-client-urls=unix://${clients}`]
   return { directory, clients, flags }
@@ -48,7 +48,7 @@ test('serve clients, health checks and peers, and are removed at the end', async
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
-  const { directory, clients, flags } = placeOf(cluster)
+  const { directory, clients, flags } = planSockets(cluster)
   const [metrics, peers] = [join(directory, 'metrics.sock'), join(directory, 'peers.sock')]
   await member.restart({
     flags: [
@@ -72,7 +72,7 @@ test('replace a stale socket, and no other file', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
-  const { clients, flags } = placeOf(cluster)
+  const { clients, flags } = planSockets(cluster)
   await member.restart({ flags })
   await member.kill()
   expect(existsSync(clients)).toBe(true)

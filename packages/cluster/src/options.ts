@@ -156,7 +156,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
   checkFunction('log', log)
   checkInteger('lockTimeoutMs', lockTimeoutMs)
   checkOptional(options, { preferred: 'boolean', waitForMajority: 'boolean' })
-  checkPlace(options)
+  checkLocationOrStorage(options)
   const founders = addressList('founders', options.founders ?? [])
   const join = addressList('join', [options.join ?? []].flat())
   const isAlone = address === NO_ADDRESS
@@ -206,7 +206,9 @@ export function checkOptionNames(options: object, known: readonly string[]): voi
   throw new TypeError(`unknown option ${unknown}${hint}`)
 }
 
-export function checkPlace(options: Pick<ClusterOptions, 'location' | 'storage'>): void {
+export function checkLocationOrStorage(
+  options: Pick<ClusterOptions, 'location' | 'storage'>,
+): void {
   if ((options.location === undefined) === (options.storage === undefined))
     throw new TypeError('exactly one of location and storage is required')
 }

@@ -5,7 +5,7 @@ import { eventually } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
-import { admissionOf, foundingMembership } from '../src/protocol/founding.ts'
+import { findAdmission, foundingMembership } from '../src/protocol/founding.ts'
 import type { Reply } from '../src/protocol/messages.ts'
 import { start } from './support.ts'
 
@@ -69,7 +69,7 @@ test('no cluster is founded while a contact that is no founder has one', () => {
 test('a learner is admitted only by a committed entry', () => {
   const membership = { ...bootstrapMembership([a]), learners: ['b'], peers: [a, b] }
   const admission = (isCommitted: boolean) =>
-    admissionOf(
+    findAdmission(
       'b',
       byAddress({ a: { state: 'member', membership, membershipIndex: 5, isCommitted } }),
     )

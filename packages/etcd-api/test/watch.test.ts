@@ -64,12 +64,12 @@ async function settled(on: RawDuplex = stream): Promise<Message[]> {
   }
 }
 
-interface Shown {
+interface JsonEvent {
   readonly kv: { readonly key: string; readonly value?: string; readonly mod_revision: number }
 }
 
-function eventsOf(message: Message): Shown[] {
-  return (message['events'] ?? []) as Shown[]
+function eventsOf(message: Message): JsonEvent[] {
+  return (message['events'] ?? []) as JsonEvent[]
 }
 
 describe('creating', () => {

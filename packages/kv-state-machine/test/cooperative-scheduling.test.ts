@@ -24,11 +24,11 @@ vi.mock('../src/tasks/batch-size.ts', () => ({ BATCH_SIZE: 2 }))
 let eventsMade = 0
 vi.mock('../src/watch/history.ts', async (original) => {
   const history = await original<typeof History>()
-  const eventOf: typeof history.eventOf = (...args) => {
+  const toEvent: typeof history.toEvent = (...args) => {
     eventsMade += 1
-    return history.eventOf(...args)
+    return history.toEvent(...args)
   }
-  return { ...history, eventOf }
+  return { ...history, toEvent }
 })
 
 /** A state machine on an event loop that the test controls. */

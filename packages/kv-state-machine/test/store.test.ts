@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { ChangeLog, forEachChange } from '../src/engine/log/change-log.ts'
 import { readKey, readSub } from '../src/engine/log/record.ts'
-import { boundsOf, keyOf } from '../src/engine/key.ts'
+import { toBounds, toKey } from '../src/engine/key.ts'
 import { keysIn, select } from '../src/engine/mvcc/reading.ts'
 import { finish } from '../src/tasks/task.ts'
 import { Store } from '../src/engine/mvcc/store.ts'
@@ -18,7 +18,7 @@ function changes(store: Store, after: number, upTo: number): string[] {
     if (segment.isDead(slot)) return
     const kind = segment.isTombstone(slot) ? 'delete' : 'put'
     found.push(
-      `${segment.main(slot)}/${readSub(segment.record(slot))} ${kind} ${keyOf(readKey(segment.record(slot)))}`,
+      `${segment.main(slot)}/${readSub(segment.record(slot))} ${kind} ${toKey(readKey(segment.record(slot)))}`,
     )
   })
   return found
@@ -35,7 +35,7 @@ function selectNow(...[of, bounds, options]: Parameters<typeof select>): number[
 }
 
 function del(store: Store, from: string, to: string): void {
-  const bounds = boundsOf({ key: bytes(from), rangeEnd: bytes(to) })
+  const bounds = toBounds({ key: bytes(from), rangeEnd: bytes(to) })
   for (const key of finish(keysIn(store.root, bounds))) store.delete(key)
   store.commit()
 }
@@ -95,7 +95,7 @@ describe('the change log', () => {
     const store = new Store(PACE)
     for (let at = 0; at < 10_000; at++) put(store, 'hot')
     const steps = vi.spyOn(ChangeLog.prototype, 'locate')
-    const bounds = boundsOf({ key: bytes('hot'), rangeEnd: new Uint8Array(0) })
+    const bounds = toBounds({ key: bytes('hot'), rangeEnd: new Uint8Array(0) })
     for (let revision = 2; revision <= 10_001; revision += 111) {
       steps.mockClear()
       expect(selectNow(store, bounds, { revision, limit: 1 })).toEqual([(revision - 1) * 2])

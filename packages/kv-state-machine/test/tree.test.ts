@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Newest } from '../src/engine/index/page.ts'
 import { isLive } from '../src/engine/ref.ts'
-import { pagesOf, rank, type Root, scan, Tree } from '../src/engine/index/tree.ts'
+import { walkPages, rank, type Root, scan, Tree } from '../src/engine/index/tree.ts'
 
 const ALL = { from: '', to: null }
 
@@ -49,14 +49,14 @@ describe('the index', () => {
     const keys = Array.from({ length: 600 }, (_, at) => `${at}/${'x'.repeat(1_500)}`)
     const [original, loaded] = [new Tree(), new Tree()]
     for (const [at, each] of keys.entries()) original.set(each, () => version(at + 2))
-    for (const page of pagesOf(original.root)) loaded.append((owner) => page.copyFor(owner))
+    for (const page of walkPages(original.root)) loaded.append((owner) => page.copyFor(owner))
     const seen = (tree: Tree): unknown[] =>
       keys.map((each) => [tree.get(each), rank(tree.root, each)])
     expect([loaded.entries, loaded.live, seen(loaded)]).toEqual([600, 300, seen(original)])
-    const pages = new Set(pagesOf(loaded.root))
+    const pages = new Set(walkPages(loaded.root))
     expect(pages.size).toBeGreaterThan(200)
     for (const each of keys) loaded.set(each, () => version(2))
-    expect([...pagesOf(loaded.root)].every((page) => pages.has(page))).toBe(true)
+    expect([...walkPages(loaded.root)].every((page) => pages.has(page))).toBe(true)
   })
 
   test('contains what was set and not removed, in order, also in frozen versions', () => {

@@ -12,7 +12,7 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
-import { checkOptionNames, checkPlace, NO_ADDRESS } from '../options.ts'
+import { checkOptionNames, checkLocationOrStorage, NO_ADDRESS } from '../options.ts'
 import { type BackupInfo, BackupReader, type BackupSource } from './backup-format.ts'
 import { drawId, MemberData } from './member-data.ts'
 
@@ -126,7 +126,7 @@ async function withData<Value>(
   options: DataOptions,
   work: (data: MemberData) => Promise<Value>,
 ): Promise<Value> {
-  checkPlace(options)
+  checkLocationOrStorage(options)
   if (options.storage !== undefined) return await work(await MemberData.load(options.storage))
   await using storage = fileStorage({ location: options.location ?? '' })
   return await work(await MemberData.load(storage))

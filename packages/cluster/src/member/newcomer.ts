@@ -1,6 +1,6 @@
 import {
   type Admission,
-  admissionOf,
+  findAdmission,
   ANNOUNCED_TIMEOUTS,
   awaitedByEmpty,
   chooseCluster,
@@ -98,7 +98,7 @@ export class Newcomer {
     throwIfRemoved(self, replies)
     const listed = findAddress(self.id, newestReply(membersAmong(replies)))
     throwIfCopy(self, listed, replies)
-    return this.#hasAskedAt(listed, replies) ? admissionOf(self.id, replies) : null
+    return this.#hasAskedAt(listed, replies) ? findAdmission(self.id, replies) : null
   }
 
   async #found(replies: Replies): Promise<Admission | null> {

@@ -28,7 +28,7 @@ const PKCS8_PREFIX = '302e020100300506032b657004220420'
 
 /** Authenticates with the first secret, and accepts peers with any of them. */
 export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
-  const identities = secrets.map(identityOf)
+  const identities = secrets.map(deriveIdentity)
   if (identities.length === 0) throw new RangeError('secret must not be an empty list')
   return {
     ...identities[0],
@@ -41,7 +41,7 @@ export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
   }
 }
 
-function identityOf(secret: Secret): { readonly key: string; readonly cert: string } {
+function deriveIdentity(secret: Secret): { readonly key: string; readonly cert: string } {
   if (typeof secret !== 'string' && !(secret instanceof Uint8Array))
     throw new TypeError('secret must be a string, a Uint8Array, or a list of them')
   if (secret.length < MIN_SECRET_LENGTH)

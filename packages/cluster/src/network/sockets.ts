@@ -36,11 +36,12 @@ interface Cluster {
 
 /** Throws a TypeError or a RangeError for an invalid option or address. */
 export function socketNetwork(options: SocketOptions, cluster: Cluster): Network {
-  for (const address of [cluster.address, ...cluster.founders, ...cluster.join]) placeOf(address)
-  if (['0.0.0.0', '::'].includes(placeOf(cluster.address).host))
+  for (const address of [cluster.address, ...cluster.founders, ...cluster.join])
+    parseHostAndPort(address)
+  if (['0.0.0.0', '::'].includes(parseHostAndPort(cluster.address).host))
     throw new RangeError(`peers cannot reach the address ${cluster.address}: pass it as listen`)
-  const listen = placeOf(options.listen ?? cluster.address)
-  const tls = tlsOf(options)
+  const listen = parseHostAndPort(options.listen ?? cluster.address)
+  const tls = resolveTls(options)
   return {
     attach(endpoint) {
       const client = new HttpClient(tls, endpoint.timeoutMs)
@@ -57,7 +58,7 @@ export function socketNetwork(options: SocketOptions, cluster: Cluster): Network
       return {
         transport,
         async request(address, request) {
-          const to = { ...placeOf(address), servername: names.hostOf(address) }
+          const to = { ...parseHostAndPort(address), servername: names.hostOf(address) }
           return await client.post(to, request).catch((cause: NodeJS.ErrnoException) => {
             throw new Error(explain(cause), { cause })
           })
@@ -77,7 +78,7 @@ class Names {
   readonly #addresses = new Map<string, readonly string[]>()
 
   async resolve(name: string): Promise<readonly string[]> {
-    const { host, port } = placeOf(name)
+    const { host, port } = parseHostAndPort(name)
     if (isIP(host) !== 0) return [name]
     const found = await lookup(host, { all: true })
     const addresses = found.map(({ address }) => formatAddress(address, port))
@@ -87,12 +88,12 @@ class Names {
 
   hostOf(address: string): string | undefined {
     for (const [name, addresses] of this.#addresses)
-      if (addresses.includes(address)) return placeOf(name).host
+      if (addresses.includes(address)) return parseHostAndPort(name).host
     return undefined
   }
 }
 
-function tlsOf({ secret, tls, insecure }: SocketOptions): TlsMaterial | undefined {
+function resolveTls({ secret, tls, insecure }: SocketOptions): TlsMaterial | undefined {
   if ([secret !== undefined, tls !== undefined, insecure === true].filter(Boolean).length !== 1)
     throw new TypeError('exactly one of secret, tls and insecure: true is required')
   if (secret !== undefined) return tlsFromSecrets([secret].flat())
@@ -101,7 +102,7 @@ function tlsOf({ secret, tls, insecure }: SocketOptions): TlsMaterial | undefine
   return tls
 }
 
-function placeOf(address: string): { readonly host: string; readonly port: number } {
+function parseHostAndPort(address: string): { readonly host: string; readonly port: number } {
   const place = parseAddress(address)
   if (place === null || 'path' in place || place.secure !== null)
     throw new RangeError(`invalid address ${JSON.stringify(address)}: expected host:port`)

@@ -70,7 +70,7 @@ export function chooseCluster(members: readonly MemberReply[]): MemberReply | un
 }
 
 /** The admission of `id`, if a reply lists it as a member; otherwise null. */
-export function admissionOf(id: NodeId, replies: Replies): Admission | null {
+export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
     if (!membership.peers.some((peer) => peer.id === id)) continue
     // With the first entry in its own log, a founder can be elected if the first one is lost.

@@ -1,5 +1,5 @@
 import type { Leases } from '../engine/index/leases.ts'
-import { boundsOf, type Bounds, type Key } from '../engine/key.ts'
+import { toBounds, type Bounds, type Key } from '../engine/key.ts'
 import type {
   DeleteRangeRequest,
   KeyInterval,
@@ -66,11 +66,11 @@ class UserAccess implements Access {
   }
 
   read(interval: KeyInterval): Refusal {
-    return this.#check('read', boundsOf(interval))
+    return this.#check('read', toBounds(interval))
   }
 
   write(interval: KeyInterval): Refusal {
-    return this.#check('write', boundsOf(interval))
+    return this.#check('write', toBounds(interval))
   }
 
   /**
@@ -78,13 +78,13 @@ class UserAccess implements Access {
    * the lease.
    */
   put({ key, lease, prevKv }: PutRequest): Refusal {
-    const bounds = boundsOf({ key, rangeEnd: NO_END })
+    const bounds = toBounds({ key, rangeEnd: NO_END })
     const refusal = this.#check('write', bounds) ?? (lease === 0n ? null : this.#checkAttach(lease))
     return refusal ?? (prevKv ? this.#check('read', bounds) : null)
   }
 
   deleteRange(request: DeleteRangeRequest): Refusal {
-    const bounds = boundsOf(request)
+    const bounds = toBounds(request)
     return this.#check('write', bounds) ?? (request.prevKv ? this.#check('read', bounds) : null)
   }
 
@@ -171,7 +171,7 @@ class UserAccess implements Access {
     const user = auth.user(name)
     if (user === null) return 'PERMISSION_DENIED'
     if (user.roles.includes(ROOT)) return null
-    return auth.permissionsOf(user)[type].covers(bounds) ? null : 'PERMISSION_DENIED'
+    return auth.resolvePermissions(user)[type].covers(bounds) ? null : 'PERMISSION_DENIED'
   }
 
   #hasRole(role: string): boolean {

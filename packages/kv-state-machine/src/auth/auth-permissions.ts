@@ -1,4 +1,4 @@
-import { type Bounds, boundsOf, type Key } from '../engine/key.ts'
+import { type Bounds, toBounds, type Key } from '../engine/key.ts'
 import type { AuthRole, Permission } from '../commands/auth-types.ts'
 
 interface Interval {
@@ -52,12 +52,12 @@ export interface UserPermissions {
   readonly write: IntervalUnion
 }
 
-export function permissionsOf(roles: readonly AuthRole[]): UserPermissions {
+export function mergePermissions(roles: readonly AuthRole[]): UserPermissions {
   const all = roles.flatMap(({ permissions }) => permissions)
-  return { read: unionOf(all, 'read'), write: unionOf(all, 'write') }
+  return { read: mergeIntervals(all, 'read'), write: mergeIntervals(all, 'write') }
 }
 
-function unionOf(permissions: readonly Permission[], type: 'read' | 'write'): IntervalUnion {
+function mergeIntervals(permissions: readonly Permission[], type: 'read' | 'write'): IntervalUnion {
   const granted = permissions.filter((each) => each.type === type || each.type === 'readwrite')
-  return new IntervalUnion(granted.map(boundsOf))
+  return new IntervalUnion(granted.map(toBounds))
 }

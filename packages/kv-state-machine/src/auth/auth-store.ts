@@ -11,8 +11,8 @@ import {
   ROOT,
 } from '../commands/auth-types.ts'
 import type { KeyInterval } from '../commands/types.ts'
-import { keyOf } from '../engine/key.ts'
-import { permissionsOf, type UserPermissions } from './auth-permissions.ts'
+import { toKey } from '../engine/key.ts'
+import { mergePermissions, type UserPermissions } from './auth-permissions.ts'
 import { TokenStore } from './token-store.ts'
 
 type Change = AuthErrorCode | null
@@ -52,11 +52,11 @@ export class AuthStore implements Auth {
   }
 
   /** The merged permissions of a user, without the root role, which needs none. */
-  permissionsOf(user: AuthUser): UserPermissions {
+  resolvePermissions(user: AuthUser): UserPermissions {
     let permissions = this.#permissions.get(user.name)
     if (permissions === undefined) {
       const roles = user.roles.flatMap((name) => this.#roles.get(name) ?? [])
-      this.#permissions.set(user.name, (permissions = permissionsOf(roles)))
+      this.#permissions.set(user.name, (permissions = mergePermissions(roles)))
     }
     return permissions
   }
@@ -242,7 +242,7 @@ function isPermissible({ key, rangeEnd }: KeyInterval): boolean {
 }
 
 function isSameInterval(a: KeyInterval, b: KeyInterval): boolean {
-  return keyOf(a.key) === keyOf(b.key) && keyOf(a.rangeEnd) === keyOf(b.rangeEnd)
+  return toKey(a.key) === toKey(b.key) && toKey(a.rangeEnd) === toKey(b.rangeEnd)
 }
 
 function isOrdered<T>(list: readonly T[], follows: (a: T, b: T) => boolean): boolean {

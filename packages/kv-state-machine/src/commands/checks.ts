@@ -1,5 +1,5 @@
 import { MAX_TXN_DEPTH } from './arguments.ts'
-import { boundsOf, type Key, keyOf } from '../engine/key.ts'
+import { toBounds, type Key, toKey } from '../engine/key.ts'
 import type {
   DeleteRangeRequest,
   KeyInterval,
@@ -40,7 +40,8 @@ export function checkDeleteRange(request: DeleteRangeRequest): KvCheckCode | nul
 export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCode | null {
   const code = checkShape(request, { maxOps: options.maxOps, depth: 1 })
   if (code !== null) return code
-  const isFine = keysOf(request.success) !== null && keysOf(request.failure) !== null
+  const isFine =
+    collectWrittenKeys(request.success) !== null && collectWrittenKeys(request.failure) !== null
   return isFine ? null : 'DUPLICATE_KEY'
 }
 
@@ -92,17 +93,17 @@ interface Interval {
  * nested put may precede a nested delete of its key, but not follow it. The two branches of one
  * transaction may put the same key.
  */
-function keysOf(operations: readonly Operation[]): Keys | null {
+function collectWrittenKeys(operations: readonly Operation[]): Keys | null {
   const puts = new Set<Key>()
   const deletes: Interval[] = []
   const isFree = (key: Key): boolean => !puts.has(key) && !isIn(deletes, key)
   for (const operation of operations) {
-    if (operation.type === 'delete-range') deletes.push(intervalOf(operation.request))
+    if (operation.type === 'delete-range') deletes.push(toInterval(operation.request))
   }
   for (const operation of operations) {
     if (operation.type !== 'txn') continue
-    const success = keysOf(operation.request.success)
-    const failure = keysOf(operation.request.failure)
+    const success = collectWrittenKeys(operation.request.success)
+    const failure = collectWrittenKeys(operation.request.failure)
     if (success === null || failure === null) return null
     const nested = new Set([...success.puts, ...failure.puts])
     for (const key of nested) if (!isFree(key)) return null
@@ -111,7 +112,7 @@ function keysOf(operations: readonly Operation[]): Keys | null {
   }
   for (const operation of operations) {
     if (operation.type !== 'put') continue
-    const key = keyOf(operation.request.key)
+    const key = toKey(operation.request.key)
     if (!isFree(key)) return null
     puts.add(key)
   }
@@ -125,7 +126,7 @@ function isIn(intervals: readonly Interval[], key: Key): boolean {
 /**
  * As in etcd, an end of one zero byte is taken literally here: such a delete conflicts with no put.
  */
-function intervalOf(interval: KeyInterval): Interval {
-  const { from, to } = boundsOf(interval)
+function toInterval(interval: KeyInterval): Interval {
+  const { from, to } = toBounds(interval)
   return { from, to: to ?? '\0' }
 }

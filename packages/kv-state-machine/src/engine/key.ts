@@ -21,7 +21,7 @@ const PIECE = 4096
 
 const ascii = new TextDecoder()
 
-export function keyOf(bytes: Uint8Array): Key {
+export function toKey(bytes: Uint8Array): Key {
   let any = 0
   for (let at = 0; at < bytes.length; at++) any |= bytes[at] as number
   // Where all bytes are ASCII, UTF-8 and latin1 agree, and TextDecoder is four times faster.
@@ -33,16 +33,16 @@ export function keyOf(bytes: Uint8Array): Key {
   return key
 }
 
-export function boundsOf(interval: KeyInterval): Bounds {
+export function toBounds(interval: KeyInterval): Bounds {
   const { key, rangeEnd } = interval
-  const from = keyOf(key)
+  const from = toKey(key)
   if (rangeEnd.length === 0) return { from, to: `${from}\0`, single: true }
   if (rangeEnd.length === 1 && rangeEnd[0] === 0) return { from, to: null, single: false }
-  return { from, to: keyOf(rangeEnd), single: false }
+  return { from, to: toKey(rangeEnd), single: false }
 }
 
 /** Converts a key to bytes, allocated from a pool. */
-export function bytesOf(key: Key, pool: BytePool): Uint8Array {
+export function toBytes(key: Key, pool: BytePool): Uint8Array {
   const bytes = pool.take(key.length)
   for (let at = 0; at < key.length; at++) bytes[at] = key.charCodeAt(at)
   return bytes

@@ -14,6 +14,6 @@ export function isLive(ref: Ref): boolean {
   return ref !== NO_REF && (ref & 1) === 0
 }
 
-export function sequenceOf(ref: Ref): Sequence {
+export function toSequence(ref: Ref): Sequence {
   return Math.floor(ref / 2)
 }

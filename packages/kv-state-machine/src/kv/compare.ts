@@ -1,17 +1,17 @@
 /** The comparisons of transactions. Only those of values read records. */
 import { compareBytes } from '../bytes/compare.ts'
 import type { Compare, CompareOperator } from '../commands/types.ts'
-import { boundsOf } from '../engine/key.ts'
+import { toBounds } from '../engine/key.ts'
 import { type Readable, select } from '../engine/mvcc/reading.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoTask } from '../tasks/task.ts'
-import { numberOf } from './range.ts'
+import { readAttribute } from './range.ts'
 
 /** An empty interval is compared like a missing key, whose numbers are all 0. */
 export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
   const { target, operator } = compare
   const hasEntries = target.type !== 'value' && target.type !== 'mod'
-  const selection = yield* select(of, boundsOf(compare), {
+  const selection = yield* select(of, toBounds(compare), {
     revision: null,
     limit: Infinity,
     hasEntries,
@@ -27,7 +27,7 @@ export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
     const difference =
       target.type === 'lease'
         ? Number(selection.head(at).lease - target.value)
-        : numberOf(selection, at, target.type) - target.value
+        : readAttribute(selection, at, target.type) - target.value
     if (!agrees(operator, difference)) return false
   }
   return true

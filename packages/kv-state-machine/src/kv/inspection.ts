@@ -1,6 +1,6 @@
 /** Sizes, versions and deletions of keys, from the index and the columns of the log: no value is read. */
-import { newestOf, scan } from '../engine/index/tree.ts'
-import { type Key, keyOf } from '../engine/key.ts'
+import { findNewest, scan } from '../engine/index/tree.ts'
+import { type Key, toKey } from '../engine/key.ts'
 import { endOfRevision, locate, type Located, newestBefore } from '../engine/log/change-log.ts'
 import type { KeysView } from '../engine/mvcc/store.ts'
 import { isLive, NO_REF, type Ref } from '../engine/ref.ts'
@@ -54,10 +54,10 @@ export interface KvInspection {
 export function inspect(view: KeysView, scheduler: IoScheduler): KvInspection {
   return {
     usage: async (prefix, limit, cancellable) =>
-      scheduler.run(untilCancelled(usage(view, keyOf(prefix), limit), cancellable)),
+      scheduler.run(untilCancelled(usage(view, toKey(prefix), limit), cancellable)),
     deletions: async (prefix, limit, cancellable) =>
-      scheduler.run(untilCancelled(deletions(view, keyOf(prefix), limit), cancellable)),
-    versions: (key, revision) => versions(view, keyOf(key), revision),
+      scheduler.run(untilCancelled(deletions(view, toKey(prefix), limit), cancellable)),
+    versions: (key, revision) => versions(view, toKey(key), revision),
   }
 }
 
@@ -92,7 +92,7 @@ function* usage(view: KeysView, prefix: Key, limit: number): Task<KvUsageByChild
   }
   keepLargest()
   const used = children.filter((child) => child.liveBytes + child.historyBytes > 0)
-  return { total, children: used.map((child) => ({ ...child, key: bytesOf(child.key) })) }
+  return { total, children: used.map((child) => ({ ...child, key: toBytes(child.key) })) }
 }
 
 function* deletions(view: KeysView, prefix: Key, limit: number): Task<readonly KvDeletion[]> {
@@ -113,13 +113,13 @@ function* deletions(view: KeysView, prefix: Key, limit: number): Task<readonly K
   return newest().map(([revision, { first, last, keys }]) => {
     let shared = 0
     while (shared < first.length && first[shared] === last[shared]) shared += 1
-    return { revision, keys, prefix: bytesOf(first.slice(0, shared)) }
+    return { revision, keys, prefix: toBytes(first.slice(0, shared)) }
   })
 }
 
 function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersion> {
   if (revision < view.compactRevision) return
-  const newest = newestOf(view.root, key)?.ref ?? NO_REF
+  const newest = findNewest(view.root, key)?.ref ?? NO_REF
   const ref = newestBefore(view.log, newest, endOfRevision(view.log, revision))
   for (let at = retained(view, ref); at !== null; at = before(view, at))
     yield { revision: at.segment.main(at.slot), isDeletion: at.segment.isTombstone(at.slot) }
@@ -150,6 +150,6 @@ function* entriesBelow(view: KeysView, prefix: Key): Iterable<{ key: Key; ref: R
   }
 }
 
-function bytesOf(key: Key): Uint8Array {
+function toBytes(key: Key): Uint8Array {
   return Uint8Array.from(key, (character) => character.charCodeAt(0))
 }

@@ -1,5 +1,5 @@
 import type { KeyInterval, KvCommand, Operation, TxnRequest } from '../commands/types.ts'
-import { boundsOf } from '../engine/key.ts'
+import { toBounds } from '../engine/key.ts'
 import { countNewest } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
@@ -14,7 +14,7 @@ export function needsIsolation(store: Store, command: KvCommand): boolean {
   const isLong = (interval: KeyInterval): boolean => {
     if (interval.rangeEnd.length === 0) return false
     const deleted = store.entries - store.keyCount
-    return countNewest(store.root, boundsOf(interval)) + deleted >= BATCH_SIZE
+    return countNewest(store.root, toBounds(interval)) + deleted >= BATCH_SIZE
   }
   const isLongTxn = ({ compare, success, failure: otherwise }: TxnRequest): boolean =>
     success.length + otherwise.length >= BATCH_SIZE ||

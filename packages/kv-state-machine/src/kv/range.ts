@@ -1,6 +1,6 @@
 import { compareBytes } from '../bytes/compare.ts'
 import type { KvErrorCode, RangeRequest, RangeResult, SortTarget } from '../commands/types.ts'
-import { boundsOf } from '../engine/key.ts'
+import { toBounds } from '../engine/key.ts'
 import { KeyList } from '../engine/mvcc/key-list.ts'
 import { count, listKeys, type Readable, select } from '../engine/mvcc/reading.ts'
 import { Selection } from '../engine/mvcc/selection.ts'
@@ -26,7 +26,7 @@ export interface RangePlan extends Omit<RangeResult, 'kvs'> {
  */
 export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePlan> {
   const { keysOnly, sortOrder, sortTarget } = request
-  const bounds = boundsOf(request)
+  const bounds = toBounds(request)
   const revision = request.revision > 0 ? request.revision : null
   const plan = (found: RangePlan['found'], more: boolean, total: number): RangePlan => ({
     type: 'range',
@@ -72,7 +72,7 @@ export interface RangeOf<Kvs> extends Omit<RangeResult, 'kvs'> {
   readonly kvs: Kvs
 }
 
-export function resultOf<Kvs>(plan: RangePlan, kvs: Kvs): RangeOf<Kvs> {
+export function toRangeResult<Kvs>(plan: RangePlan, kvs: Kvs): RangeOf<Kvs> {
   return { type: 'range', kvs, more: plan.more, count: plan.count, revision: plan.revision }
 }
 
@@ -136,12 +136,12 @@ function* comparison(
     return (a, b) => compareBytes(values[a] as Uint8Array, values[b] as Uint8Array)
   }
   if (target !== 'mod') yield* selection.fetchHeads()
-  const numbers = yield* mapped(selection.segments, (_, at) => numberOf(selection, at, target))
+  const numbers = yield* mapped(selection.segments, (_, at) => readAttribute(selection, at, target))
   return (a, b) => (numbers[a] as number) - (numbers[b] as number)
 }
 
 /** The attribute of a version that a range sorts by, or a transaction compares. */
-export function numberOf(
+export function readAttribute(
   selection: Selection,
   at: number,
   target: 'version' | 'create' | 'mod',

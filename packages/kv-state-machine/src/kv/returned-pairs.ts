@@ -60,7 +60,7 @@ export class ReturnedPairs {
 }
 
 function fill<Result extends Returning>(result: Result, pairs: readonly KeyValue[]): Result {
-  Reflect.set(result, PROPERTY[result.type], propertyOf(result, pairs))
+  Reflect.set(result, PROPERTY[result.type], toProperty(result, pairs))
   return result
 }
 
@@ -68,10 +68,10 @@ function defer<Result extends Returning>(result: Result, deferred: PlannedPairs)
   let pairs: readonly KeyValue[] | undefined
   return Object.defineProperties(result, {
     deferred: { value: deferred },
-    [PROPERTY[result.type]]: { get: () => propertyOf(result, (pairs ??= [...deferred])) },
+    [PROPERTY[result.type]]: { get: () => toProperty(result, (pairs ??= [...deferred])) },
   })
 }
 
-function propertyOf({ type }: Returning, pairs: readonly KeyValue[]): unknown {
+function toProperty({ type }: Returning, pairs: readonly KeyValue[]): unknown {
   return type === 'put' ? (pairs[0] ?? null) : pairs
 }

@@ -14,7 +14,7 @@ import type { Readable } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import type { IoTask } from '../tasks/task.ts'
 import { holds } from './compare.ts'
-import { planRange, type RangePlan, resultOf } from './range.ts'
+import { planRange, type RangePlan, toRangeResult } from './range.ts'
 import type { ReturnedPairs } from './returned-pairs.ts'
 import { deleteRange, errorOfPut, put, putKeepingValue } from './writes.ts'
 
@@ -143,8 +143,8 @@ function* runStep(
     case 'range': {
       store.counts.ranges += 1
       const plan = yield* planRange(store, step.request)
-      if (plan.found instanceof KeyList) return resultOf(plan, yield* plan.found.pairs())
-      return returned.attach<RangeResult>(resultOf(plan, []), plan.found)
+      if (plan.found instanceof KeyList) return toRangeResult(plan, yield* plan.found.pairs())
+      return returned.attach<RangeResult>(toRangeResult(plan, []), plan.found)
     }
     case 'put': {
       const { request } = step

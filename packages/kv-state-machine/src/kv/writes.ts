@@ -8,7 +8,7 @@ import type {
   PutRequest,
   PutResult,
 } from '../commands/types.ts'
-import { boundsOf, type Key, keyOf } from '../engine/key.ts'
+import { toBounds, type Key, toKey } from '../engine/key.ts'
 import { keysIn, select } from '../engine/mvcc/reading.ts'
 import type { Selection } from '../engine/mvcc/selection.ts'
 import type { Store } from '../engine/mvcc/store.ts'
@@ -21,7 +21,7 @@ import type { ReturnedPairs } from './returned-pairs.ts'
  */
 export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
   if (request.ignoreValue || request.ignoreLease) {
-    if (store.newest(keyOf(request.key)) === null) return 'KEY_NOT_FOUND'
+    if (store.newest(toKey(request.key)) === null) return 'KEY_NOT_FOUND'
   }
   return checkLease(store, request.lease)
 }
@@ -51,7 +51,7 @@ export function* putKeepingValue(
   request: PutRequest,
   returned: ReturnedPairs,
 ): IoTask<PutResult> {
-  const [kept] = yield* versionOf(store, keyOf(request.key)).pairs()
+  const [kept] = yield* selectNewest(store, toKey(request.key)).pairs()
   // The key existed before the transaction. If the transaction itself has deleted it, there is
   // nothing to keep.
   return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)
@@ -60,9 +60,9 @@ export function* putKeepingValue(
 /** Executes a put that passed {@link errorOfPut}, with the value of the request. */
 export function put(store: Store, request: PutRequest, returned: ReturnedPairs): PutResult {
   const { value, prevKv, ignoreValue, ignoreLease } = request
-  const key = keyOf(request.key)
+  const key = toKey(request.key)
   if (prevKv || ignoreValue || ignoreLease) store.counts.ranges += 1
-  const previous = prevKv ? versionOf(store, key) : null
+  const previous = prevKv ? selectNewest(store, key) : null
   store.put({ key, value, lease: ignoreLease ? (store.newest(key)?.lease ?? 0n) : request.lease })
   store.counts.puts += 1
   store.counts.putBytes += key.length + value.length
@@ -78,7 +78,7 @@ export function* deleteRange(
 ): Task<DeleteRangeResult> {
   store.counts.deletes += 1
   if (request.prevKv) store.counts.ranges += 1
-  const bounds = boundsOf(request)
+  const bounds = toBounds(request)
   const previous = request.prevKv ? yield* select(store, bounds, NEWEST) : null
   const keys = yield* keysIn(store.root, bounds)
   yield* forEach(keys, (key) => store.delete(key))
@@ -92,6 +92,6 @@ export function* deleteRange(
   return previous === null ? result : returned.attach(result, previous)
 }
 
-function versionOf(store: Store, key: Key): Selection {
+function selectNewest(store: Store, key: Key): Selection {
   return finish(select(store, { from: key, to: `${key}\0`, single: true }, NEWEST))
 }

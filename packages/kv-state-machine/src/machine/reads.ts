@@ -18,11 +18,17 @@ import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import { MAX_HASHED_BYTES } from '../engine/sizes.ts'
 import { inspect } from '../kv/inspection.ts'
-import { checkRevision, planRange, type RangeOf, type RangePlan, resultOf } from '../kv/range.ts'
+import {
+  checkRevision,
+  planRange,
+  type RangeOf,
+  type RangePlan,
+  toRangeResult,
+} from '../kv/range.ts'
 import { isReadOnly, planTxn, type TxnOf } from '../kv/txn.ts'
 import { CompactionHashes } from '../snapshot/compaction-hashes.ts'
 import type { KvChange, KvContents } from '../snapshot/contents.ts'
-import { contentsOf, encodeState, freezeState, type FrozenState } from '../snapshot/frozen-state.ts'
+import { toContents, encodeState, freezeState, type FrozenState } from '../snapshot/frozen-state.ts'
 import {
   completeHash,
   hashChanges,
@@ -131,7 +137,7 @@ export class Reads {
         unpin = pin(view)
         plan = yield* planRange(view, request)
       }
-      return (result = resultOf(plan, yield* answer(plan)))
+      return (result = toRangeResult(plan, yield* answer(plan)))
     } finally {
       unpin?.()
       done(result !== null)
@@ -165,7 +171,7 @@ export class Reads {
       const fetched = yield* fetchSinglePairs(plan.results)
       const results: RangeOf<Kvs | KeyValue[]>[] = []
       for (const range of plan.results)
-        results.push(resultOf(range, fetched.get(range) ?? (yield* answer(range))))
+        results.push(toRangeResult(range, fetched.get(range) ?? (yield* answer(range))))
       return { ...plan, results }
     } finally {
       for (const unpin of unpins) unpin()
@@ -232,7 +238,7 @@ export class Reads {
 
   contents(scheduler: IoScheduler): KvContents {
     const state = this.#freeze()
-    const contents = contentsOf(state, scheduler)
+    const contents = toContents(state, scheduler)
     const changes = (): AsyncIterable<readonly KvChange[]> =>
       pinnedUntilRead(countedSnapshot(this.#machine.counts, contents.changes()), pin(state.view))
     return { ...contents, changes, close: unpinIfDropped(changes, pin(state.view)) }

@@ -21,7 +21,7 @@ import type {
 import type { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import type { Disk } from '../engine/files/disk.ts'
 import { byId } from '../engine/index/leases.ts'
-import { bytesOf } from '../engine/key.ts'
+import { toBytes } from '../engine/key.ts'
 import { Pins, type Unpin } from '../engine/log/pins.ts'
 import { Counts } from '../engine/mvcc/counts.ts'
 import { Store, type SweepPace } from '../engine/mvcc/store.ts'
@@ -269,7 +269,7 @@ export class KvMachine implements KvStateMachine {
 
   keysOfLease(id: bigint): readonly Uint8Array[] {
     requireLease(id)
-    return finish(this.#store.leases.keysInOrder(id)).map((key) => bytesOf(key, pool))
+    return finish(this.#store.leases.keysInOrder(id)).map((key) => toBytes(key, pool))
   }
 
   followLeases(observer: LeaseObserver): () => void {

@@ -3,7 +3,7 @@ import { type ClusterState, forgetMembers, publishMember } from '../cluster/clus
 import { failure } from '../commands/failure.ts'
 import type { KvResult, LeaseGrantRequest } from '../commands/types.ts'
 import { inOrder } from '../engine/index/leases.ts'
-import { keyOf } from '../engine/key.ts'
+import { toKey } from '../engine/key.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { type LeaseObserver, renewLeases } from '../lease/lease-commands.ts'
 import { forEach, type IoTask, type Task } from '../tasks/task.ts'
@@ -55,7 +55,7 @@ function* transition(
 ): IoTask<KvResult> {
   const { store, leaseObserver } = machine
   const isCurrent = epoch === before.epoch && (revision === 0 || revision === store.revision)
-  if (!isCurrent) return resultOf(store, false)
+  if (!isCurrent) return toTxnResult(store, false)
   const copiedRenewal = store.leases.nextRenewal()
   const after = {
     phase,
@@ -73,7 +73,7 @@ function* transition(
       renewLeases(store, { ids: [id] }, leaseObserver)
     })
   }
-  return resultOf(store, true)
+  return toTxnResult(store, true)
 }
 
 /** Leases without keys are in no revision, so the last of them arrive after the switch. */
@@ -87,18 +87,18 @@ function* replay(
     revisions.length === 0
       ? migration.phase === 'following' || migration.phase === 'switched'
       : migration.phase === 'following' && after === store.revision
-  if (!isDue) return resultOf(store, false)
+  if (!isDue) return toTxnResult(store, false)
   yield* forEach(granted, (lease) => copyLease(machine, migration, lease))
   for (const [at, revision] of revisions.entries()) {
     const outcome = machine.apply(revision)
     const result = 'type' in outcome ? outcome : yield* outcome
     if (result.type === 'failure') return result
     // A deletion of keys that this store lacks makes no revision.
-    if (store.revision !== after + at + 1) return resultOf(store, false)
+    if (store.revision !== after + at + 1) return toTxnResult(store, false)
     yield
   }
   yield* forEach(ended, (id) => removeLease(machine, migration, id))
-  return resultOf(store, true)
+  return toTxnResult(store, true)
 }
 
 function copyLease(
@@ -130,11 +130,11 @@ function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
   const name = `${part.checksum} ${part.count}`
   const waiting = machine.cluster().members.get(id)
   const earlier = part.index > 0 && waiting?.name === name ? waiting.clientUrls : []
-  if (part.index !== earlier.length) return resultOf(machine.store, false)
-  const parts = [...earlier, keyOf(part.bytes)]
+  if (part.index !== earlier.length) return toTxnResult(machine.store, false)
+  const parts = [...earlier, toKey(part.bytes)]
   if (parts.length < part.count) {
     machine.setCluster(publishMember(machine.cluster(), { id, name, clientUrls: parts }))
-    return resultOf(machine.store, true)
+    return toTxnResult(machine.store, true)
   }
   machine.setCluster(forgetMembers(machine.cluster(), { ids: [id] }))
   return yield* applyMigration(machine, yield* joined(parts))
@@ -150,6 +150,6 @@ function* joined(parts: readonly string[]): Task<Uint8Array> {
   return bytes
 }
 
-function resultOf({ revision }: Store, succeeded: boolean): KvResult {
+function toTxnResult({ revision }: Store, succeeded: boolean): KvResult {
   return { type: 'txn', succeeded, results: [], revision }
 }

@@ -6,7 +6,7 @@ import { CodecError } from '@coracle/raft-core/codec'
 import { compareBytes } from '../bytes/compare.ts'
 import { decodeCommand } from '../commands/command-codec.ts'
 import type { Compare, KeyValue, TxnRequest } from '../commands/types.ts'
-import { type Key, keyOf } from '../engine/key.ts'
+import { type Key, toKey } from '../engine/key.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { KvChange, KvContents } from '../snapshot/contents.ts'
 
@@ -17,7 +17,7 @@ export const LOST_VALUE: Uint8Array = new TextEncoder().encode(
 
 const NO_PAIR = { value: new Uint8Array(0), createRevision: 0, version: 0, lease: 0n } as const
 
-export function deletionOf(
+export function toDeletion(
   { key, modRevision }: Pick<KeyValue, 'key' | 'modRevision'>,
   sub: number,
 ): KvChange {
@@ -30,11 +30,11 @@ export function comparesLost(
   store: KvStateMachine,
   undated: ReadonlySet<Key>,
 ): boolean {
-  return comparesOf(command).some(({ key, rangeEnd, target: { type } }) => {
+  return decodeCompares(command).some(({ key, rangeEnd, target: { type } }) => {
     if (type !== 'value' && type !== 'mod') return false
     const found = store.range({ key, rangeEnd })
     if (found.type === 'failure') return false
-    return found.kvs.some((kv) => isLost(kv) && (type === 'value' || undated.has(keyOf(kv.key))))
+    return found.kvs.some((kv) => isLost(kv) && (type === 'value' || undated.has(toKey(kv.key))))
   })
 }
 
@@ -46,12 +46,12 @@ export async function withoutLostValues(
   let { compactRevision } = contents
   for await (const batch of contents.changes())
     for (const { kv } of batch) {
-      if (lost.delete(keyOf(kv.key))) compactRevision = Math.max(compactRevision, kv.modRevision)
-      if (isLost(kv)) lost.set(keyOf(kv.key), Uint8Array.from(kv.key))
+      if (lost.delete(toKey(kv.key))) compactRevision = Math.max(compactRevision, kv.modRevision)
+      if (isLost(kv)) lost.set(toKey(kv.key), Uint8Array.from(kv.key))
     }
   async function* changes(): AsyncGenerator<readonly KvChange[], void, undefined> {
     for await (const batch of contents.changes())
-      yield batch.map((change) => (isLost(change.kv) ? deletionOf(change.kv, change.sub) : change))
+      yield batch.map((change) => (isLost(change.kv) ? toDeletion(change.kv, change.sub) : change))
   }
   return {
     contents: { ...contents, compactRevision, changes },
@@ -63,7 +63,7 @@ function isLost({ value }: KeyValue): boolean {
   return compareBytes(value, LOST_VALUE) === 0
 }
 
-function comparesOf(data: Uint8Array): readonly Compare[] {
+function decodeCompares(data: Uint8Array): readonly Compare[] {
   try {
     const command = decodeCommand(data)
     return command.type === 'txn' ? comparesIn(command.request) : []

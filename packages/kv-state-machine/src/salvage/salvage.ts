@@ -13,11 +13,11 @@ import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { Store } from '../engine/mvcc/store.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import type { KvContents } from '../snapshot/contents.ts'
-import { contentsOf, freezeState } from '../snapshot/frozen-state.ts'
+import { toContents, freezeState } from '../snapshot/frozen-state.ts'
 import { encodeSnapshot, readSnapshot, writeSnapshot } from '../snapshot/snapshot-codec.ts'
 import { synchronous } from '../tasks/scheduler.ts'
 import { comparesLost, withoutLostValues } from './lost-values.ts'
-import { mendedHistory, type StandIn, standInsOf } from './mended-history.ts'
+import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
 import { type Report, type Survey, surveyState } from './survey.ts'
 import { contentsByIndex } from './without-checkpoint.ts'
 
@@ -97,8 +97,8 @@ async function fromCheckpoint(
 ): Promise<Omit<KvSalvage, 'damage'>> {
   const { scratch, log } = options
   const { meta } = survey.checkpoint
-  const standIns = await standInsOf(survey)
-  await load(scratch, { meta, chunks: snapshotOf(survey, standIns) })
+  const standIns = await findStandIns(survey)
+  await load(scratch, { meta, chunks: encodeSalvaged(survey, standIns) })
   const wholeFrom = Math.min(survey.wholeFrom, scratch.revision)
   if (log.stored !== null && log.stored.compacted.index > meta.position.index)
     report(`the state is older than the log: writes after revision ${scratch.revision} are lost`)
@@ -122,14 +122,14 @@ async function fromCheckpoint(
   return result
 }
 
-async function* snapshotOf(
+async function* encodeSalvaged(
   survey: Survey,
   standIns: readonly StandIn[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const empty = new Store({ atOnce: 0, perCommand: 1 })
   const rest = freezeState(await readSnapshot([survey.checkpoint.rest], empty, synchronous))
   const contents = {
-    ...contentsOf(rest, synchronous),
+    ...toContents(rest, synchronous),
     changes: () => mendedHistory(survey, standIns),
   }
   yield* writeSnapshot(

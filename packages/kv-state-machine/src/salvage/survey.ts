@@ -11,7 +11,7 @@ import type { Key } from '../engine/key.ts'
 import type { Columns } from '../engine/log/columns.ts'
 import { isIntact } from '../engine/log/record.ts'
 import { readSegments, type StoredSegment } from '../engine/log/segment-file.ts'
-import { type Sequence, sequenceOf } from '../engine/ref.ts'
+import { type Sequence, toSequence } from '../engine/ref.ts'
 
 /** A segment whose columns are intact. */
 interface SurveyedSegment {
@@ -85,7 +85,7 @@ export async function surveyState(files: StateFiles, report: Report): Promise<Su
 }
 
 /** The record of each slot; null if it is damaged. */
-export async function recordsOf({
+export async function readSegmentRecords({
   file,
   offset,
   columns,
@@ -130,10 +130,10 @@ async function verifyRecords(
   for (const segment of segments) {
     const { file, offset, columns } = segment
     const slots: number[] = []
-    for (const [slot, record] of (await recordsOf(segment)).entries()) {
+    for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (record === null) slots.push(slot)
       if (isDead(segment, slot)) continue
-      if (damaged.has(sequenceOf(columns.previous(slot)))) wholeFrom = columns.main(slot)
+      if (damaged.has(toSequence(columns.previous(slot)))) wholeFrom = columns.main(slot)
       if (record === null) damaged.set(columns.sequence(slot), columns.main(slot))
     }
     const [first] = slots
@@ -154,7 +154,7 @@ export async function orphansIn(
     while (content.remaining > 0) {
       const page = Page.read(content, {}, () => {})
       for (let slot = 0; slot < page.count; slot++)
-        if (!isThere(sequenceOf(page.ref(slot)))) orphans.set(page.key(slot), page.newest(slot))
+        if (!isThere(toSequence(page.ref(slot)))) orphans.set(page.key(slot), page.newest(slot))
     }
   return orphans
 }

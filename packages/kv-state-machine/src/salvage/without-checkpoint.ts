@@ -12,7 +12,7 @@ import { byId } from '../engine/index/leases.ts'
 import { readPair } from '../engine/log/record.ts'
 import { isLive } from '../engine/ref.ts'
 import type { KvContents } from '../snapshot/contents.ts'
-import { mendedHistory, type StandIn, standInsOf } from './mended-history.ts'
+import { mendedHistory, type StandIn, findStandIns } from './mended-history.ts'
 import { orphansIn, type Report, type Survey, unlessDamaged } from './survey.ts'
 
 /** Long enough for an operator to rescue keys whose lease would have lasted longer. */
@@ -37,9 +37,9 @@ export async function contentsByIndex(
     return null
   }
   const remains = { orphans, withoutColumns: ofKind('segments-'), segments: [], damaged: new Map() }
-  const standIns = await standInsOf(remains)
-  const revision = standIns.reduce((most, each) => Math.max(most, leastRevisionOf(each)), 1)
-  const leases = leasesOf(standIns)
+  const standIns = await findStandIns(remains)
+  const revision = standIns.reduce((most, each) => Math.max(most, findLeastRevision(each)), 1)
+  const leases = recreateLeases(standIns)
   report(
     `without a checkpoint, the history and all writes after revision ${revision} are lost, if there were any`,
   )
@@ -63,11 +63,11 @@ async function liveKeysIn(index: StoredFile, disk: Disk): Promise<Survey['orphan
   return new Map([...entries].filter(([, { ref }]) => isLive(ref)))
 }
 
-function leastRevisionOf({ record, newest }: StandIn): number {
+function findLeastRevision({ record, newest }: StandIn): number {
   return record === null ? newest.createRevision : readPair(record).modRevision
 }
 
-function leasesOf(standIns: readonly StandIn[]): readonly Lease[] {
+function recreateLeases(standIns: readonly StandIn[]): readonly Lease[] {
   const ids = new Set(standIns.map(({ newest }) => newest.lease))
   ids.delete(0n)
   const ttl = LEASE_TTL_SECONDS

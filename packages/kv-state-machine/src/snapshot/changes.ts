@@ -11,7 +11,7 @@ import type { KvChange } from './contents.ts'
 const BATCH_BYTES = 128 * 1024
 
 /** The changes of a frozen view in order, without compacted ones. Yields between the batches. */
-export async function* changesOf(
+export async function* streamChanges(
   view: HistoryView,
   scheduler: IoScheduler,
 ): AsyncGenerator<readonly KvChange[], void, undefined> {

@@ -4,7 +4,7 @@ import type { StateCodec } from '../engine/checkpoint/state-codec.ts'
 import { inOrder } from '../engine/index/leases.ts'
 import type { StoreView } from '../engine/mvcc/store.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'
-import { changesOf } from './changes.ts'
+import { streamChanges } from './changes.ts'
 import type { KvContents } from './contents.ts'
 import { type KvState, readSnapshot, writeSnapshot } from './snapshot-codec.ts'
 
@@ -19,7 +19,7 @@ export function freezeState({ store, cluster, auth }: KvState): FrozenState {
   return { view: store.freeze(), cluster, auth: auth.freeze() }
 }
 
-export function contentsOf(
+export function toContents(
   { view, cluster, auth }: FrozenState,
   scheduler: IoScheduler,
 ): KvContents {
@@ -29,7 +29,7 @@ export function contentsOf(
     auth,
     alarms: cluster.alarms,
     leases: () => scheduler.run(inOrder(view.leases.leases)),
-    changes: () => changesOf(view, scheduler),
+    changes: () => streamChanges(view, scheduler),
   }
 }
 
@@ -37,7 +37,7 @@ export function contentsOf(
 export function encodeState(state: FrozenState, scheduler: IoScheduler): AsyncIterable<Uint8Array> {
   const { cluster, view } = state
   const { renewals } = view.leases
-  return writeSnapshot(contentsOf(state, scheduler), { cluster, renewals }, scheduler)
+  return writeSnapshot(toContents(state, scheduler), { cluster, renewals }, scheduler)
 }
 
 export const KV_STATE_CODEC: StateCodec<KvState> = {

@@ -152,7 +152,7 @@ export function* hashStore(
     compactRevision,
     fieldsOfCluster(cluster),
     [renewals, leases],
-    fieldsOf(auth),
+    listAuthFields(auth),
   ])
   return crc32c(new TextEncoder().encode(rest), hash)
 }
@@ -169,7 +169,7 @@ function fieldsOfLease({ id, ttl, remainingTtl, renewal }: Lease): readonly unkn
   return [String(id), ttl, remainingTtl, renewal]
 }
 
-function fieldsOf({ enabled, revision, users, roles }: AuthState): readonly unknown[] {
+function listAuthFields({ enabled, revision, users, roles }: AuthState): readonly unknown[] {
   const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
     a.name < b.name ? -1 : 1
   const userFields = users

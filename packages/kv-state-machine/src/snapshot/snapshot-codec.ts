@@ -18,7 +18,7 @@ import {
   writeMember,
 } from '../commands/command-codec.ts'
 import type { Alarm, Lease } from '../commands/types.ts'
-import { keyOf } from '../engine/key.ts'
+import { toKey } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { FROM_ETCD } from '../migration/from-etcd.ts'
@@ -157,7 +157,7 @@ export async function* writeSnapshot(
 
   let checksum = clusterBlock.checksum
   let count = 0
-  for (const some of chunksOf(await contents.leases(), BLOCK_BYTES / LEASE_BYTES)) {
+  for (const some of splitIntoChunks(await contents.leases(), BLOCK_BYTES / LEASE_BYTES)) {
     await scheduler.run(pause())
     const block = new BlockWriter(LEASES_BLOCK, checksum)
     for (const lease of some) writeLeaseState(block.writer, lease)
@@ -204,7 +204,7 @@ export async function readSnapshot(
 /** Encoded size of a lease. */
 const LEASE_BYTES = 32
 
-function* chunksOf<T>(
+function* splitIntoChunks<T>(
   list: readonly T[],
   length: number,
 ): Generator<readonly T[], void, undefined> {
@@ -257,7 +257,7 @@ function readChange(reader: Reader): Change {
   const createRevision = flags & HAS_VERSION ? reader.u64() : main
   const version = flags & HAS_VERSION ? reader.u64() : 1
   const lease = flags & HAS_LEASE ? readLease(reader) : 0n
-  const key = keyOf(reader.bytes())
+  const key = toKey(reader.bytes())
   const value = tombstone ? new Uint8Array(0) : reader.bytes()
   return { key, main, sub, tombstone, createRevision, version, lease, value }
 }

@@ -1,13 +1,13 @@
 /** Plans and fetches windows of the history, and converts their changes to events. */
 import { scan } from '../engine/index/tree.ts'
-import { type Bounds, type Key, keyOf } from '../engine/key.ts'
+import { type Bounds, type Key, toKey } from '../engine/key.ts'
 import { forEachChange, type Located, newestBefore } from '../engine/log/change-log.ts'
 import { fetchRecords } from '../engine/log/fetch.ts'
 import { RecordList } from '../engine/log/record-list.ts'
 import { pairOfChange, readKey, readPair } from '../engine/log/record.ts'
 import type { Segment } from '../engine/log/segment.ts'
 import type { Store } from '../engine/mvcc/store.ts'
-import { isLive, NO_REF, type Sequence, sequenceOf } from '../engine/ref.ts'
+import { isLive, NO_REF, type Sequence, toSequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import type { IoTask } from '../tasks/task.ts'
 import type { WatchEvent } from './watch.ts'
@@ -81,7 +81,7 @@ export function planInterval(
   let steps = 0
   const isQuiet = scan(store.root, bounds, (page, slot) => {
     let ref = newestBefore(store.log, page.ref(slot), span.to)
-    while (++steps < BATCH_SIZE && sequenceOf(ref) >= span.from) {
+    while (++steps < BATCH_SIZE && toSequence(ref) >= span.from) {
       const found = store.locate(ref)
       // If the compacted revision has changed a key twice, the first change may be gone.
       if (found === null) break
@@ -124,7 +124,7 @@ export function* fetchChanges(
     const segment = window.segment(changes.length)
     const slot = window.slot(changes.length)
     const change: FetchedChange = {
-      key: keyOf(readKey(record)),
+      key: toKey(readKey(record)),
       main: segment.main(slot),
       sequence: segment.sequenceAt(slot),
       isDelete: segment.isTombstone(slot),
@@ -132,7 +132,7 @@ export function* fetchChanges(
       previous: null,
     }
     changes.push(change)
-    const previous = wantsPrevious(change.key) ? previousOf(store, segment, slot) : null
+    const previous = wantsPrevious(change.key) ? locatePrevious(store, segment, slot) : null
     if (previous === null) continue
     replaced.add(previous.segment, previous.slot)
     replacing.push(change)
@@ -143,7 +143,7 @@ export function* fetchChanges(
   return changes
 }
 
-export function eventOf(
+export function toEvent(
   { isDelete, record, main, previous }: FetchedChange,
   prevKv: boolean,
 ): WatchEvent {
@@ -158,7 +158,7 @@ export function eventOf(
  * The pair as of the previous revision. If the revision changed the key twice, that is not the
  * previous change.
  */
-function previousOf(store: Store, segment: Segment, slot: number): Located | null {
+function locatePrevious(store: Store, segment: Segment, slot: number): Located | null {
   const main = segment.main(slot)
   // How much compacted data still exists depends on the progress of sweeping on this node.
   if (main - 1 < store.compactRevision) return null

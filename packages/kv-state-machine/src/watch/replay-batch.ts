@@ -1,5 +1,5 @@
 import type { Key } from '../engine/key.ts'
-import { eventOf, type FetchedChange } from './history.ts'
+import { toEvent, type FetchedChange } from './history.ts'
 import { IntervalIndex } from './interval-index.ts'
 import type { WatchEvent } from './watch.ts'
 import type { Watch } from './watcher.ts'
@@ -45,7 +45,7 @@ export class ReplayBatch {
         this.#events
           .get(watch)
           ?.push(
-            watch.prevKv ? (full ??= eventOf(change, true)) : (bare ??= eventOf(change, false)),
+            watch.prevKv ? (full ??= toEvent(change, true)) : (bare ??= toEvent(change, false)),
           )
       })
     }

@@ -5,7 +5,7 @@ import type { Sequence } from '../engine/ref.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { finish, type IoTask, type Task } from '../tasks/task.ts'
 import { BookmarkRequests } from './bookmark-requests.ts'
-import { eventOf, fetchChanges, type FetchedChange, planAll } from './history.ts'
+import { toEvent, fetchChanges, type FetchedChange, planAll } from './history.ts'
 import { IntervalIndex } from './interval-index.ts'
 import { type Published, Replay, type ReplayPace } from './replay.ts'
 import { RoundRobin } from './round-robin.ts'
@@ -307,8 +307,8 @@ export class WatchHub implements Hub, Published, TurnWork {
       if (stream.isPaused) return watch.fallBehind(main)
       count += 1
       const events = watch.prevKv
-        ? (full ??= [eventOf(change, true)])
-        : (bare ??= [eventOf(change, false)])
+        ? (full ??= [toEvent(change, true)])
+        : (bare ??= [toEvent(change, false)])
       if (watch.collected === null) {
         if (stream.firstMatch === null) this.#matched.push(stream)
         stream.match(watch)

@@ -2,7 +2,7 @@ import { assert } from '@coracle/raft-core'
 import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
 import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
 import type { Init } from '../commands/inits.ts'
-import { type Bounds, boundsOf } from '../engine/key.ts'
+import { type Bounds, toBounds } from '../engine/key.ts'
 import { RoundRobin } from './round-robin.ts'
 import type {
   WatchBatch,
@@ -144,7 +144,7 @@ export class Watch implements Watcher {
   constructor(stream: Stream, request: WatchRequest, sink: WatchSink) {
     this.stream = stream
     this.sink = sink
-    this.bounds = boundsOf(request)
+    this.bounds = toBounds(request)
     this.start = request.startRevision
     this.prevKv = request.prevKv
     const { noPut, noDelete } = request

@@ -9,7 +9,7 @@ import type { StoredFile } from '../files/stored-file.ts'
 import type { Key } from '../key.ts'
 import type { Leases } from './leases.ts'
 import { Page } from './page.ts'
-import { pagesOf, type Root, Tree } from './tree.ts'
+import { walkPages, type Root, Tree } from './tree.ts'
 
 const BLOCK_BYTES = 256 * 1024
 
@@ -22,7 +22,7 @@ export async function* indexFile(
   let writer = new Writer()
   let lastKey: Key | null = null
   let live = 0
-  for (const page of pagesOf(root)) {
+  for (const page of walkPages(root)) {
     assert(lastKey === null || lastKey < page.key(0), 'the pages of the index are in order')
     lastKey = page.key(page.count - 1)
     live += page.live

@@ -7,8 +7,8 @@ import {
   writeVarint,
   writeVarint64,
 } from '../../bytes/varint.ts'
-import { bytesOf, type Key, keyOf } from '../key.ts'
-import { isLive, NO_REF, type Ref, sequenceOf } from '../ref.ts'
+import { toBytes, type Key, toKey } from '../key.ts'
+import { isLive, NO_REF, type Ref, toSequence } from '../ref.ts'
 
 /** The newest version of a key: all that the next version needs to know of it. */
 export interface Newest {
@@ -63,7 +63,7 @@ export class Page {
   /** Reads a page from a file, and attaches its keys to their leases. */
   static read(reader: Reader, owner: object, attach: (lease: bigint, key: Key) => void): Page {
     const page = new Page(owner)
-    page.#prefix = keyOf(reader.bytes())
+    page.#prefix = toKey(reader.bytes())
     page.#count = reader.u32()
     page.#bytes = reader.bytes().slice()
     page.#offsets = new Uint32Array(page.#count + 1)
@@ -85,7 +85,7 @@ export class Page {
   }
 
   write(writer: Writer): void {
-    writer.bytes(bytesOf(this.#prefix, pool))
+    writer.bytes(toBytes(this.#prefix, pool))
     writer.u32(this.#count)
     writer.bytes(this.#bytes.subarray(0, this.usedBytes))
   }
@@ -168,7 +168,7 @@ export class Page {
 
   key(slot: number): Key {
     const length = this.#enter(slot)
-    return this.#prefix + keyOf(this.#bytes.subarray(cursor.at, cursor.at + length))
+    return this.#prefix + toKey(this.#bytes.subarray(cursor.at, cursor.at + length))
   }
 
   keyLength(slot: number): number {
@@ -265,7 +265,7 @@ export class Page {
   }
 
   /** A page of neighbouring entries, whose keys begin with `prefix`. */
-  static #of(owner: object, parts: readonly Part[], prefix: Key = prefixOf(parts)): Page {
+  static #of(owner: object, parts: readonly Part[], prefix: Key = findCommonPrefix(parts)): Page {
     const page = new Page(owner)
     page.#prefix = prefix
     for (const part of parts) page.#append(part)
@@ -359,7 +359,7 @@ interface Part {
   readonly to: number
 }
 
-function prefixOf(parts: readonly Part[]): Key {
+function findCommonPrefix(parts: readonly Part[]): Key {
   const filled = parts.filter(({ from, to }) => from < to)
   const first = filled[0]
   const last = filled[filled.length - 1]
@@ -375,7 +375,7 @@ function commonPrefix(a: Key, b: Key): Key {
 
 /** A string that refers to no other is read with fewer cache misses. */
 function flat(key: Key): Key {
-  return keyOf(bytesOf(key, pool))
+  return toKey(toBytes(key, pool))
 }
 
 /** Encodes a version into {@link encoded}, and returns its length. */
@@ -387,7 +387,7 @@ function encode({ ref, createRevision, version, lease }: Newest): number {
     at++, rest = Math.floor(rest / 256)
   )
     encoded[at] = rest
-  const refEnd = isLong ? writeVarint(encoded, REF_BYTES, sequenceOf(ref)) : REF_BYTES
+  const refEnd = isLong ? writeVarint(encoded, REF_BYTES, toSequence(ref)) : REF_BYTES
   const at = writeVarint(encoded, refEnd, createRevision)
   if (lease === 0n) return writeVarint(encoded, at, version * 2)
   return writeVarint64(encoded, writeVarint(encoded, at, version * 2 + HAS_LEASE), lease)

@@ -72,7 +72,7 @@ export class Tree {
   }
 
   get(key: Key): Newest | null {
-    return newestOf(this.#root, key)
+    return findNewest(this.#root, key)
   }
 
   /** Sets the newest version of `key` to the one that follows the previous version, if any. */
@@ -87,7 +87,7 @@ export class Tree {
     const root = this.#own(this.#root)
     this.#removeBelow(root, key)
     this.#entries -= 1
-    this.#root = root.children !== null && root.children.length === 1 ? childOf(root, 0) : root
+    this.#root = root.children !== null && root.children.length === 1 ? childAt(root, 0) : root
   }
 
   #replaceRoot(root: TreeNode, sibling: TreeNode | null): void {
@@ -102,7 +102,7 @@ export class Tree {
     }
     const at = node.keys.length
     node.live += page.live
-    return this.#addSibling(node, at, this.#appendBelow(childOf(node, at), page))
+    return this.#addSibling(node, at, this.#appendBelow(childAt(node, at), page))
   }
 
   /** Returns the new right sibling if the node was split. */
@@ -165,7 +165,7 @@ export class Tree {
   #merge(node: Inner, at: number): void {
     const left = at === 0 ? 0 : at - 1
     const a = this.#ownChild(node, left)
-    const b = childOf(node, left + 1)
+    const b = childAt(node, left + 1)
     if (fill(a) + fill(b) > 3 / 4) return
     if (a.children === null) {
       if (b.children !== null) return
@@ -181,7 +181,7 @@ export class Tree {
   }
 
   #ownChild(node: Inner, at: number): TreeNode {
-    const child = childOf(node, at)
+    const child = childAt(node, at)
     const owned = this.#own(child)
     if (owned !== child) node.children[at] = owned
     return owned
@@ -196,8 +196,8 @@ export class Tree {
 }
 
 /** The newest version of a key, which may be a tombstone; null if there is none. */
-export function newestOf(root: Root, key: Key): Newest | null {
-  const page = pageOf(root, key)
+export function findNewest(root: Root, key: Key): Newest | null {
+  const page = findPage(root, key)
   const slot = page.find(key)
   return slot < 0 ? null : page.newest(slot)
 }
@@ -232,15 +232,15 @@ export function scanPages(
   const first = upperBound(node.keys, from)
   const last = to === null ? node.keys.length : lowerBound(node.keys, to)
   for (let at = first; at <= last; at++) {
-    if (!scanPages(childOf(node, at), at === first || at === last ? bounds : ALL_KEYS, visit))
+    if (!scanPages(childAt(node, at), at === first || at === last ? bounds : ALL_KEYS, visit))
       return false
   }
   return true
 }
 
 /** The pages with keys, in order. */
-export function* pagesOf(node: Root): Generator<Page, void, undefined> {
-  if (node.children !== null) for (const child of node.children) yield* pagesOf(child)
+export function* walkPages(node: Root): Generator<Page, void, undefined> {
+  if (node.children !== null) for (const child of node.children) yield* walkPages(child)
   else if (node.count > 0) yield node
 }
 
@@ -250,16 +250,16 @@ export function rank(root: Root, key: Key): number {
   let before = 0
   while (node.children !== null) {
     const at = upperBound(node.keys, key)
-    for (let i = 0; i < at; i++) before += childOf(node, i).live
-    node = childOf(node, at)
+    for (let i = 0; i < at; i++) before += childAt(node, i).live
+    node = childAt(node, at)
   }
   return before + node.liveBetween(0, slotFrom(node, key))
 }
 
 /** The page that has a key, if any has. */
-export function pageOf(root: Root, key: Key): Page {
+export function findPage(root: Root, key: Key): Page {
   let node = root
-  while (node.children !== null) node = childOf(node, upperBound(node.keys, key))
+  while (node.children !== null) node = childAt(node, upperBound(node.keys, key))
   return node
 }
 
@@ -280,7 +280,7 @@ function fill(node: TreeNode): number {
   return node.children === null ? node.usedBytes / PAGE_BYTES : node.children.length / CAPACITY
 }
 
-function childOf(node: Inner, at: number): TreeNode {
+function childAt(node: Inner, at: number): TreeNode {
   return node.children[at] as TreeNode
 }
 

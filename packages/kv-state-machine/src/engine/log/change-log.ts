@@ -1,4 +1,4 @@
-import { NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
+import { NO_REF, type Ref, type Sequence, toSequence } from '../ref.ts'
 import { SEGMENT_SLOTS } from '../sizes.ts'
 import { type Ancestry, NO_ANCESTRY } from './columns.ts'
 import type { Change } from './record.ts'
@@ -124,12 +124,12 @@ export class ChangeLog implements LogView {
   /** The oldest version of a key at or after `from`, searched from its latest version. */
   oldestFrom(newest: Ref, from: Sequence): Located | null {
     let found: Located | null = null
-    for (let ref = newest; ref !== NO_REF && sequenceOf(ref) >= from;) {
+    for (let ref = newest; ref !== NO_REF && toSequence(ref) >= from;) {
       const next = this.locate(ref)
       if (next === null) break
       found = next
       const jump = next.segment.jump(next.slot)
-      const reaches = jump !== NO_REF && sequenceOf(jump) >= from && this.locate(jump) !== null
+      const reaches = jump !== NO_REF && toSequence(jump) >= from && this.locate(jump) !== null
       ref = reaches ? jump : next.segment.previous(next.slot)
     }
     return found
@@ -325,7 +325,7 @@ function isTidy(segment: Segment): boolean {
 
 /** The record of a version; null if it was compacted. */
 export function locate(view: LogView, ref: Ref): Located | null {
-  const sequence = sequenceOf(ref)
+  const sequence = toSequence(ref)
   const segment = view.segments[segmentIndex(view.firsts, sequence)]
   if (segment === undefined) return null
   const slot = segment.slotOf(sequence)
@@ -335,11 +335,11 @@ export function locate(view: LogView, ref: Ref): Located | null {
 /** The latest version of a key before `end`, searched from any later version. */
 export function newestBefore(view: LogView, newest: Ref, end: Sequence): Ref {
   let ref = newest
-  while (ref !== NO_REF && sequenceOf(ref) >= end) {
+  while (ref !== NO_REF && toSequence(ref) >= end) {
     const found = locate(view, ref)
     if (found === null) return NO_REF
     const jump = found.segment.jump(found.slot)
-    const isBeyond = jump === NO_REF || sequenceOf(jump) < end
+    const isBeyond = jump === NO_REF || toSequence(jump) < end
     ref = isBeyond ? found.segment.previous(found.slot) : jump
   }
   return ref

@@ -1,7 +1,7 @@
 /** Fetches planned records: in the order of their files, neighbours in one read, several at a time. */
 import { type IoTask, type MaybePromise, waitFor } from '../../tasks/task.ts'
 import type { StoredFile } from '../files/stored-file.ts'
-import { sequenceOf } from '../ref.ts'
+import { toSequence } from '../ref.ts'
 import type { RecordList } from './record-list.ts'
 import { isIntact, view } from './record.ts'
 
@@ -131,7 +131,7 @@ function takeRecords(extent: Extent, list: RecordList, into: Uint8Array[]): void
   if (bytes.length < extent.end - start) throw file.corruptedAt(start + bytes.length)
   for (const { at, offset, end } of extent.records) {
     const record = end - offset === bytes.length ? bytes : view(bytes, offset - start, end - offset)
-    if (!isIntact(record)) throw file.corruptedRecord(offset, sequenceOf(list.ref(at))).error
+    if (!isIntact(record)) throw file.corruptedRecord(offset, toSequence(list.ref(at))).error
     into[at] = record
   }
 }

@@ -5,11 +5,11 @@
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
 import type { Page } from '../index/page.ts'
-import { newestOf, pageOf, rank, type Root, scanPages } from '../index/tree.ts'
+import { findNewest, findPage, rank, type Root, scanPages } from '../index/tree.ts'
 import type { Bounds, Key } from '../key.ts'
 import { endOfRevision, newestBefore } from '../log/change-log.ts'
 import type { Pins } from '../log/pins.ts'
-import { isLive, NO_REF, type Sequence, sequenceOf } from '../ref.ts'
+import { isLive, NO_REF, type Sequence, toSequence } from '../ref.ts'
 import { KeyList, type KeySource } from './key-list.ts'
 import { Selection } from './selection.ts'
 
@@ -36,7 +36,7 @@ export function* select(
   const end = revision === null ? Infinity : endOfRevision(log, revision)
   const selection = new Selection(pins, hasEntries)
   if (bounds.single) {
-    const page = pageOf(root, bounds.from)
+    const page = findPage(root, bounds.from)
     const slot = page.find(bounds.from)
     if (slot >= 0) selection.addVersion(log, page, slot, end)
     return selection
@@ -94,14 +94,14 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
 
 /** The current number of keys in an interval, in logarithmic time. */
 export function countNewest(root: Root, { from, to, single }: Bounds): number {
-  if (single) return Number(isLive(newestOf(root, from)?.ref ?? NO_REF))
+  if (single) return Number(isLive(findNewest(root, from)?.ref ?? NO_REF))
   const below = to === null ? root.live : rank(root, to)
   return Math.max(below - rank(root, from), 0)
 }
 
 /** Whether the keys of a page that exist now are those that existed before the change `end`. */
 function isStable(page: Page, end: Sequence): boolean {
-  return sequenceOf(page.stableSince) < end
+  return toSequence(page.stableSince) < end
 }
 
 /**

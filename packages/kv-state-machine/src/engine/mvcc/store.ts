@@ -14,7 +14,7 @@ import {
 import { Pins } from '../log/pins.ts'
 import type { Change } from '../log/record.ts'
 import type { Segment } from '../log/segment.ts'
-import { isLive, NO_REF, type Ref, type Sequence, sequenceOf } from '../ref.ts'
+import { isLive, NO_REF, type Ref, type Sequence, toSequence } from '../ref.ts'
 import { SEGMENT_BYTES } from '../sizes.ts'
 import { Counts } from './counts.ts'
 import type { Readable } from './reading.ts'
@@ -422,7 +422,7 @@ export class Store implements Readable {
   }
 
   #drop(ref: Ref): void {
-    if (this.#log.markDead(sequenceOf(ref))) this.counts.compactedChanges += 1
+    if (this.#log.markDead(toSequence(ref))) this.counts.compactedChanges += 1
   }
 
   #removeKey(key: Key): void {
