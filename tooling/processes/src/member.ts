@@ -23,7 +23,7 @@ interface Run {
 const READY = 'ready to serve client requests'
 const KEPT_LINES = 5_000
 
-/** Disposal kills the process and leaves the data. */
+/** Disposal kills its processes and leaves the data. */
 export class Member implements AsyncDisposable {
   readonly plan: MemberPlan
   /** For clients, as `host:port`. */
@@ -37,6 +37,8 @@ export class Member implements AsyncDisposable {
   /** What the next start runs. */
   product: Product
   #latest: Run | null = null
+  /** A test may start a second process on the data while the first one runs. */
+  readonly #processes: Child[] = []
   #isDisposed = false
 
   /** Starts nothing. */
@@ -69,6 +71,7 @@ export class Member implements AsyncDisposable {
         onLine?.(line)
       },
     })
+    this.#processes.push(process)
     this.#latest = { process, serves }
     return this
   }
@@ -118,7 +121,7 @@ export class Member implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true
-    await this.kill()
+    await Promise.all(this.#processes.map((each) => each[Symbol.asyncDispose]()))
   }
 
   #run(): Run {

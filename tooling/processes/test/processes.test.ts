@@ -20,6 +20,15 @@ test('disposal ends the members, also paused ones, and removes their data', asyn
   expect(existsSync(cluster.directory)).toBe(false)
 })
 
+test('disposal also ends a process that a later start has replaced', async () => {
+  const cluster = await startCluster(scripted(SERVE), { size: 1 })
+  const [member] = cluster.members as [Member]
+  await using first = member.process
+  member.start()
+  await cluster[Symbol.asyncDispose]()
+  expect(() => process.kill(first.pid, 0)).toThrow('ESRCH')
+})
+
 test('a member that exits before it serves ends the cluster, and shows why', async () => {
   const refusing = scripted(
     `console.error('earlier\\ncoracle: no such flag'); process.exitCode = 1`,
