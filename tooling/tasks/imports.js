@@ -2,7 +2,16 @@
 import { posix } from 'node:path'
 import { cruise } from 'dependency-cruiser'
 
-/** Where the manual promises an order: the folders from the bottom up. */
+/**
+ * The layers that the architecture page draws, from the bottom up. A folder stands for all that is in
+ * it, and those of one layer may not import each other.
+ */
+const LAYERS = {
+  'apps/kv-server/src': [['base'], ['console'], ['member', 'client'], ['tools']],
+  'packages/etcd-api/src': [['protocol'], ['database'], ['services'], ['server'], ['embedded']],
+}
+
+/** Where the manual promises an order of all folders and subfolders: from the bottom up. */
 const ORDERS = {
   'packages/kv-state-machine/src': [
     'bytes',
@@ -41,7 +50,12 @@ export async function findWrongImports(baseDir, sources) {
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
     validate: true,
-    ruleSet: { forbidden: Object.entries(ORDERS).flatMap(toRules) },
+    ruleSet: {
+      forbidden: [
+        ...Object.entries(LAYERS).flatMap(toLayerRules),
+        ...Object.entries(ORDERS).flatMap(toOrderRules),
+      ],
+    },
   })
   if (typeof output === 'string') throw new TypeError('dependency-cruiser returned no graph')
   return [
@@ -50,8 +64,20 @@ export async function findWrongImports(baseDir, sources) {
   ]
 }
 
+/** @param {[string, string[][]]} tree */
+function toLayerRules([root, layers]) {
+  const within = (folder) => `^${root}/${folder}/`
+  return layers.flatMap((layer, at) =>
+    layer.map((folder) => ({
+      name: `that is not in a layer below ${folder}`,
+      from: { path: within(folder) },
+      to: { path: layers.slice(at).flat().map(within), pathNot: within(folder) },
+    })),
+  )
+}
+
 /** @param {[string, string[]]} order */
-function toRules([root, folders]) {
+function toOrderRules([root, folders]) {
   const filesIn = (some) => some.map((folder) => `^${posix.join(root, folder)}/[^/]+$`)
   const within = `^${root}/`
   const unlisted = 'its folder has no place in tooling/tasks/imports.js'

@@ -149,4 +149,15 @@ describe('the imports within a package', () => {
     expect(wrong).toContain('kv/a.ts imports watch/b.ts: that is not below kv')
     expect(wrong).toContain('new/c.ts imports kv/a.ts: its folder has no place')
   })
+
+  test('follow the layers of a tree, at any depth', async () => {
+    const files = {
+      'protocol/deep/a.ts': `import '../../database/b.ts'`,
+      'database/b.ts': '',
+      'services/kv/c.ts': `import '../../database/b.ts'`,
+    }
+    expect(await check(files, 'etcd-api')).toBe(
+      'protocol/deep/a.ts imports database/b.ts: that is not in a layer below protocol',
+    )
+  })
 })
