@@ -2,7 +2,7 @@
 import { formatGoDuration } from '../base/text/duration.ts'
 import type { ClientCommand } from './client-command.ts'
 import { askEndpoint, CLUSTER, type ClusterFlag, listEndpoints } from './each-member.ts'
-import { print, printError } from './output.ts'
+import { printError, printIfRead } from './output.ts'
 
 export const defrag: ClientCommand<ClusterFlag> = {
   description: 'Returns the space that compaction has freed to the file system, at each endpoint.',
@@ -14,7 +14,7 @@ export const defrag: ClientCommand<ClusterFlag> = {
     for (const endpoint of await listEndpoints(context)) {
       const { error, tookMs } = await askEndpoint(context, endpoint, (one) => one.defragment())
       const what = `etcd member[${endpoint}]. took ${formatGoDuration(tookMs)}`
-      if (error === null) await print([`Finished defragmenting ${what}`])
+      if (error === null) await printIfRead([`Finished defragmenting ${what}`])
       else printError(`Failed to defragment ${what}. (${error.message})`)
       hasFailed ||= error !== null
     }

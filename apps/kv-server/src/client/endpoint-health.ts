@@ -8,7 +8,7 @@ import type { ClientCommand } from './client-command.ts'
 import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
-import { print, printError } from './output.ts'
+import { printError, printIfRead } from './output.ts'
 
 /** With the names, and in the order, of etcdctl's JSON. */
 interface Health {
@@ -26,7 +26,7 @@ export const health: ClientCommand<ClusterFlag> = {
   async run(context) {
     const all = (await askEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)
-    await print(formatHealth(all, context.flags))
+    await printIfRead(formatHealth(all, context.flags))
     if (context.flags.writeOut === 'simple')
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)

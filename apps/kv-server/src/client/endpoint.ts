@@ -10,7 +10,7 @@ import { type Answer, askEach, CLUSTER, type ClusterFlag } from './each-member.t
 import { health } from './endpoint-health.ts'
 import { whole } from './flags.ts'
 import { fieldLines, formatJson, headerFields, type Style } from './formats.ts'
-import { print, printError } from './output.ts'
+import { printError, printIfRead } from './output.ts'
 
 /** How the responses of one method are shown. */
 interface Report<Response> {
@@ -111,7 +111,7 @@ async function printReport<Response extends StatusResponse | HashKVResponse>(
   const rows = answers.flatMap((each) =>
     each.error ? [] : [[each.endpoint, each.result] as const],
   )
-  await print(formatReport(report, rows, style))
+  await printIfRead(formatReport(report, rows, style))
   return rows.length === answers.length ? 0 : 1
 }
 

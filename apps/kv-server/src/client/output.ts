@@ -21,6 +21,18 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
   if (size > 0) await write(batch)
 }
 
+/** Like `print`, for a command that must finish, and give its exit code, also if the reader has left. */
+export async function printIfRead(lines: Iterable<Bytes>): Promise<void> {
+  await print(lines).catch((error: unknown) => {
+    if (!hasReaderLeft(error)) throw error
+  })
+}
+
+/** As `head` does, once it has all it wants. */
+export function hasReaderLeft(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'EPIPE'
+}
+
 export function warn(message: string): void {
   printError(`coracle: ${message}`)
 }

@@ -9,7 +9,7 @@ import {
 } from '../console/health/survey.ts'
 import { formatBytes } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
-import { print } from './output.ts'
+import { printIfRead } from './output.ts'
 
 const TITLES = ['NAME', 'ID', 'CLIENT URLS', 'ROLE', 'VERSION', 'SIZE', 'TERM', 'REVISION']
 
@@ -21,8 +21,8 @@ export const status: ClientCommand = {
     await using clients = new ClusterClients(clientOptions)
     const facts = await survey(clients)
     const findings = diagnose(facts)
-    if (flags.writeOut === 'json') await print([JSON.stringify({ ...facts, findings })])
-    else await print(formatSurvey(facts, findings))
+    if (flags.writeOut === 'json') await printIfRead([JSON.stringify({ ...facts, findings })])
+    else await printIfRead(formatSurvey(facts, findings))
     return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
   },
 }

@@ -1,4 +1,5 @@
 /** What the commands for operators do beyond the output that is compared with etcdctl. */
+import { randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -56,6 +57,24 @@ test.each([
   })
   expect([await server.client.get('half'), await server.client.users.list()]).toEqual([null, []])
 })
+
+test.each([
+  ['user passwd ann --new-user-password=secret', "'--new-user-password=***', see --help"],
+  ['get k --usr=ann:secret', "'--usr=***': did you mean --user?"],
+  ['get k -uann:secret', "'-uann:***', see --help"],
+])('the error of %s does not repeat the password', async (line, text) => {
+  expect((await run(line)).stderr).toBe(`coracle: unknown option ${text}\n`)
+})
+
+test.each(['endpoint health', 'endpoint status', 'defrag'])(
+  '%s reports a failure also if its reader has left',
+  async (line) => {
+    const missing = `unix://${join(tmpdir(), `coracle-test-${randomUUID()}`)}`
+    const { child, ended } = start(`${line} --endpoints=${missing} --command-timeout=500ms`)
+    child.stdout.destroy()
+    expect(await ended).toMatchObject({ code: 1, stderr: expect.stringContaining(missing) })
+  },
+)
 
 test('txn compares the lease of a key', async () => {
   const lease = await server.client.leases.grant(600)

@@ -36,7 +36,10 @@ export function toUsageError(
     kind === 'command'
       ? didYouMean(unknown, commands)
       : didYouMean(unknown, flags, (flag) => `--${flag}`)
-  return new UsageError(message + (meant || ', see --help'))
+  // Errors end up in logs, and a mistyped flag may hold a password: `--pasword=…`, `-uname:…`.
+  const mayBeSecret = /user|pas|token/.test(unknown + meant) || unknown.includes(':')
+  const shown = mayBeSecret ? message.replace(/([=:]).*/s, "$1***'") : message
+  return new UsageError(shown + (meant || ', see --help'))
 }
 
 export function firstLine(error: unknown): string {
