@@ -37,6 +37,7 @@ test('the error of a member that lost its log has the commands with its ID, name
   const older = new InvariantError('the leader counts on entries that this node no longer has')
   expect(await howToReplace(config, older)).toContain(`; replace this member of the cluster`)
   expect(await howToReplace(config, older)).toContain(commands)
+  expect(await howToReplace(config, older)).toContain('with `coracle` in place of `etcdctl`')
 })
 
 test('the error of an only member suggests a snapshot', async () => {

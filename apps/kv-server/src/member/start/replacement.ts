@@ -26,6 +26,7 @@ export async function howToReplace(member: Lost, error: unknown): Promise<string
     `and \`etcdctl member add ${quoted(name)} --peer-urls=${quoted(urls)}\`,`,
     `then empty ${dataDir}, and start this one with --initial-cluster-state=existing`,
     'and the --initial-cluster that the second command prints',
+    '(both also work with `coracle` in place of `etcdctl`)',
   ]
   const alone = initialMembers.length > 1 ? '' : `. ${howToRestore(member)}`
   return `${advice}: ${steps.join(' ')}${alone}`

@@ -25,7 +25,9 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
   const dataDir = findDataDir(resolve(path))
   for (const part of listPartDirectories(dataDir))
     if (await isDirectoryInUse(part))
-      throw new Error('its member is running: stop it, or use `etcdctl snapshot save`')
+      throw new Error(
+        'its member is running: stop it, or use `etcdctl snapshot save` or `coracle snapshot save`',
+      )
   await using log = await openStoppedLog(dataDir, scratch)
   await using files = await linkedState(dataDir, scratch)
   const rebuilt = openState({ dataDir: scratch.makePath('rebuilt'), fsync: false })
