@@ -125,6 +125,7 @@ describe.each([
       () => app.roles.get('r'),
       () => app.raw.call('coracle.Inspection/Usage'),
       () => app.raw.call('coracle.Inspection/Versions'),
+      () => app.raw.call('coracle.Inspection/Activity'),
     ])
       await expect(call()).rejects.toThrow('use one without a namespace')
   })

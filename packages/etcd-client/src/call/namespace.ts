@@ -71,6 +71,7 @@ function requestRules(prefix: Uint8Array): Rules {
     'etcdserverpb.AuthRoleRevokePermissionRequest': refuse,
     'coracle.PrefixRequest': refuse,
     'coracle.VersionsRequest': refuse,
+    'coracle.InspectMemberRequest': refuse,
   }
 }
 
