@@ -4,13 +4,14 @@
  * - The published form is for a registry. It depends on our other packages by name.
  * - The standalone form is for an archive or a git branch. It contains those packages.
  */
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { extract, listFiles, readManifest, writeManifest } from './archive.js'
 import { addCommonJs } from './commonjs.js'
+import { linksToSource, readOrigin } from './origin.js'
 import { ownDependencies, writeStandalone } from './standalone.js'
 
 /**
@@ -74,28 +75,5 @@ function makeClassesStructural(dist) {
     // The line stays, empty, so that the declaration's source map remains right.
     const text = readFileSync(join(dist, file), 'utf8').replaceAll(/^ +#private;$/gm, '')
     writeFileSync(join(dist, file), text)
-  }
-}
-
-function linksToSource(origin, folder) {
-  if (origin === null) return {}
-  return {
-    homepage: `${origin}#readme`,
-    repository: { type: 'git', url: `git+${origin}.git`, directory: folder },
-  }
-}
-
-/** The web address of the remote `origin`. Null if there is no such remote, or it is a local path. */
-function readOrigin() {
-  try {
-    const url = execFileSync('git', ['remote', 'get-url', 'origin'], {
-      encoding: 'utf8',
-      stdio: 'pipe',
-    })
-    const [, host, path] =
-      /^(?:https:\/\/|ssh:\/\/git@|git@)([^/:]+)[/:](.+?)(?:\.git)?\s*$/.exec(url) ?? []
-    return host === undefined ? null : `https://${host}/${path}`
-  } catch {
-    return null
   }
 }

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { linksToSource } from '../packing/origin.js'
+
+test.each([
+  'https://git.example/team/coracle',
+  'https://name:token@git.example/team/coracle.git',
+  'https://token@git.example/team/coracle.git/',
+  'ssh://git@git.example:2222/team/coracle.git',
+  'git@git.example:team/coracle.git',
+])('a package links to the web address of %s, without credentials', (origin) => {
+  expect(linksToSource(origin, 'packages/tables')).toEqual({
+    homepage: 'https://git.example/team/coracle#readme',
+    repository: {
+      type: 'git',
+      url: 'git+https://git.example/team/coracle.git',
+      directory: 'packages/tables',
+    },
+  })
+})
+
+test.each([null, '/home/me/coracle', 'file:///home/me/coracle'])('%s gives no link', (origin) => {
+  expect(linksToSource(origin, 'packages/tables')).toEqual({})
+})
