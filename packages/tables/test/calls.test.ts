@@ -1,5 +1,5 @@
 /** How calls share commits, wait, and end. */
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient, type Txn } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
@@ -81,6 +81,34 @@ test('a slow body holds up another process for as long as it runs, and only wher
   await heldUp
   expect([await read(db, 'hot'), await read(db, 'other')]).toEqual([-1, 5])
   await until(async () => (await countReservations()) === 0)
+})
+
+test.for(['its own', 'other'])(
+  'a quick body gets through an endless series of slow ones in %s processes',
+  async (which) => {
+    const db = server.open(TABLES)
+    const stop = new AbortController()
+    let slow = 0
+    const load = async (rival: Db): Promise<void> => {
+      for (; !stop.signal.aborted; slow++) await increment(rival, 'hot', () => setTimeout(10))
+    }
+    const loads = [1, 2, 3].map(() => load(which === 'other' ? server.open(TABLES) : db))
+    await until(() => slow > loads.length)
+    await Promise.all([...loads, increment(db, 'hot').finally(() => stop.abort())])
+    expect(await read(db, 'hot')).toBe(slow + 1)
+  },
+)
+
+test.for([
+  ['has no lease', '[{"from":"db/","to":"db0"}]', false],
+  ['is no JSON', 'odd', true],
+  ['lists no ranges', '[null]', true],
+] as const)('a reservation that %s holds nobody up', async ([, text, isLeased]) => {
+  await using lease = await server.etcd.lease(600)
+  await server.etcd.put('db/.reservations/odd', text, isLeased ? { lease } : {})
+  const db = server.open(TABLES)
+  await increment(db, 'a')
+  expect(await read(db, 'a')).toBe(1)
 })
 
 test('the place of a dead process in the queue holds a commit up only for a moment', async () => {
@@ -237,6 +265,18 @@ test.for([
   ])
   await Promise.all([db.close(), ...working])
   expect(server.reported).toMatchObject([{ cause: { code: 'UNREADABLE' } }])
+})
+
+test.for<[string, unknown]>([
+  ['has no prototype', Object.create(null)],
+  ['has no message', Object.assign(new Error('gone'), { message: undefined })],
+])('a job fails as usual if what its handler throws %s', async ([, error]) => {
+  const db = server.open(TABLES)
+  await db.transaction(({ jobs }) => jobs.add('odd'))
+  const working = db.work('jobs', () => Promise.reject(error), { maxAttempts: 1 })
+  await until(() => server.reported.length > 0)
+  await Promise.all([db.close(), working])
+  expect(server.reported.map(({ cause }) => cause === error)).toEqual([true])
 })
 
 test('a job is refused if it could not be written again with an error', async () => {

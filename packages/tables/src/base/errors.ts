@@ -88,6 +88,11 @@ export function isTransient(error: unknown): boolean {
   )
 }
 
+/** Never throws, whatever a handler has thrown. */
 export function formatError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  try {
+    return String(error instanceof Error ? error.message : error)
+  } catch {
+    return 'an object that cannot be converted to a string'
+  }
 }

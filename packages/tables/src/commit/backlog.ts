@@ -2,7 +2,8 @@
  * The transactions of a process that wait for a round, and fairness between them.
  *
  * A slow body would lose to quick ones for ever. So once it has lost, it reserves what it has read, and
- * transactions that write there are parked until it has ended. All others go on.
+ * transactions that write there are parked until it has ended. All others go on. Reserving and
+ * parked calls stand in one line, or a series of slow bodies would park a quick one for ever.
  */
 import type { Attempt } from './attempt.ts'
 import type { Call } from './call.ts'
@@ -12,8 +13,9 @@ export class Backlog {
   /** These have been in a round already, and come first. */
   #returned: Call[] = []
   #parked: Call[] = []
-  /** The attempt that lost, in the order of reservation. Only an earlier one parks a later one. */
+  /** The attempt that lost. It parks only calls with a later place, so none deadlocks. */
   readonly #reservations = new Map<Call, Attempt>()
+  #places = 0
 
   get isEmpty(): boolean {
     return this.#fresh.length + this.#returned.length === 0
@@ -37,6 +39,7 @@ export class Backlog {
   }
 
   reserve(call: Call, lost: Attempt): void {
+    this.#lineUp(call)
     this.#reservations.set(call, lost)
   }
 
@@ -44,9 +47,13 @@ export class Backlog {
   maybePark(call: Call): boolean {
     if (call.isPublished) return false
     for (const [holder, reserved] of this.#reservations) {
-      if (holder === call) break
-      for (const key of call.attempt?.writes.keys() ?? [])
-        if (reserved.dependsOn(key)) return this.#parked.push(call) > 0
+      if (holder.place >= call.place) continue
+      for (const key of call.attempt?.writes.keys() ?? []) {
+        if (!reserved.dependsOn(key)) continue
+        this.#lineUp(call)
+        this.#parked.push(call)
+        return true
+      }
     }
     return false
   }
@@ -57,5 +64,9 @@ export class Backlog {
     this.#returned = [...this.#parked, ...this.#returned]
     this.#parked = []
     return true
+  }
+
+  #lineUp(call: Call): void {
+    call.place = Math.min(call.place, this.#places++)
   }
 }

@@ -15,6 +15,8 @@ export class Call {
   attempt: Attempt | null = null
   /** Whether the body takes longer than its neighbours wait. */
   isSlow = false
+  /** Its place in the line of the backlog, from when it first reserves or is parked. */
+  place: number = Infinity
   /** Whether the body has run while its reads were reserved. */
   hasRunReserved = false
   /** Whether other processes were told of its reservation, which then has its place among theirs. */

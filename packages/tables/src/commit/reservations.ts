@@ -75,8 +75,20 @@ export class Reservations {
   }
 
   #parse(pair: Pair): readonly Range[] {
-    const ranges = this.#parsed.get(pair) ?? (pair.json() as Range[])
+    const ranges = this.#parsed.get(pair) ?? parseRanges(pair)
     this.#parsed.set(pair, ranges)
     return ranges
+  }
+}
+
+/** A key that another tool has written or copied reserves nothing. Without a lease it would never end. */
+function parseRanges(pair: Pair): readonly Range[] {
+  if (pair.lease === 0n) return []
+  try {
+    return (pair.json() as Range[]).filter(
+      ({ from, to }) => typeof from === 'string' && typeof to === 'string',
+    )
+  } catch {
+    return []
   }
 }

@@ -97,7 +97,7 @@ export class Scheduler implements Host {
     this.#backlog.reserve(call, lost)
     if (this.maybePark(call, snapshot)) return false
     if (!call.hasRunReserved) return (call.hasRunReserved = true)
-    // The backlog holds back only this process, so the call has lost to another.
+    // The backlog holds back only this process, so the call has probably lost to another.
     call.hasRunReserved = false
     const published = this.#reservations.publish(call, lost)
     this.#store.tasks.add(published.then(() => this.#putBackLater(call)))
