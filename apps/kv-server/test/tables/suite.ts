@@ -372,6 +372,21 @@ export function testTables(start: () => Promise<Server>): void {
     expect(pairs).toHaveLength(2 * 10)
   })
 
+  test('a worker waits while the database is full, and goes on afterwards', async () => {
+    const db = open()
+    await db.transaction(({ mails }) => mails.add('ada'))
+    let full: AsyncDisposable | undefined
+    const working = db.work('mails', async (to, { finish }) => {
+      full ??= await pretendFull(cluster.connect({ user: ROOT }))
+      await finish(({ counts }) => counts.put(to, 1))
+    })
+    const isWaiting = (): boolean => reported.some((each) => each.includes('until there is space'))
+    await Promise.race([until(isWaiting), working])
+    await full?.[Symbol.asyncDispose]()
+    await until(async () => (await db.read(({ counts }) => counts.get('ada'))) === 1)
+    await Promise.all([db.close(), working])
+  })
+
   test('a prefix without rights is refused at once', async () => {
     await expect(
       open({ prefix: 'other/' }).transaction(({ counts }) => counts.put('a', 1)),

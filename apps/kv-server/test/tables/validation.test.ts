@@ -170,8 +170,44 @@ test('a deletion in a full database must look for a key that it deletes, or a re
     return await db.read(({ rows }) => rows.list())
   }
   expect(await deleteFirst((etcd) => etcd)).toHaveLength(1)
-  expect(await deleteFirst(rewriting((txn) => ({ ...txn, failure: [] })))).toHaveLength(0)
+  const lookElsewhere = rewriting((txn) => ({
+    ...txn,
+    failure: [{ get: `db${databases - 1}/rows/b` }],
+  }))
+  expect(await deleteFirst(lookElsewhere)).toHaveLength(0)
 })
+
+test.for([
+  ['was there', true],
+  ['was missing', false],
+] as const)(
+  'a repeated deletion in a full database spares a row that %s, and is put in between',
+  async ([, wasThere]) => {
+    const options = { prefix: `db${databases++}/`, tables: { rows: table<number>() } }
+    await using other = database(cluster.client, options)
+    if (wasThere) await other.transaction(({ rows }) => rows.put('a', 1))
+    const full = await pretendFull(cluster.client)
+    let refilled: Promise<void> | undefined
+    const refill = async (): Promise<void> => {
+      await full[Symbol.asyncDispose]()
+      await other.transaction(({ rows }) => rows.put('a', 2))
+    }
+    const txn: EtcdClient['txn'] = async (each, call) => {
+      if (each.success?.every((operation) => 'delete' in operation)) {
+        await cluster.client.txn(each, call)
+        await (refilled ??= refill())
+      }
+      return await cluster.client.txn(each, call)
+    }
+    await using db = database({ ...cluster.client, txn }, options)
+    const [outcome] = await Promise.allSettled([db.transaction(({ rows }) => rows.delete('a'))])
+    await (refilled ?? refill())
+    expect(await db.read(({ rows }) => rows.get('a'))).toBe(2)
+    expect(outcome).toMatchObject(
+      wasThere ? { reason: { code: 'OUTCOME_UNKNOWN' } } : { status: 'fulfilled' },
+    )
+  },
+)
 
 test('a commit must compare the catalog, or it misses an index that was added meanwhile', async () => {
   async function findAfterRace(sabotage: Sabotage): Promise<unknown> {

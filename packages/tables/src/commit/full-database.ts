@@ -26,24 +26,25 @@ export async function commitDeletions(
   const excess = batch.add(attempt)
   if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
   await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
-  const witnesses = [...writes.keys()]
-    .flatMap((key) => snapshot.peek(key) ?? [])
-    .filter(({ value }) => value !== undefined)
-    .slice(0, 1)
+  const witness = [...writes.keys()]
+    .map((key) => snapshot.peek(key))
+    .find((stored) => stored?.value !== undefined)
+  // An attempt that changes nothing took place at the revision of its snapshot.
+  if (witness === undefined) return true
   const txn = {
-    compare: [
-      ...witnesses.map(({ key, modRevision }) => ({ key, modRevision })),
-      ...batch.conditions.values(),
-    ],
+    compare: [{ key: witness.key, modRevision: witness.modRevision }, ...batch.conditions.values()],
     success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
-    failure: witnesses.map(({ key }) => ({ get: key })),
+    failure: [{ get: witness.key }],
   }
   const { succeeded, results } = await store.etcd.txn(txn, { signal }).catch((error: unknown) => {
     const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
     throw isRefused ? error : unknownOutcome(error)
   })
-  if (!succeeded && results[0]?.length === 0) throw unknownOutcome(undefined)
-  return succeeded
+  if (succeeded) return true
+  // If the witness was deleted since the snapshot, a copy of this request may have done it.
+  const createRevision = results[0]?.[0]?.createRevision ?? Infinity
+  if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
+  return false
 }
 
 /** A missing marker fails each commit that relies on it, since it may stand for such deletions. */

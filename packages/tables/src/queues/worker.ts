@@ -6,7 +6,7 @@
  */
 import { Code, type Lease, type Operation } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkOptions, checkSignal, checkType } from '../base/checks.ts'
-import { formatError, hasCode, isTransient, TablesError } from '../base/errors.ts'
+import { formatError, hasCode, isFull, isTransient, TablesError } from '../base/errors.ts'
 import { pause, persist, RETRY_MS, Scope, Tasks } from '../base/waiting.ts'
 import { Attempt } from '../commit/attempt.ts'
 import type { Changes } from '../commit/changes.ts'
@@ -40,6 +40,8 @@ const MAX_BACKOFF_MS = 3_600_000
 const MAX_ERROR_LENGTH = 500
 /** A clock may be set while a timer runs. */
 const MAX_SLEEP_MS = 60_000
+/** How often a worker tries again while the database is full. */
+const FULL_RETRY_MS = 1_000
 
 export class Worker<Tables> {
   readonly #place: Workplace<Tables>
@@ -50,6 +52,8 @@ export class Worker<Tables> {
   /** The ids of the jobs that are being handled. */
   readonly #running = new Set<string>()
   readonly #handlers = new Tasks()
+  /** Whether it has reported a full database, and started no job since. */
+  #hasReportedFull = false
   /** Ends the present wait. */
   #wake = (): void => {}
 
@@ -82,11 +86,23 @@ export class Worker<Tables> {
 
   /** Resolves when the signal has aborted and the handlers have ended. Rejects if the cluster refuses. */
   async run(stop: AbortSignal): Promise<void> {
-    try {
-      while (!stop.aborted) await persist(() => this.#runWithLease(stop), stop)
-    } catch (error) {
-      if (!stop.aborted) throw error
+    while (!stop.aborted) {
+      try {
+        await this.#runWithLease(stop)
+      } catch (error) {
+        if (!stop.aborted) await this.#waitOut(error, stop)
+      }
     }
+  }
+
+  /** Pauses after a failure that may pass, and throws any other. */
+  async #waitOut(error: unknown, signal: AbortSignal): Promise<void> {
+    if (isTransient(error)) return await pause(RETRY_MS, signal)
+    if (!isFull(error)) throw error
+    if (!this.#hasReportedFull)
+      this.#place.store.report(`a worker of ${this.#name} waits until there is space`, error)
+    this.#hasReportedFull = true
+    await pause(FULL_RETRY_MS, signal)
   }
 
   async #runWithLease(stop: AbortSignal): Promise<void> {
@@ -118,8 +134,7 @@ export class Worker<Tables> {
     } catch (error) {
       // The lease has ended, and its keep-alive has not noticed yet.
       if (hasCode(error, Code.NOT_FOUND)) shift.abort(error)
-      else if (isTransient(error)) await pause(RETRY_MS, shift.signal)
-      else throw error
+      else await this.#waitOut(error, shift.signal)
     }
   }
 
@@ -204,6 +219,7 @@ export class Worker<Tables> {
 
   #start(placed: Placed, shift: Scope): void {
     const { id } = placed.job
+    this.#hasReportedFull = false
     this.#running.add(id)
     const handled = this.#handle(placed, shift.signal)
       .catch((error: unknown) => {
