@@ -131,6 +131,17 @@ test('time stands still without a leader, and in a suspended process', async () 
   expect(isRunning()).toBe(false)
 })
 
+test('a leader whose start may be refused fires no timer until it has healed', async () => {
+  const { local, tick, isRunning } = await leaderWithTimer()
+  local.standing.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
+  for (let ticks = 0; ticks < 50; ticks++) await tick(100)
+  expect(isRunning()).toBe(true)
+  local.standing.finding = null
+  local.standing.isUnsaved = false
+  await tick(100)
+  expect(isRunning()).toBe(false)
+})
+
 const next = defineMachine({ ...counter, version: 2, previous: counter })
 
 test('an upgrade waits for a member that has not announced its version', async () => {

@@ -183,7 +183,9 @@ export class LocalState implements StateMachine<LocalResult> {
       ) as Entry
       // The registration ends the replay, and may add fields to the state.
       if (entry.type === 'register' && entry.process === this.process)
-        this.#replay?.compareSeal(this.interpreter.replicated, () => this.#digestSmall())
+        this.#replay?.reachedEnd(entry.member, this.interpreter.replicated, () =>
+          this.#digestSmall(),
+        )
       const result =
         entry.type === 'batch'
           ? this.#applyBatch(entry, command)
@@ -252,7 +254,7 @@ export class LocalState implements StateMachine<LocalResult> {
 
   *#endReplay(member: NodeId): Work<void> {
     if (this.#replay === null) return
-    const finding = yield* this.#replay.conclude(member, this.interpreter.replicated)
+    const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.standing.replayed(finding)
     // After further calls, the log would have those of two releases, and neither could replay it.
     else if (!this.#replay.isFaithful) this.standing.isUnsaved = true

@@ -1,12 +1,12 @@
-import type { Command, NodeId } from '@coracle/raft-core'
+import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
 import { decodeInSlices } from '../codec/decode.ts'
 import { finish, type Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Release, Seal } from '../state/entries.ts'
+import type { Batch, Call, Entry, Receipt, Release, Seal } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
-import { listLacking, listPresent, type Session } from '../state/sessions.ts'
+import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
 import { withSystemClock } from '../state/system-clock.ts'
 import { formatCalls } from './receipts.ts'
 
@@ -37,6 +37,12 @@ export class Replay {
   #sum = 0
   /** The commands, and `onTimer`, whose source text is not the one that first ran the entry. */
   readonly #edited = new Set<string>()
+  /** The batches with calls of those commands, by `formatBatchId`. */
+  readonly #editedBatches = new Set<string>()
+  /** The log has a receipt for one of them, so its callers rely on what the previous code did. */
+  #wasAnswered = false
+  /** The previous process of this member has ended by `close`. */
+  #wasClosed = false
   #missing: string | null = null
   #differing: readonly Call[] | null = null
   /** The members differed among themselves, so no code can give all that their callers were told. */
@@ -65,6 +71,7 @@ export class Replay {
   applied(command: Command, entry: Entry): void {
     this.#commands.push(command)
     if (entry.type === 'register') this.#registered.add(entry.member)
+    if (entry.type === 'batch' || entry.type === 'receipt') this.#noteReceipts(entry)
     if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
     this.#wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
     this.#wasTransferred ||= entry.type === 'transfer'
@@ -84,7 +91,10 @@ export class Replay {
       if (wasRun && findSource(this.#release) === undefined) this.#missing ??= name
       if (!wasRun || format === 1) continue
       const source = findSource(caller.release)
-      if (source !== findSource(this.#release)) this.#edited.add(name)
+      if (source !== findSource(this.#release)) {
+        this.#edited.add(name)
+        this.#editedBatches.add(formatBatchId(batch.session, batch.sequence))
+      }
       for (const { release } of listPresent(sessions))
         this.#wasDivided ||= findSource(release) !== source
       this.#isOtherEngine ||= caller.release?.engine !== this.#release.engine
@@ -104,14 +114,19 @@ export class Replay {
     this.#differing ??= calls
   }
 
-  /** Call at the end of the log. Only the last seal counts, so a start encodes the state once. */
-  compareSeal({ changeIndex }: Replicated, computeDigest: () => string | null): void {
+  /** Call before the own registration. Only the last seal counts, so a start encodes the state once. */
+  reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
+    const { changeIndex, sessions } = replicated
+    // A close at rest takes no snapshot, and one without a majority is not in the log.
+    this.#wasClosed =
+      (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
+      sessionOf(sessions, member)?.absence !== undefined
     const seal = this.#seal
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
     this.#isSealed = isCurrent ? computeDigest() === seal.digest : null
   }
 
-  *conclude(member: NodeId, { wasThawed }: Replicated): Work<Finding | null> {
+  *conclude({ wasThawed }: Replicated): Work<Finding | null> {
     if (this.isFaithful && this.#isSealed !== false) return null
     if (this.#missing !== null) {
       const why = `the log has calls of ${this.#missing}, a command that this code lacks`
@@ -132,9 +147,10 @@ export class Replay {
     if (isEdited && this.#isSealed !== true) {
       const state = this.#isSealed === null ? 'cannot be shown to give the same' : 'gives another'
       const why = `${[...this.#edited].join(', ')} has changed, and replaying it ${state} state`
-      // The last member to close may leave calls in the log that only the next start commits.
-      const wasClosed = this.#snapshot?.isFinal === true && !this.#registered.has(member)
-      return { doubt: wasClosed || this.#wasInvalid ? 'unverified' : ifUnited, why }
+      // The last member to close may leave calls in the log that only the next start commits. A call
+      // that was answered is in the last snapshot of its own member, unless that one has crashed.
+      const isLeftOver = this.#wasClosed && !this.#wasAnswered
+      return { doubt: isLeftOver || this.#wasInvalid ? 'unverified' : ifUnited, why }
     }
     if (this.#wasTransferred)
       return { doubt: 'unverified', why: 'replicas had diverged before this start' }
@@ -144,6 +160,11 @@ export class Replay {
       'the replay gives the same results, but another state than before: a command is not ' +
       'deterministic, or calls a function that has changed'
     return { doubt: 'unverified', why }
+  }
+
+  #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
+    for (let at = 0; at < receipts.length; at += 2)
+      this.#wasAnswered ||= this.#editedBatches.has(formatBatchId(session, receipts[at] as number))
   }
 
   /**
@@ -171,6 +192,10 @@ export class Replay {
     }
     return sum !== this.#sum
   }
+}
+
+function formatBatchId(session: LogIndex, sequence: number): string {
+  return `${session}/${sequence}`
 }
 
 function addOutcomes(sum: number, outcomes: readonly Outcome[]): number {

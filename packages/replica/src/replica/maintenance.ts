@@ -35,6 +35,8 @@ export class Maintenance {
 
   #tick({ appliedIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#parts
+    // This start may yet be refused. If its `onTimer` had run, the previous code would be refused too.
+    if (local.standing.finding?.doubt === 'contradicted') return
     const { nextTickInMs, replicated } = local.interpreter
     const measuredAtMs = local.uptime.now()
     // Not rounded: a long timer would be late by the remainders of all ticks.

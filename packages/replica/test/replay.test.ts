@@ -1,0 +1,78 @@
+/** What a member with edited code concludes from the log that the others wrote. */
+import { expect, test } from 'vitest'
+import { encode } from '../src/codec/encode.ts'
+import { LocalState } from '../src/local/local-state.ts'
+import { defineMachine, type Machine, Versions } from '../src/machine.ts'
+import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
+import type { Entry, Register } from '../src/state/entries.ts'
+import { sumOutcomes } from '../src/state/outcome.ts'
+import { describeRelease } from '../src/state/release.ts'
+import { counter } from './support.ts'
+
+const { initial } = counter
+const previous = defineMachine({ initial, commands: { add: ({ state }) => void state.count++ } })
+const edited = defineMachine({ initial, commands: { add: ({ state }) => void state.count-- } })
+const { settings } = resolveSettings({ log() {} })
+const release = describeRelease(new Versions(previous), settings)
+
+const register = (member: string): Register => ({
+  type: 'register',
+  member,
+  version: 1,
+  replaces: 0,
+  release,
+  ...DEFAULT_LIMITS,
+})
+const FOUNDING: Entry[] = [
+  register('a'),
+  register('b'),
+  { type: 'reformat', releases: new Map([1, 2].map((session) => [session, release])) },
+]
+const CLOSE: Entry = { type: 'absence', session: 1, absence: 'closed' }
+const CALL: Entry = {
+  type: 'batch',
+  session: 2,
+  sequence: 0,
+  floor: 0,
+  now: 0,
+  seed: 0,
+  calls: [['add', null]],
+}
+const RECEIPT: Entry = { type: 'receipt', session: 2, receipts: [0, sumOutcomes([undefined])] }
+
+function create(machine: Machine): LocalState {
+  const versions = new Versions(machine)
+  return new LocalState(versions, describeRelease(versions, settings), settings)
+}
+
+async function apply(local: LocalState, first: number, entries: readonly Entry[]): Promise<void> {
+  await local.apply(
+    entries.map((entry, at) => ({ data: encode(entry, 'entry'), index: first + at, term: 1 })),
+  )
+}
+
+/** The member a starts from a snapshot that it took at rest, or as it closed. */
+async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
+  const [before, after] = [create(previous), create(edited)]
+  await apply(before, 1, FOUNDING)
+  before.isClosing = snapshot === 'final'
+  await before.prepareSnapshot()
+  await after.restore(before.snapshot())
+  const own = { ...register('a'), replaces: 1, process: after.process, release: after.release }
+  await apply(after, FOUNDING.length + 1, [...entries, own])
+  return after.standing.finding?.doubt
+}
+
+test('a member that has closed may replay a call that nobody was answered', async () => {
+  expect(await doubtAfter('final', CALL)).toBe('unverified')
+  expect(await doubtAfter('at rest', CLOSE, CALL)).toBe('unverified')
+})
+
+test('a member that has crashed may not', async () => {
+  expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
+})
+
+test('a member that has closed does not vouch for what the others answered since', async () => {
+  expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
+  expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
+})
