@@ -131,6 +131,27 @@ test('time stands still without a leader, and in a suspended process', async () 
   expect(isRunning()).toBe(false)
 })
 
+test('a measurement that is under way at a tick is not repeated', async () => {
+  let encodings = 0
+  const probe = {
+    get value() {
+      return ++encodings
+    },
+  }
+  const { local, append, register, tick } = leaderOf(
+    defineMachine({
+      initial: () => ({ items: Array.from({ length: 20_000 }, (): unknown => 0) }),
+      commands: { start: ({ state }) => state.items.push(probe) },
+    }),
+  )
+  await register('a', 1)
+  await append(START)
+  await Promise.all([local.slices.run(local.measure()), tick(2_000)])
+  // This waits for all earlier work.
+  await local.apply([])
+  expect(encodings).toBe(1)
+})
+
 test('a leader whose start may be refused fires no timer until it has healed', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   local.standing.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })

@@ -272,6 +272,17 @@ test('a replica that diverges keeps a copy, serves nothing until it has healed, 
   )
 })
 
+test('the event loop turns between a command with a large argument and its caller', async () => {
+  let hasTurned = false
+  const machine = defineMachine({
+    initial: counter.initial,
+    commands: { load: (_context, _text: string) => void setImmediate(() => (hasTurned = true)) },
+  })
+  const { commands } = await clusterOf(['a'], { electionTicks: 2 })('a', machine)
+  await commands.load('x'.repeat(200_000))
+  expect(hasTurned).toBe(true)
+})
+
 test('a full state refuses calls but those that shrink it, and opens at any size', async () => {
   const list = defineMachine({
     initial: () => ({ items: [] as string[] }),

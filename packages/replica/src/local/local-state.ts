@@ -151,6 +151,11 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
+  /** Decides when its turn has come, since the work before it may have measured the state. */
+  *maybeMeasure(): Work<void> {
+    if (this.size.isMeasurementDue) yield* this.measure()
+  }
+
   /** Null if the state is too large for one, or in doubt. */
   seal(): Seal | null {
     const digest =
@@ -172,11 +177,6 @@ export class LocalState implements StateMachine<LocalResult> {
     let bytes = 0
     this.#snapshot = null
     for (const command of commands) {
-      if (bytes > SLICE_BYTES) {
-        bytes = 0
-        yield
-      }
-      bytes += command.data.length
       const isSmall = command.data.length <= SLICE_BYTES
       const entry = (
         isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
@@ -195,8 +195,14 @@ export class LocalState implements StateMachine<LocalResult> {
       this.#replay?.applied(command, entry)
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
+      bytes += command.data.length
+      // Also after the last entry: its callers go on at once, often to encode the next large call.
+      if (bytes > SLICE_BYTES) {
+        bytes = 0
+        yield
+      }
     }
-    if (this.#replay === null && this.size.isMeasurementDue) yield* this.measure()
+    if (this.#replay === null) yield* this.maybeMeasure()
     this.changes.notify()
     return results
   }

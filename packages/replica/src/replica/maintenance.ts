@@ -22,7 +22,7 @@ export class Maintenance {
     const { local, tasks } = this.#parts
     local.uptime.tick({ hasLeader: status.leader !== null })
     if (local.size.isMeasurementDue)
-      tasks.start('measure', 0, async () => await local.slices.run(local.measure()))
+      tasks.start('measure', 0, async () => await local.slices.run(local.maybeMeasure()))
     if (local.isTrusted) {
       this.#compact(status)
       this.#snapshot(status)
