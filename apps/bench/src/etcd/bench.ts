@@ -8,7 +8,7 @@ import { measureOutage, measureStart } from './restarts.ts'
 import type { Round } from './rounds.ts'
 import { measureScale } from './scale.ts'
 import { CORACLE, findEtcd, type Product, startClusters } from './servers.ts'
-import { measureFresh, measureWarm } from './throughput.ts'
+import { measureFresh, measureMemory, measureWarm } from './throughput.ts'
 import { measureTrial, TRIALS } from './trials.ts'
 
 /** Throughput, latency, CPU time and restarts. */
@@ -21,9 +21,11 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   yield* await measureFresh(products, generator)
   yield* benchObjects(progress)
   await using clusters = await startClusters(products, 3)
+  yield await measureMemory(clusters.all, 'new')
   yield await measureOutage(clusters.all, 'little data')
   progress('warming up')
   yield* measureWarm(clusters.all, generator)
+  yield await measureMemory(clusters.all, 'after this load')
   yield await measureOutage(clusters.all, 'after this load')
 }
 

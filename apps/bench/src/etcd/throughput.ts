@@ -45,6 +45,7 @@ const ALL: readonly LoadKind[] = [
 interface Result extends Measured {
   /** The CPU time of all members. */
   readonly membersCpuMs: number
+  readonly leaderCpuMs: number
 }
 
 /** The first seconds of new clusters. */
@@ -77,9 +78,13 @@ export async function* measureWarm(
     const rounds = await inTurn(clusters, ROUNDS, (cluster) => run(kind, cluster, generator))
     yield rowOf(kind.what, rounds)
   }
+}
+
+/** The resident memory, as the mean of the members. `when` says what they have done so far. */
+export async function measureMemory(clusters: Round<Cluster>, when: string): Promise<Row> {
   const memory = await inTurn(clusters, 1, (cluster) => cluster.memory())
-  const what = 'memory of a member after this load'
-  yield { what, unit: 'MiB', ...compare(memory, (sizes) => mean(sizes) / 2 ** 20) }
+  const what = `memory of a member, ${when}`
+  return { what, unit: 'MiB', ...compare(memory, (sizes) => mean(sizes) / 2 ** 20) }
 }
 
 async function run(
@@ -98,7 +103,8 @@ async function run(
     seconds,
     addresses: to === undefined ? addresses : chosen[to],
   })
-  return { ...measured, membersCpuMs: sum(await cluster.cpuMs()) - sum(before) }
+  const used = (await cluster.cpuMs()).map((cpuMs, at) => cpuMs - (before[at] ?? 0))
+  return { ...measured, membersCpuMs: sum(used), leaderCpuMs: used[0] ?? 0 }
 }
 
 function rowOf(what: string, rounds: readonly Round<Result>[]): Row {
@@ -109,6 +115,7 @@ function rowOf(what: string, rounds: readonly Round<Result>[]): Row {
   const notes = [
     `p50 ${pair(({ p50Ms }) => p50Ms, 'ms')}`,
     `CPU of the members ${pair(({ membersCpuMs, calls }) => (membersCpuMs * 1_000) / calls, 'µs')}`,
+    `of the leader alone ${pair(({ leaderCpuMs, calls }) => (leaderCpuMs * 1_000) / calls, 'µs')}`,
     `of the client ${pair(({ cpuMs, calls }) => (cpuMs * 1_000) / calls, 'µs')}`,
   ]
   const rates = compare(rounds, ({ calls, seconds }) => calls / seconds)
