@@ -144,7 +144,9 @@ export function etcdTests(): void {
         )
         // For older clients, this server also gives the field `error`, which etcd 3.6 has dropped.
         const body36 = own?.body.replace(/^\{"error":".*?",(?="code")/, '{')
-        expect(comparable(isNew ? body36 : own?.body)).toEqual(comparable(theirs?.body))
+        // The embedded server has the name that etcd has without --name.
+        const unnamed = theirs?.body.replace(`"name":"${etcd.name}"`, '"name":"default"')
+        expect(comparable(isNew ? body36 : own?.body)).toEqual(comparable(unnamed))
         expect(own?.headers['content-type']).toBe(theirs?.headers['content-type'])
         // etcd 3.4 has a different status for failed preconditions.
         if (theirs?.status !== 412) expect(own?.status).toBe(theirs?.status)

@@ -4,6 +4,7 @@ import { type RawClient, rawClient } from './harness.ts'
 
 export interface RealEtcd extends AsyncDisposable {
   readonly client: RawClient
+  readonly name: string
   /** Its client address. */
   readonly address: string
 }
@@ -12,10 +13,11 @@ export interface RealEtcd extends AsyncDisposable {
 export async function startRealEtcd(flags: readonly string[] = []): Promise<RealEtcd> {
   // These tests compare answers, and need not wait for the disk.
   const cluster = await startCluster(etcd(), { size: 1, flags: ['--unsafe-no-fsync', ...flags] })
-  const [{ address }] = cluster.members as [Member]
+  const [{ plan, address }] = cluster.members as [Member]
   const client = rawClient(address)
   return {
     client,
+    name: plan.name,
     address,
     async [Symbol.asyncDispose]() {
       client[Symbol.dispose]()
