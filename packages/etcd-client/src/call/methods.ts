@@ -22,12 +22,16 @@ export interface Method {
   readonly route: string
   readonly kind: 'unary' | 'server-stream' | 'duplex'
   readonly requestType: string
-  readonly responseType: string
   readonly requests: Codec<object>
   readonly responses: Codec<object>
 }
 
-const methods = new Map<string, Method>(
+/** With what only the client itself needs: carriers were released with {@link Method} as it is. */
+interface TypedMethod extends Method {
+  readonly responseType: string
+}
+
+const methods = new Map<string, TypedMethod>(
   METHODS.map(({ service, method, requestType, responseType, requestStream, responseStream }) => [
     `${service}/${method}`,
     {
@@ -41,7 +45,7 @@ const methods = new Map<string, Method>(
   ]),
 )
 
-export function methodOf(path: Path): Method {
+export function methodOf(path: Path): TypedMethod {
   const method = methods.get(path)
   if (method === undefined) throw new TypeError(`unknown method ${path}`)
   return method
