@@ -23,10 +23,10 @@ const FORM = /^(https?:\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+)):0\/?$/
  * entry has the peer URLs. If another process binds the port first, the start fails: the port is in use.
  */
 export async function withPorts<Given extends Texts>(settings: Given): Promise<Given> {
-  const clients = await chosen(settings['listen-client-urls'])
-  const http = await chosen(settings['listen-client-http-urls'])
-  const metrics = await chosen(settings['listen-metrics-urls'])
-  const peers = await chosen(settings['listen-peer-urls'])
+  const clients = await chosen(settings['listen-client-urls'], [])
+  const http = await chosen(settings['listen-client-http-urls'], [clients])
+  const metrics = await chosen(settings['listen-metrics-urls'], [clients, http])
+  const peers = await chosen(settings['listen-peer-urls'], [clients, http, metrics])
   return {
     ...settings,
     'listen-client-urls': clients.text,
@@ -45,13 +45,14 @@ interface Chosen {
   readonly ports: readonly number[]
 }
 
-/** `http` and `https` URLs of the same host get the same port. */
-async function chosen(text: string): Promise<Chosen> {
+/** `http` and `https` URLs of the same host get the same port, which no `earlier` flag has. */
+async function chosen(text: string, earlier: readonly Chosen[]): Promise<Chosen> {
   const hosts = [
     ...new Set(text.split(',').flatMap((url) => FORM.exec(url.trim())?.[2] ?? [])),
   ].filter((host) => isIP(toIpAddress(host)) !== 0)
+  const taken = earlier.flatMap((each) => each.ports)
   const ports: number[] = []
-  for (const host of hosts) ports.push(await freePort(toIpAddress(host), ports))
+  for (const host of hosts) ports.push(await freePort(toIpAddress(host), [...taken, ...ports]))
   const urls = text.split(',').map((url) => {
     const [, start, host = ''] = FORM.exec(url.trim()) ?? []
     const port = ports[hosts.indexOf(host)]
@@ -77,7 +78,7 @@ function advertised(text: string, ports: readonly number[], prefix = ''): string
     .join(',')
 }
 
-/** A free port that is not in `taken`: it may be chosen for another host already. */
+/** A free port that is not in `taken`: it may be chosen for another host or flag already. */
 async function freePort(host: string, taken: readonly number[]): Promise<number> {
   const candidates = await freePorts(taken.length + 1, host).catch((error: unknown) => {
     throw new UsageError(`no free port on ${host}: ${String(error)}`)
