@@ -1,15 +1,19 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import * as nodeModule from 'node:module'
-import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
 import { builtProgram } from './members.ts'
 
 test('the program saves its compiled code for later starts, if Node can', () => {
-  const program = builtProgram('main')
-  const cache = join(program, '../../compile-cache')
-  rmSync(cache, { recursive: true, force: true })
+  // An installation of its own, since the members of other tests write to the cache of the workspace.
+  const installation = mkdtempSync(join(tmpdir(), 'coracle-test-'))
+  onTestFinished(() => rmSync(installation, { recursive: true }))
+  writeFileSync(join(installation, 'package.json'), '{ "type": "module" }')
+  symlinkSync(dirname(builtProgram('main')), join(installation, 'dist'), 'junction')
+  const args = ['--preserve-symlinks-main', join(installation, 'dist/main.js'), '--version']
   const { NODE_COMPILE_CACHE: _, NODE_V8_COVERAGE: __, ...env } = process.env
-  execFileSync(process.execPath, [program, '--version'], { env })
-  expect(existsSync(cache)).toBe('enableCompileCache' in nodeModule)
+  execFileSync(process.execPath, args, { env })
+  expect(existsSync(join(installation, 'compile-cache'))).toBe('enableCompileCache' in nodeModule)
 })

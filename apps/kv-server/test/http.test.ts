@@ -38,7 +38,7 @@ async function startMembers(): Promise<readonly Member[]> {
     directory,
     clientPorts: ports.slice(0, 3),
     peerPorts: ports.slice(3, 6),
-    flags: ['--heartbeat-interval=50', '--election-timeout=500'],
+    flags: ['--heartbeat-interval=50'],
   })
   const network = memoryNetwork()
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))

@@ -43,7 +43,13 @@ function member(place: number): TestMember {
   return cluster.members[place] as TestMember
 }
 
+/** A snapshot and a member list show what one member has, which may lag without this read. */
+async function catchUp(place: number): Promise<void> {
+  await member(place).client.get('any')
+}
+
 async function savedSnapshot(): Promise<string> {
+  await catchUp(1)
   using admin = adminOf(member(1).address)
   const file = join(directory, 'snapshot.db')
   await writeFile(file, await admin.snapshot())
@@ -220,10 +226,12 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     )
     const [, id = ''] = /Member\s+([0-9a-f]+) added/.exec(added) ?? []
     expect(added).toContain('ETCD_INITIAL_CLUSTER_STATE="existing"')
+    await catchUp(0)
     expect(await at(0, 'member', 'list')).toContain(
       `${id}, unstarted, , http://127.0.0.1:9, , true`,
     )
     await at(2, 'member', 'update', id, '--peer-urls=http://127.0.0.1:10')
+    await catchUp(0)
     expect(await at(0, 'member', 'list')).toContain('http://127.0.0.1:10')
     await expect(at(1, 'member', 'promote', id)).rejects.toThrow('in sync with leader')
     // It prints an id that begins with a zero, as one of sixteen does, without it and as wide.

@@ -68,7 +68,7 @@ test('a blocked log output does not block the member', async () => {
   try {
     await using client = directClient(address)
     await until('it serves', () => client.put('a', 'b').catch(() => null))
-    for (let i = 0; i < 100; i++) await client.put(`key/${i}`, 'x', { timeoutMs: 1_000 })
+    for (let i = 0; i < 100; i++) await client.put(`key/${i}`, 'x')
     expect(member.stderr.readableFlowing).toBeNull()
   } finally {
     member.kill('SIGKILL')

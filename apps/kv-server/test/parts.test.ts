@@ -57,7 +57,7 @@ async function startMembers(
   openTransport: OpenTransport,
 ): Promise<readonly RunningMember[]> {
   const plan = await planCluster(directory, {
-    flags: ['--heartbeat-interval=50', '--election-timeout=500', '--snapshot-count=20'],
+    flags: ['--heartbeat-interval=50', '--snapshot-count=20'],
   })
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   return Promise.all(

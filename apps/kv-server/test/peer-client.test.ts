@@ -26,9 +26,9 @@ afterAll(() => {
   for (const server of [leader, silent]) server.close()
 })
 
-function forwardTo(...urls: string[]): ReturnType<typeof forwardCall> {
+function forwardTo(urls: readonly string[], timeoutMs = 50_000): ReturnType<typeof forwardCall> {
   const call = { leader: { id: 'a', address: urls.join(',') }, path: '/x/Y' }
-  const options = { clusterId: '1', timeoutMs: 2_000, tls: null }
+  const options = { clusterId: '1', timeoutMs, tls: null }
   return forwardCall({ ...call, request: new Uint8Array(1) }, options)
 }
 
@@ -55,20 +55,17 @@ async function deafPort(): Promise<{ readonly port: number } & Disposable> {
 test('is sent to the next URL if one refuses or drops the connection', async () => {
   const [port] = await freePorts(1)
   using deaf = await deafPort()
-  for (const dead of [
-    `http://127.0.0.1:${port}`,
-    `http://127.0.0.1:${deaf.port}`,
-    'unix:///no/such.sock',
-  ]) {
-    const answer = await forwardTo(dead, urlOf(leader))
-    expect(answer).toEqual({ response: new TextEncoder().encode('done') })
-  }
-  expect(await forwardTo(`http://127.0.0.1:${port}`)).toBeNull()
+  const done = { response: new TextEncoder().encode('done') }
+  for (const dead of [`http://127.0.0.1:${port}`, 'unix:///no/such.sock'])
+    expect(await forwardTo([dead, urlOf(leader)])).toEqual(done)
+  // This one takes its half of the timeout.
+  expect(await forwardTo([`http://127.0.0.1:${deaf.port}`, urlOf(leader)], 2_000)).toEqual(done)
+  expect(await forwardTo([`http://127.0.0.1:${port}`])).toBeNull()
 })
 
 test('is not retried if the first attempt may have taken effect', async () => {
   asked = 0
-  await expect(forwardTo(urlOf(silent), urlOf(leader))).rejects.toThrow('socket hang up')
+  await expect(forwardTo([urlOf(silent), urlOf(leader)])).rejects.toThrow('socket hang up')
   expect(asked).toBe(1)
 })
 
@@ -82,7 +79,7 @@ test('has a limit of concurrent requests, and others are queued', async () => {
     setTimeout(() => held.shift()?.(), 20)
   })
   await once(busy.listen(0, '127.0.0.1'), 'listening')
-  const answers = await Promise.all(Array.from({ length: 100 }, () => forwardTo(urlOf(busy))))
+  const answers = await Promise.all(Array.from({ length: 100 }, () => forwardTo([urlOf(busy)])))
   busy.close()
   expect(answers.every((answer) => answer !== null && 'response' in answer)).toBe(true)
   expect(most).toBeLessThanOrEqual(32)

@@ -27,7 +27,8 @@ test.each([
   socket.write(request)
   let answer = ''
   socket.on('data', (bytes: Buffer) => (answer += bytes.toString()))
-  await once(socket, 'close')
+  // If the time is up before the server has read the request, a reset follows the answer.
+  await new Promise((resolve) => socket.once('close', resolve))
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
 })
 
