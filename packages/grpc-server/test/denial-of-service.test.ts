@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { until } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { ErrorCode, Flag, FrameType } from '../src/http2/frames.ts'
 import { type GrpcServer, grpcServer } from '../src/index.ts'
 import {
@@ -47,6 +47,10 @@ beforeAll(async () => {
   })
 })
 afterAll(() => server[Symbol.asyncDispose]())
+
+// The limits refill with time, so on a slow machine a flood would stay within them.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
+afterEach(() => void vi.useRealTimers())
 
 const start = (): Promise<RawClient> => rawClient(server.addresses[0] ?? '')
 const repeat = (count: number, piece: Uint8Array): Uint8Array =>

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import {
   Client,
@@ -6,7 +7,7 @@ import {
   Metadata as ClientMetadata,
   type ServiceError,
 } from '@grpc/grpc-js'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Code, type DuplexCall, GrpcError, type GrpcServer, grpcServer } from '../src/index.ts'
 
 const identity = (bytes: Uint8Array): Buffer => Buffer.from(bytes)
@@ -201,7 +202,12 @@ describe('a client on grpc-js', () => {
 
   test('enforces its deadline, and so does the server', async () => {
     waiting.length = 0
+    // Time stands still until the server has the call, which might otherwise expire before it is sent.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] })
+    onTestFinished(() => void vi.useRealTimers())
     const late = call('Wait', bytes(''), { deadline: Date.now() + 50 })
+    while (waiting.length === 0) await nextTurn()
+    vi.advanceTimersByTime(100).useRealTimers()
     await expect(late).rejects.toMatchObject({ code: 4 })
     await until(() => waiting[0]?.over === true)
     expect(waiting[0]).toEqual({ cancelled: true, over: true })
