@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { MAGIC } from '../src/frame.ts'
+import { KEEPALIVE, MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
 import { call, framed, hello, refusals, startNode, stillServes } from './nodes.ts'
 
@@ -260,11 +260,16 @@ describe('a connection', () => {
     const a = await startNode('a', { keepaliveMs: 10 })
     const b = await startNode('b', { keepaliveMs: 10 })
     a.transport.setPeers([{ id: 'b', address: b.address }])
+    await until(() => a.events.length > 0)
+    // This connection counts the intervals. It answers, so that it outlasts a silent one.
     const { socket } = call(b.port)
     let beats = 0
-    socket.on('data', () => (beats += 1))
+    socket.setNoDelay().on('data', () => {
+      beats += 1
+      socket.write(KEEPALIVE)
+    })
     socket.write(hello())
-    await until(() => beats > 3)
+    await until(() => beats > 8)
     expect(a.events.map(({ type }) => type)).toEqual(['peer-connected'])
   })
 
