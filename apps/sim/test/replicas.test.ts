@@ -31,3 +31,9 @@ test('replicas come through every mistake of their developer', async () => {
     left.delete(Reflect.get(plan, 'mistake'))
   }
 }, 180_000)
+
+test('if all replicas refuse the mended code, the way out in their message works', async () => {
+  const { violation, coverage } = await simulateMistakes({ seed: 1313, traceLines: 0 })
+  expect(violation).toBeNull()
+  expect(coverage).toHaveProperty(['scenario: the way out of a refusal'])
+})

@@ -1,6 +1,7 @@
 /**
  * A developer deploys a mistake while faults strike, and then the mended code. No operator touches
- * the data: a replica that refuses to start is only started again.
+ * the data: a replica that refuses to start is only started again. Only if all of them refuse does the
+ * developer do what their message says.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
@@ -31,6 +32,8 @@ class Developer implements Program<BankReplica> {
   readonly #payers: Payers
   /** The addresses whose next start has the mistake. */
   readonly #deployed = new Set<string>()
+  /** The addresses that have refused to start after the mistake was withdrawn from all. */
+  readonly #refusingMended = new Set<string>()
   #wasRefused = false
 
   constructor(world: World, mistake: Mistake) {
@@ -60,9 +63,10 @@ class Developer implements Program<BankReplica> {
     return { name: mistake ?? 'sound code', machine: createBank(mistake, this.#world), options }
   }
 
-  stopped(_: Host<BankReplica>, code: string, wasReady: boolean): boolean {
+  stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {
     const isRefusal = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
     this.#wasRefused ||= isRefusal
+    if (isRefusal && this.#deployed.size === 0) this.#refusingMended.add(address)
     return isRefusal
   }
 
@@ -76,15 +80,33 @@ class Developer implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
+    // If every member had the mistake, none may be left that knows the state without a replay.
+    const wasEverywhere = this.#deployed.size === hosts.length
+    const allRefuse = (): boolean =>
+      wasEverywhere &&
+      hosts.every((host) => this.#refusingMended.has(host.address) && !host.replica)
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
       // Members that the mistake keeps from starting may be needed for a majority.
       await world.eventually(
         `${host.address} serves the mended code`,
-        () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0),
+        () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
       )
     }
+    if (allRefuse()) await this.#takeWayOut()
+  }
+
+  /**
+   * The mistake has answered calls and crashed, and the mended code would replay them to another state.
+   * The refusal says to start the previous code once more and to close it.
+   */
+  async #takeWayOut(): Promise<void> {
+    this.#world.record('scenario: the way out of a refusal', 'begins')
+    await this.#stopAll({ isCrash: true })
+    this.#deployEverywhere()
+    await this.#fleet.whole()
+    await this.#withdrawEverywhere()
   }
 
   /** All members stop, and start with the mistake. Then it is withdrawn in the same way. */
@@ -92,15 +114,24 @@ class Developer implements Program<BankReplica> {
     const world = this.#world
     const { hosts } = this.#fleet
     await this.#stopAll({ isCrash: world.random.chance(0.6) })
-    for (const { address } of hosts) this.#deployed.add(address)
-    for (const host of hosts) host.start()
+    this.#deployEverywhere()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
+    await this.#withdrawEverywhere()
+  }
+
+  #deployEverywhere(): void {
+    const { hosts } = this.#fleet
+    for (const { address } of hosts) this.#deployed.add(address)
+    for (const host of hosts) host.start()
+  }
+
+  async #withdrawEverywhere(): Promise<void> {
     // What the mistake has answered is history now, which the mended code could not replay.
     await this.#stopAll({ isCrash: false })
     this.#deployed.clear()
-    for (const host of hosts) host.start()
+    for (const host of this.#fleet.hosts) host.start()
   }
 
   async #stopAll({ isCrash }: { readonly isCrash: boolean }): Promise<void> {
