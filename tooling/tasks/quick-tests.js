@@ -12,6 +12,7 @@ import { defaultExclude } from 'vitest/config'
 import { LONG_TESTS } from './long-tests.js'
 
 const ROOT = join(import.meta.dirname, '../..')
+const SEED = join(import.meta.dirname, 'seed.js')
 
 export function quickTests() {
   const folders = ['packages', 'tooling', 'apps']
@@ -40,8 +41,9 @@ function projectsOf(folder) {
   const shared = project({
     isolate: false,
     exclude: [...defaultExclude, ...long, ...mocking],
-    setupFiles: [join(import.meta.dirname, 'between-files.js')],
+    setupFiles: [SEED, join(import.meta.dirname, 'between-files.js')],
   })
   if (mocking.length === 0) return [shared]
-  return [shared, project({ name: `${basename(folder)} (mocks)`, isolate: true, include: mocking })]
+  const name = `${basename(folder)} (mocks)`
+  return [shared, project({ name, isolate: true, include: mocking, setupFiles: [SEED] })]
 }

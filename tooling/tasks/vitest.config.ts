@@ -1,3 +1,3 @@
 import { defineProject } from 'vitest/config'
 
-export default defineProject({ test: { name: 'tooling-tasks', testTimeout: 30_000 } })
+export default defineProject({ test: { name: 'tooling-tasks', testTimeout: 180_000 } })

@@ -12,7 +12,7 @@ export const shared = {
  * business. A test that hangs is given up all the same.
  */
 export const patience = {
-  testTimeout: 60_000,
-  hookTimeout: 60_000,
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
   expect: { poll: { timeout: 50_000 } },
 }

@@ -44,4 +44,4 @@ test('two workers of node:cluster do not share a peer port', async () => {
     cwd: fleet.folder,
   })
   expect(stdout).toBe('serves\nEADDRINUSE\n')
-}, 120_000)
+})

@@ -16,7 +16,7 @@ test('another process takes over with a greater token, and no tick is left out',
   expect(runs.at(-1)!.token).toBeGreaterThan(killed.token)
   const ticks = [...new Set(runs.map(({ tick }) => tick))].sort((a, b) => a - b)
   expect(ticks).toEqual(ticks.map((_, i) => ticks[0]! + i * 1_000))
-}, 60_000)
+})
 
 test('the README shows the whole worker', () => {
   expect(readFileSync(pathOf('README.md'), 'utf8')).toContain(

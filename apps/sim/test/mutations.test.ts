@@ -45,5 +45,5 @@ describe('mutations', () => {
     await using mutant = await buildMutant(mutation)
     const { found } = await simulateMutant(mutation, mutant, { seeds: 20, workers: 1 })
     expect(found).not.toBeNull()
-  }, 60_000)
+  })
 })

@@ -6,7 +6,7 @@ test('a cluster survives its operator', async () => {
     const { violation } = await simulateOperator({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
   }
-}, 180_000)
+})
 
 test('voters close right after an election, and the majority stays', async () => {
   for (const seed of [1_441, 2_034, 2_432])

@@ -28,7 +28,7 @@ describe('pnpm sim', () => {
     const [print] = /fingerprint [0-9a-f]{16}/.exec(alone.output) ?? []
     expect(together.output).toContain(print)
     expect(together.code).toBe(0)
-  }, 60_000)
+  })
 
   test('prints its usage', async () => {
     expect(await run('--sead', '1')).toMatchObject({
@@ -39,5 +39,5 @@ describe('pnpm sim', () => {
       code: 0,
       output: expect.stringContaining('pnpm sim --seeds 1000'),
     })
-  }, 60_000)
+  })
 })

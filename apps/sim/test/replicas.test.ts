@@ -11,7 +11,7 @@ test('replicas keep their properties in every scenario', async () => {
     scenarios.add(Reflect.get(plan, 'scenario'))
   }
   expect(scenarios.size).toBe(5)
-}, 180_000)
+})
 
 test('the successor of a member that is removed after the faults reaches the final state', async () => {
   for (const seed of [2_361, 7_888])
@@ -30,7 +30,7 @@ test('replicas come through every mistake of their developer', async () => {
     expect(violation, `pnpm sim --machine mistakes --seed ${seed}`).toBeNull()
     left.delete(Reflect.get(plan, 'mistake'))
   }
-}, 180_000)
+})
 
 test('if all replicas refuse the mended code, the way out in their message works', async () => {
   const { violation, coverage } = await simulateMistakes({ seed: 1313, traceLines: 0 })

@@ -128,7 +128,7 @@ export function etcdTests(): void {
     etcd = await startRealEtcd()
     ours = await startServer({ listen: ['127.0.0.1:0'] })
     address = ours.addresses[0] ?? ''
-  }, 40_000)
+  })
   afterAll(async () => {
     await ours[Symbol.asyncDispose]()
     await etcd[Symbol.asyncDispose]()

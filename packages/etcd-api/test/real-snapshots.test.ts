@@ -72,7 +72,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     await both(async (client) => (await client.call('Maintenance/HashKV', { revision }))['hash'])
   })
 
-  test('is compacted, written and opened again by etcd', { timeout: 60_000 }, async () => {
+  test('is compacted, written and opened again by etcd', async () => {
     await using source = await startHarness()
     // Three values fill a leaf and 123 leaves a branch, so one leaf is left over: the compaction shrinks it.
     for (let index = 1; index <= 372; index++) {

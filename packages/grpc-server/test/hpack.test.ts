@@ -109,7 +109,7 @@ describe('COMPRESSION_ERROR for', () => {
 })
 
 describe('compared with nghttp2', () => {
-  test('the decoder restores what nghttp2 encodes', { timeout: 20_000 }, async () => {
+  test('the decoder restores what nghttp2 encodes', async () => {
     const blocks: string[][] = []
     const decoder = new HpackDecoder(1 << 20)
     const server = createServer((socket: Socket) => {

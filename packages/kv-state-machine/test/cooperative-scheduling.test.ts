@@ -84,7 +84,7 @@ function whole(result: RangeReading | KvResult): unknown {
 
 const ALL = range('\0', '\0')
 
-describe('cooperative scheduling', { timeout: 60_000 }, () => {
+describe('cooperative scheduling', () => {
   test('commands are isolated, and a read sees a single revision under concurrent commands', async () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ command }) },

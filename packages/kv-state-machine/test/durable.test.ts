@@ -38,7 +38,7 @@ const step = fc.oneof(
 
 type Step = typeof step extends fc.Arbitrary<infer Each> ? Each : never
 
-describe('the durable store', { timeout: 60_000 }, () => {
+describe('the durable store', () => {
   test('agrees with the store in memory through crashes, compactions and received snapshots', async () => {
     const run = async (steps: readonly Step[], cacheBytes: number): Promise<void> => {
       const disk = memoryStateDisk()

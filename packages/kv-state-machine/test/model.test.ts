@@ -15,7 +15,7 @@ const step = fc.oneof(
 // From immediate to maximally delayed sweeping.
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
-describe('the store compared with a simple model', { timeout: 60_000 }, () => {
+describe('the store compared with a simple model', () => {
   test('all results agree at any revision, through compactions, snapshots and restores', async () => {
     await fc.assert(
       fc.asyncProperty(

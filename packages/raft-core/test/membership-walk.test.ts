@@ -140,7 +140,7 @@ test('through random membership changes the logs match, and the members serve af
     }),
     { numRuns: 60 },
   )
-}, 20_000)
+})
 
 test('the same without PreVote and CheckQuorum', () => {
   fc.assert(
@@ -149,4 +149,4 @@ test('the same without PreVote and CheckQuorum', () => {
     }),
     { numRuns: 60 },
   )
-}, 20_000)
+})

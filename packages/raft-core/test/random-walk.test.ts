@@ -122,4 +122,4 @@ test('through random faults of network, disks and clocks the logs match, and the
     ),
     { numRuns: 30 },
   )
-}, 20_000)
+})

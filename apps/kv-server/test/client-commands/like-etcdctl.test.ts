@@ -62,7 +62,7 @@ async function onBoth(prepare: (server: EmbeddedServer) => Promise<unknown>): Pr
   await Promise.all(servers.map(prepare))
 }
 
-describe.runIf(isInstalled('etcdctl'))('prints what etcdctl prints', { timeout: 120_000 }, () => {
+describe.runIf(isInstalled('etcdctl'))('prints what etcdctl prints', () => {
   beforeAll(async () => {
     const start = () => startServer({ listen: ['127.0.0.1:0'], auth: { bcryptCost: 4 } })
     servers = [await start(), await start()]
