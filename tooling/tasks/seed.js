@@ -2,6 +2,6 @@
  * Gives property tests the same inputs in every run, so that a change fails only for what it has
  * changed. `CORACLE_SEED=2 pnpm test` tries other inputs, as .ci/nightly does.
  */
-import fc from 'fast-check'
+import { configureGlobal } from 'fast-check'
 
-fc.configureGlobal({ seed: Number(process.env.CORACLE_SEED ?? 1) })
+configureGlobal({ seed: Number(process.env.CORACLE_SEED ?? 1) })
