@@ -19,6 +19,9 @@ PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin"
 
 pnpm() { npx -y pnpm@12 "$@"; }
 
+# Not `pnpm sim`, which builds first: other steps are reading the built files meanwhile.
+simulate() { node apps/sim/dist/main.js "$@"; }
+
 # step NAME COMMAND...: runs the command, and records its outcome and its time.
 step() {
   local name=$1 outcome=ok began=$SECONDS
