@@ -12,7 +12,7 @@ const executablePath =
     )
     .find((path) => existsSync(path))
 
-/** The condition for `runIf`. */
+/** Tests that need a browser pass this to `test.runIf`. */
 export const hasChromium: boolean = executablePath !== undefined
 
 export function launchChromium(): Promise<Browser> {

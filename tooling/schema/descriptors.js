@@ -1,4 +1,4 @@
-/** The schema in protobuf's own description of itself: one file per package, as protoc would have it. */
+/** Describes the schema for gRPC's reflection, as protoc would, with one file for each package. */
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 
@@ -10,7 +10,7 @@ export function describeFiles(root) {
   return packagesIn(root).map(describePackage)
 }
 
-/** Namespaces that hold more than other namespaces. */
+/** The packages, which are those namespaces that contain anything besides further namespaces. */
 function packagesIn(namespace) {
   const inside = namespace.nestedArray.filter(isPlain).flatMap(packagesIn)
   return namespace.nestedArray.every(isPlain) ? inside : [namespace, ...inside]

@@ -1,6 +1,6 @@
 /**
- * `pnpm schema` writes what etcd-protocol has of its .proto files as source: the types of the messages, their
- * codecs, and the tables for what works by reflection. A test says when that was forgotten.
+ * `pnpm schema` generates sources of etcd-protocol from its .proto files: the types of the messages,
+ * their codecs, and the tables for JSON and reflection. A test fails if they are out of date.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -62,7 +62,7 @@ function readSchema() {
   return root.resolveAll()
 }
 
-/** Only what encodes and decodes: the types are written by `types.js`. */
+/** pbjs writes only the encoders and decoders, because `types.js` writes the types. */
 const PBJS_OPTIONS =
   '--target static-module --wrap esm --lint= --keep-case --null-semantics ' +
   '--no-create --no-verify --no-convert --no-delimited --no-typeurl --no-service --no-comments'

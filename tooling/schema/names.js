@@ -1,7 +1,7 @@
-/** What is in the schema, and what it is called in TypeScript. */
+/** Lists the parts of the schema, and gives them their names in TypeScript. */
 import protobuf from 'protobufjs'
 
-/** All messages, those inside others too. */
+/** All messages, including those that are nested in others. */
 export function messagesIn(namespace) {
   return allIn(namespace, protobuf.Type)
 }
@@ -21,12 +21,12 @@ function allIn(namespace, kind) {
   ])
 }
 
-/** Without the package, and with what is around it: `Compare_CompareTarget`, as other generators have it. */
+/** A nested type is named after its parents, as in `Compare_CompareTarget`. The package is left out. */
 export function typeName({ name, parent }) {
   return parent instanceof protobuf.Type ? `${typeName(parent)}_${name}` : name
 }
 
-/** `etcdserverpb.KV` */
+/** The name with its package, such as `etcdserverpb.KV`. */
 export function fullName(object) {
   return object.fullName.slice(1)
 }

@@ -19,7 +19,7 @@ export interface Exit {
 }
 
 export interface ChildOptions {
-  /** Default: that of this process. */
+  /** The environment variables. Default: those of this process. */
   readonly env?: NodeJS.ProcessEnv
   /**
    * For Coracle: the child gets a session of its own, which Ctrl-C does not reach, and an IPC channel.
@@ -35,14 +35,14 @@ export class StartError extends Error {
 }
 
 const KEPT_CHARACTERS = 4_000
-/** Shorter than a patient test, so that the error shows the output. */
+/** This is shorter than a test's timeout, so that the test fails with the output of the process. */
 const START_TIMEOUT_MS = 50_000
 
 const running = new Set<ChildProcess>()
 
-/** It is killed on disposal, and at the latest when this process exits. */
+/** A child process. It is killed on disposal, and at the latest when this process exits. */
 export class Child implements AsyncDisposable {
-  /** 0 if the program could not be started. */
+  /** The process id, or 0 if the program could not be started. */
   readonly pid: number
   /** Resolves when the process is gone and all its output is read. Never rejects. */
   readonly exited: Promise<Exit>
@@ -83,11 +83,11 @@ export class Child implements AsyncDisposable {
     })
   }
 
-  /** Settles as `serves` does, unless the process exits or 50 s pass first: then a {@link StartError}. */
+  /** Waits for `serves`. Rejects with a {@link StartError} if the process exits or 50 s pass first. */
   async started(serves: Promise<unknown>): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const failure = await new Promise<string | null>((resolve, reject) => {
-      // Asked first, so that it decides for a process that has served and then exited.
+      // This comes first, so that a process which has served and then exited counts as started.
       serves.then(() => resolve(null), reject)
       this.exited.then((exit) => resolve(describeExit(exit)), reject)
       timer = setTimeout(
@@ -127,7 +127,7 @@ export function describeExit({ code, signal, why }: Exit): string {
 }
 
 function killAtExit(child: ChildProcess): void {
-  // It goes first, since other listeners remove the directories that the children write to.
+  // The children are killed first, since other listeners remove the directories that they write to.
   if (!process.listeners('exit').includes(killAll)) process.prependListener('exit', killAll)
   if (child.pid !== undefined) running.add(child.once('exit', () => running.delete(child)))
 }

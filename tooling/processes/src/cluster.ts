@@ -8,7 +8,7 @@ import type { Product } from './products.ts'
 
 /** Disposal kills the members and removes the directory. */
 export interface Cluster<Each extends Member = Member> extends AsyncDisposable {
-  /** A temporary one, with the data directories in it. */
+  /** A temporary directory that holds the data directories of the members. */
   readonly directory: string
   readonly members: readonly Each[]
   /** Resolves when all members serve. Otherwise disposes the cluster, and rejects with a StartError. */
@@ -20,7 +20,7 @@ export interface ClusterOptions extends PlanOptions {
   readonly prefix?: string
 }
 
-/** Resolves when all members serve. */
+/** Starts a cluster in a temporary directory, and resolves when all members serve. */
 export async function startCluster(
   product: Product,
   options: ClusterOptions = {},

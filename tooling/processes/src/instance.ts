@@ -1,4 +1,4 @@
-/** One instance of the HTTP service of a demo, over all its processes. */
+/** One instance of a demo's HTTP service. It stays the same object across restarts. */
 import { fileURLToPath } from 'node:url'
 import { until } from '@coracle/tooling-test-support'
 import { Child, describeExit, type Exit } from './child.ts'
@@ -40,7 +40,7 @@ export class Instance {
     await this.#process?.exited
   }
 
-  /** A GET, or with a body a PUT. Rejects unless the status is one of success. */
+  /** Sends a GET, or a PUT if there is a body. Rejects unless the status means success. */
   async call<Answer>(path: string, body?: object): Promise<Answer> {
     const put = {
       method: 'PUT',

@@ -1,12 +1,12 @@
-/** One member of a cluster, over all the processes that run on its data. */
+/** One member of a cluster. It stays the same object while its process is killed and restarted. */
 import { until } from '@coracle/tooling-test-support'
 import { Child, type Exit, type LogLine } from './child.ts'
 import { clientUrlOf, type ClusterPlan, flagsOf, type MemberPlan, peerUrlOf } from './plan.ts'
 import type { Product } from './products.ts'
 
-/** These hold for one process. */
+/** Options for one start. A later start does not inherit them. */
 export interface StartOptions {
-  /** They follow the flags of the plan. */
+  /** Further flags, which follow those of the plan. */
   readonly flags?: readonly string[]
   /** A command that runs the server, such as `env` or `nice`. */
   readonly through?: readonly string[]
@@ -15,7 +15,7 @@ export interface StartOptions {
 
 interface Run {
   readonly process: Child
-  /** Resolves at the line that says so, or never. */
+  /** Resolves when the process logs that it serves. If it never does, this never settles. */
   readonly serves: Promise<void>
 }
 
@@ -26,22 +26,22 @@ const KEPT_LINES = 5_000
 /** Disposal kills its processes and leaves the data. */
 export class Member implements AsyncDisposable {
   readonly plan: MemberPlan
-  /** For clients, as `host:port`. */
+  /** The address for clients, as `host:port`. */
   readonly address: string
-  /** For clients. */
+  /** The URL for clients. */
   readonly url: string
   readonly peerUrl: string
   readonly flags: readonly string[]
-  /** Of all its processes: at least the last 5,000 lines. */
+  /** The log of all its processes. At least the last 5,000 lines are kept. */
   readonly log: LogLine[] = []
-  /** What the next start runs. */
+  /** The server that the next start runs. Change it to upgrade the member. */
   product: Product
   #latest: Run | null = null
   /** A test may start a second process on the data while the first one runs. */
   readonly #processes: Child[] = []
   #isDisposed = false
 
-  /** Starts nothing. */
+  /** No process runs until `start` is called. */
   constructor(product: Product, cluster: ClusterPlan, plan: MemberPlan) {
     this.product = product
     this.plan = plan

@@ -18,7 +18,7 @@ export interface ClusterPlan {
 }
 
 export interface PlanOptions extends Omit<ClusterPlan, 'members'> {
-  /** Default 3. */
+  /** The number of members. Default 3. */
   readonly size?: number
 }
 

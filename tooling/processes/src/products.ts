@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path'
 
 export interface Product {
   readonly name: string
-  /** What comes before the flags. */
+  /** The program and its first arguments, which the flags follow. */
   readonly command: readonly string[]
-  /** See the option of a child. Default false. */
+  /** Is passed to `Child`, whose option of this name explains it. Default false. */
   readonly isDetached?: boolean
 }
 
