@@ -69,7 +69,7 @@ With \`--discovery-token\` and \`--discovery-endpoints\`, the initial members re
 or of this server (etcd's v3 discovery service). Choose an unused token, and set the size of the new cluster:
 
 \`\`\`sh
-etcdctl --endpoints=http://10.0.0.9:2379 put /_etcd/registry/TOKEN/_config/size 3
+coracle --endpoints=http://10.0.0.9:2379 put /_etcd/registry/TOKEN/_config/size 3
 \`\`\`
 
 - Each member registers \`name=url,...\` at \`/_etcd/registry/TOKEN/members/ID\`, and polls every 2 seconds until
