@@ -5,16 +5,15 @@
  * It prints nothing but what a package manager needs to install the archives, so that one line does
  * both: `npm install $(pnpm -C ../coracle vendor tables)`.
  */
-import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { publicPackages } from './libraries.js'
-import { archiveName, compress, hashFolder } from './packing/archive.js'
 import { withPacker } from './packing/pack.js'
+import { addToVendor } from './packing/vendor-folder.js'
 import { turbo } from './steps.js'
 
 const packages = publicPackages()
 const shortNames = [...packages.keys()].map((name) => name.replace('@coracle/', ''))
-const asked = process.argv.slice(2).map((name) => name.replace('@coracle/', ''))
+const asked = [...new Set(process.argv.slice(2).map((name) => name.replace('@coracle/', '')))]
 const unknown = asked.filter((name) => !shortNames.includes(name))
 if (asked.length === 0 || unknown.length > 0) {
   const problem =
@@ -29,15 +28,10 @@ if (!(await turbo('build', folders)).ok) process.exit(1)
 
 // pnpm runs a script in the workspace, and keeps in INIT_CWD where the command was typed.
 const vendor = join(process.env.INIT_CWD ?? '.', 'vendor')
-mkdirSync(vendor, { recursive: true })
 const specifiers = await withPacker(packages, (packer) =>
   Promise.all(
     names.map(async (name) => {
-      const content = await packer.standalone(name)
-      // Lockfiles and caches take a file name to stand for one content for ever. So a new content
-      // gets a new name, and an archive that exists is not written again.
-      const file = archiveName(content, hashFolder(content))
-      if (!existsSync(join(vendor, file))) await compress(content, join(vendor, file))
+      const file = await addToVendor(await packer.standalone(name), vendor)
       // Yarn 4 needs the name, and the other package managers accept it.
       return `${name}@file:./vendor/${file}`
     }),

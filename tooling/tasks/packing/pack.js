@@ -4,12 +4,10 @@
  * - The published form is for a registry. It depends on our other packages by name.
  * - The standalone form is for an archive or a git branch. It contains those packages.
  */
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { extract, listFiles, readManifest, writeManifest } from './archive.js'
+import { compress, extract, listFiles, readManifest, writeManifest } from './archive.js'
 import { addCommonJs } from './commonjs.js'
 import { linksToSource, readOrigin } from './origin.js'
 import { ownDependencies, writeStandalone } from './standalone.js'
@@ -52,9 +50,10 @@ export async function withPacker(packages, use) {
 }
 
 async function pack({ folder, manifest }, { into, origin }) {
+  const archive = join(into, 'workspace.tgz')
   // pnpm selects the files, and replaces `workspace:` and `catalog:` by ranges of versions.
-  await promisify(execFile)('pnpm', ['--dir', folder, 'pack', '--pack-destination', into])
-  const content = await extract(join(into, readdirSync(into)[0]))
+  await compress(folder, archive)
+  const content = await extract(archive)
   const { scripts: _scripts, devDependencies: _tools, ...kept } = readManifest(content)
   writeManifest(content, { ...kept, ...linksToSource(origin, folder) })
   const isLibrary = manifest.bin === undefined

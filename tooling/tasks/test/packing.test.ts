@@ -1,0 +1,88 @@
+/** What a project and a repository get from `pnpm vendor` and `pnpm release`. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { commitToBranch, git } from '../packing/branch.js'
+import { addToVendor } from '../packing/vendor-folder.js'
+
+let scratch: string
+let project: string
+beforeEach(() => {
+  scratch = mkdtempSync(join(tmpdir(), 'coracle-packing-'))
+  project = join(scratch, 'project')
+  // Git knows no user, as on a new machine.
+  vi.stubEnv('GIT_CONFIG_GLOBAL', join(scratch, 'gitconfig'))
+  vi.stubEnv('GIT_CONFIG_NOSYSTEM', '1')
+  for (const name of ['AUTHOR_NAME', 'AUTHOR_EMAIL', 'COMMITTER_NAME', 'COMMITTER_EMAIL'])
+    vi.stubEnv(`GIT_${name}`, undefined)
+  git(['init', '--quiet', project])
+  inProject('config', 'user.useConfigOnly', 'true')
+})
+afterEach(() => {
+  vi.unstubAllEnvs()
+  rmSync(scratch, { recursive: true, force: true })
+})
+
+function inProject(...args: string[]): string {
+  return git(['-C', project, ...args])
+}
+
+function packedLibrary(code = 'export {}'): string {
+  const content = join(mkdtempSync(join(scratch, 'packed-')), 'package')
+  mkdirSync(content)
+  writeFileSync(join(content, 'package.json'), '{ "name": "@coracle/tables", "version": "1.0.0" }')
+  writeFileSync(join(content, 'index.js'), code)
+  return content
+}
+
+describe.runIf(isInstalled('pnpm'))('an archive in vendor', () => {
+  async function vendored(content: string): Promise<{ file: string; bytes: Buffer }> {
+    const vendor = mkdtempSync(join(scratch, 'vendor-'))
+    const file = await addToVendor(content, vendor)
+    return { file, bytes: readFileSync(join(vendor, file)) }
+  }
+
+  test('still fits the lockfile when it is made again on another day', async () => {
+    const earlier = packedLibrary()
+    utimesSync(join(earlier, 'index.js'), 86_400, 86_400)
+    expect(await vendored(packedLibrary())).toEqual(await vendored(earlier))
+  })
+
+  test('has another name when its content has changed', async () => {
+    const { file } = await vendored(packedLibrary())
+    expect((await vendored(packedLibrary('export const a = 1'))).file).not.toBe(file)
+  })
+
+  test('is committed by a project that ignores other archives', async () => {
+    writeFileSync(join(project, '.gitignore'), '*.tgz\n')
+    const file = await addToVendor(packedLibrary(), join(project, 'vendor'))
+    inProject('add', '--all')
+    expect(inProject('ls-files', '*.tgz')).toBe(`vendor/${file}`)
+  })
+
+  test("leaves the project's own .gitignore in that folder as it is", async () => {
+    writeFileSync(join(project, '.gitignore'), '*\n')
+    await addToVendor(packedLibrary(), project)
+    expect(readFileSync(join(project, '.gitignore'), 'utf8')).toBe('*\n')
+  })
+})
+
+describe('the branch of a release', () => {
+  function releaseAuthor(): string {
+    const repository = join(project, '.git')
+    const branch = commitToBranch(packedLibrary(), { repository, message: 'Release' })
+    return inProject('log', '--format=%an', branch)
+  }
+
+  test('is written where git knows no user', () => {
+    expect(releaseAuthor()).toBe('pnpm release')
+  })
+
+  test('is committed as the user whom git knows', () => {
+    inProject('config', 'user.name', 'Trial')
+    inProject('config', 'user.email', 'trial@example.invalid')
+    expect(releaseAuthor()).toBe('Trial')
+  })
+})
