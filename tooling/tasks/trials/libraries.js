@@ -2,7 +2,7 @@
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findInstallLines } from '../markdown.js'
+import { findBlocks, findInstallLines } from '../markdown.js'
 import { readManifest } from '../packing/archive.js'
 import { commitToBranch, git } from '../packing/branch.js'
 import { ownDependencies } from '../packing/standalone.js'
@@ -27,6 +27,7 @@ export const LIBRARY_TRIALS = [
     isRare: true,
     run: (context) => tryExamples(manager, context),
   })),
+  { name: 'pnpm: its own line, after pnpm init', isRare: true, run: tryAfterPnpmInit },
   // Yarn 4 refuses every git+file: URL as invalid.
   ...PACKAGE_MANAGERS.filter(({ name }) => name !== 'Yarn 4').map((manager) => ({
     name: `${manager.name}: a library by its git URL`,
@@ -66,13 +67,23 @@ async function tryExamples({ add, node = 'node' }, { home }) {
   }
 }
 
+/** npx refuses to run in such a project, and pnpm fails on an install script that nobody has ruled on. */
+async function tryAfterPnpmInit({ home }) {
+  const page = readFileSync('apps/docs/start/installing.md', 'utf8')
+  const [, start] = /^(pnpm add \$\(.* vendor) /m.exec(page)
+  const project = newProject(home)
+  await project.run('rm package.json && pnpm init')
+  project.write('pnpm-workspace.yaml', findBlocks(page, ['yaml'])[0])
+  await project.run(`${start} replica storage-level transport-grpc)`)
+  await runExample(project, REPLICA_EXAMPLE, 'node')
+  await loadEveryEntryPoint(project, ['@coracle/storage-level', '@coracle/transport-grpc'])
+}
+
 /** The branch is written to a repository of its own, so that the clone stays as it is. */
 async function tryGitUrl({ add }, { home, packer }) {
   const project = newProject(home)
   const repository = `${project.folder}.git`
   git(['init', '--quiet', '--bare', repository])
-  git(['-C', repository, 'config', 'user.name', 'Trial'])
-  git(['-C', repository, 'config', 'user.email', 'trial@example.invalid'])
   const content = await packer.standalone('@coracle/replica')
   const branch = commitToBranch(content, { repository, message: 'Release' })
   git(['-C', repository, 'symbolic-ref', 'HEAD', `refs/heads/${branch}`])
