@@ -16,7 +16,7 @@ import { Forwarding } from './forwarding.ts'
 /** The options of a member of `@coracle/cluster`, and those of its server. */
 export interface EmbeddedOptions
   extends
-    Omit<ClusterOptions, (typeof UNSUPPORTED)[number] | 'location'>,
+    Omit<ClusterOptions, 'storage' | 'environment' | 'location'>,
     Pick<EtcdServerOptions, 'auth'> {
   /** The data directory. An empty one makes a new member. */
   readonly location: string
@@ -37,7 +37,7 @@ export type Embedded = Pick<
   'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
 >
 
-const UNSUPPORTED = ['storage', 'environment'] as const
+const UNSUPPORTED = ['storage', 'environment']
 const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000
 const QUOTA_BYTES = 8 * 1024 ** 3

@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { TablesError, type TablesErrorCode } from './base/errors.ts'
-export { type Database, database, type Payloads, type Transaction, type View } from './database.ts'
+export { type Database, database, type Transaction, type View } from './database.ts'
 export type { Key, Scalar } from './format/keys.ts'
 export type { DatabaseOptions, Definitions, ReadOptions, TransactionOptions } from './options.ts'
 export {
@@ -19,7 +19,6 @@ export {
 export {
   type Entry,
   type Index,
-  type IndexableField,
   type IndexOptions,
   type ListOptions,
   type ReadonlyTable,
