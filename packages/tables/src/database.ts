@@ -73,7 +73,8 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * Calls the handler for each job of a queue, at least once. A job is finished when its handler
    * returns, and is tried again later if it throws. Waits through outages and while the database is
    * full. Resolves when the signal has aborted or the database closes, and the handlers have ended.
-   * Rejects if the cluster refuses the worker, as for a missing permission.
+   * Rejects if the cluster refuses the worker, as for a missing permission, and with `INCOMPATIBLE` if
+   * the database has a later format.
    */
   work<Name extends keyof Payloads<Tables> & string>(
     queue: Name,

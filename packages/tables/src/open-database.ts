@@ -9,7 +9,7 @@ import { Changes } from './commit/changes.ts'
 import { Scheduler } from './commit/scheduler.ts'
 import type { Store } from './commit/store.ts'
 import { formatIndexName } from './format/catalog.ts'
-import { parseJson } from './format/json.ts'
+import { isPlainObject, parseJson } from './format/json.ts'
 import { encodeKey } from './format/keys.ts'
 import {
   type DatabaseOptions,
@@ -209,7 +209,7 @@ export class OpenDatabase {
     const key = this.#store.layout.results + encodeKey(idempotencyKey)
     return async (attempt) => {
       const known = await attempt.get(key)
-      if (known !== undefined) return (parseJson(key, known) as { result?: unknown }).result
+      if (known !== undefined) return parseResult(key, known)
       const result = await body(attempt)
       attempt.set(key, formatValue(this.#store, 'transaction', { result }))
       return result
@@ -285,6 +285,15 @@ export class OpenDatabase {
 
 function closedError(): TablesError {
   return new TablesError('CLOSED', 'the database is closed')
+}
+
+function parseResult(key: string, text: string): unknown {
+  const stored = parseJson(key, text)
+  if (isPlainObject(stored)) return stored['result']
+  throw new TablesError(
+    'UNREADABLE',
+    `the value of the key ${key} is not the result of a transaction`,
+  )
 }
 
 function listIndexes(tables: Definitions): DeclaredIndex[] {

@@ -1,5 +1,6 @@
 /** One run of a body: what it has read, what it wants to write, and how it ended. */
 import { setImmediate } from 'node:timers/promises'
+import { TablesError } from '../base/errors.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import type { ScanOptions, Snapshot, Stored } from './snapshot.ts'
 
@@ -20,6 +21,16 @@ export type Outcome =
   | { readonly type: 'threw'; readonly error: unknown }
   /** A read failed. Whatever the body made of that does not count. */
   | { readonly type: 'failed'; readonly error: unknown }
+
+/** A scan has met a key that is not UTF-8, which no commit could compare. */
+export class BinaryKeyError extends TablesError {
+  readonly stored: Stored
+
+  constructor(stored: Stored) {
+    super('UNREADABLE', `the key ${stored.key} is not UTF-8`)
+    this.stored = stored
+  }
+}
 
 const NO_WRITES: Writes = new Map()
 
@@ -76,7 +87,10 @@ export class Attempt {
     return this.earlier.has(key) ? this.earlier.get(key) : this.snapshot.peek(key)?.value
   }
 
-  /** The keys of a range with their values. `own` stands for this attempt's writes. */
+  /**
+   * The keys of a range with their values. `own` stands for this attempt's writes. Rejects with a
+   * {@link BinaryKeyError} if it meets such a key.
+   */
   async scan(
     range: Range,
     { limit, reverse }: ScanOptions,
@@ -89,6 +103,8 @@ export class Attempt {
     const stored = await this.#read(
       this.snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
+    const binary = stored.find(({ keyBytes }) => keyBytes !== undefined)
+    if (binary !== undefined) throw new BinaryKeyError(binary)
     const visible = [
       ...new Map([...stored.map(({ key, value }) => [key, value] as const), ...written]),
     ].filter((pair): pair is [string, string] => pair[1] !== undefined)

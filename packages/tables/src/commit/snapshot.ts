@@ -1,7 +1,9 @@
 /** The database at one revision, read on demand. */
+import { isUtf8 } from 'node:buffer'
 import type { Operation, Pair } from '@coracle/etcd-client'
 import { hasMessage, TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
+import { toText } from '../format/bytes.ts'
 import type { Range } from '../format/keys.ts'
 import { TURN_LOCK } from '../format/layout.ts'
 import type { Store } from './store.ts'
@@ -11,6 +13,9 @@ export interface Stored {
   /** Undefined if the key is missing; its `modRevision` is then 0. */
   readonly value: string | undefined
   readonly modRevision: number
+  readonly hasLease: boolean
+  /** Only of a key that is not UTF-8. Its `key` is for messages: the server knows it by these bytes. */
+  readonly keyBytes?: Uint8Array
 }
 
 export interface ScanOptions {
@@ -20,7 +25,6 @@ export interface ScanOptions {
 
 const PAGE_SIZE = 1_000
 const MAX_RESERVATIONS = 100
-const decoder = new TextDecoder()
 
 /**
  * The first request is linearizable and fixes the revision. So a snapshot includes every commit that
@@ -109,7 +113,11 @@ export class Snapshot {
         all.push(...page.pairs)
       return reverse ? all.reverse() : all
     })
-    return pairs.map((pair) => this.#remember(Buffer.from(pair.key).toString(), pair))
+    return pairs.map((pair) =>
+      isUtf8(pair.key)
+        ? this.#remember(Buffer.from(pair.key).toString(), pair)
+        : { ...toStored(toText(pair.key), pair), keyBytes: pair.key },
+    )
   }
 
   async #fetch(keys: readonly string[]): Promise<void> {
@@ -151,12 +159,17 @@ export class Snapshot {
   }
 
   #remember(key: string, pair: Pair | undefined): Stored {
-    const stored = {
-      key,
-      value: pair && decoder.decode(pair.value),
-      modRevision: pair?.modRevision ?? 0,
-    }
+    const stored = toStored(key, pair)
     this.#known.set(key, stored)
     return stored
+  }
+}
+
+function toStored(key: string, pair: Pair | undefined): Stored {
+  return {
+    key,
+    value: pair && toText(pair.value),
+    modRevision: pair?.modRevision ?? 0,
+    hasLease: pair !== undefined && pair.lease !== 0n,
   }
 }

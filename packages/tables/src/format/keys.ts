@@ -42,13 +42,17 @@ export function encodeParts(parts: readonly Scalar[]): string {
 export function decodeKey(text: string): Key | undefined {
   const parts = text.split(SEPARATOR).map(decodePart)
   if (parts.some((part) => typeof part === 'number' && !Number.isFinite(part))) return undefined
-  if (UNENCODABLE.test(text) || encodeParts(parts) !== text) return undefined
+  if (!isEncodable(text) || encodeParts(parts) !== text) return undefined
   return parts.length === 1 ? parts[0] : parts
+}
+
+export function isEncodable(text: string): boolean {
+  return !UNENCODABLE.test(text)
 }
 
 /** What the texts of all strings with this beginning begin with. */
 export function encodeBeginning(text: string): string {
-  if (UNENCODABLE.test(text))
+  if (!isEncodable(text))
     throw new TypeError('a key or an indexed field must not contain a lone surrogate or U+10FFFF')
   return text.replace(ESCAPED, (char) => `%${char.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
-import { decodeKey, encodeKey } from '../format/keys.ts'
+import { decodeKey, encodeKey, isEncodable } from '../format/keys.ts'
 import type { Layout } from '../format/layout.ts'
 import type { Job } from './definition.ts'
 
@@ -51,7 +51,11 @@ export function nextJobId(): string {
 
 export function parseJob(key: string, text: string): Job {
   const job = parseJson(key, text)
-  if (isPlainObject(job) && typeof job['id'] === 'string' && typeof job['attempts'] === 'number')
+  if (isPlainObject(job) && isId(job['id']) && Number.isSafeInteger(job['attempts']))
     return job as unknown as Job
   throw new TablesError('UNREADABLE', `the value of the key ${key} is not a job`)
+}
+
+function isId(id: unknown): boolean {
+  return typeof id === 'string' && isEncodable(id)
 }

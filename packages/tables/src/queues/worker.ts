@@ -8,11 +8,13 @@ import { Code, type Lease, type Operation } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkOptions, checkSignal, checkType } from '../base/checks.ts'
 import { formatError, hasCode, isFull, isTransient, TablesError } from '../base/errors.ts'
 import { pause, persist, RETRY_MS, Scope, Tasks } from '../base/waiting.ts'
-import { Attempt } from '../commit/attempt.ts'
+import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
 import type { Changes } from '../commit/changes.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
+import type { Stored } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { prefixRange } from '../format/keys.ts'
+import { checkFormat } from '../tables/context.ts'
 import type { Delivery, Job, WorkOptions } from './definition.ts'
 import { nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
@@ -40,8 +42,8 @@ const MAX_BACKOFF_MS = 3_600_000
 const MAX_ERROR_LENGTH = 500
 /** A clock may be set while a timer runs. */
 const MAX_SLEEP_MS = 60_000
-/** How often a worker tries again while the database is full. */
-const FULL_RETRY_MS = 1_000
+/** How often a worker tries again while the database is full, or its catalog is damaged. */
+const OBSTACLE_RETRY_MS = 1_000
 
 export class Worker<Tables> {
   readonly #place: Workplace<Tables>
@@ -52,8 +54,8 @@ export class Worker<Tables> {
   /** The ids of the jobs that are being handled. */
   readonly #running = new Set<string>()
   readonly #handlers = new Tasks()
-  /** Whether it has reported a full database, and started no job since. */
-  #hasReportedFull = false
+  /** What it has reported that it waits for, if it has started no job since. */
+  #awaited: string | null = null
   /** Ends the present wait. */
   #wake = (): void => {}
 
@@ -84,7 +86,10 @@ export class Worker<Tables> {
     this.#settings = { concurrency, maxAttempts, backoffMs, ttl }
   }
 
-  /** Resolves when the signal has aborted and the handlers have ended. Rejects if the cluster refuses. */
+  /**
+   * Resolves when the signal has aborted and the handlers have ended. Rejects if the cluster refuses, or
+   * the database has a later format.
+   */
   async run(stop: AbortSignal): Promise<void> {
     while (!stop.aborted) {
       try {
@@ -98,11 +103,12 @@ export class Worker<Tables> {
   /** Pauses after a failure that may pass, and throws any other. */
   async #waitOut(error: unknown, signal: AbortSignal): Promise<void> {
     if (isTransient(error)) return await pause(RETRY_MS, signal)
-    if (!isFull(error)) throw error
-    if (!this.#hasReportedFull)
-      this.#place.store.report(`a worker of ${this.#name} waits until there is space`, error)
-    this.#hasReportedFull = true
-    await pause(FULL_RETRY_MS, signal)
+    const remedy = findRemedy(error)
+    if (remedy === null) throw error
+    if (remedy !== this.#awaited)
+      this.#place.store.report(`a worker of ${this.#name} waits until ${remedy}`, error)
+    this.#awaited = remedy
+    await pause(OBSTACLE_RETRY_MS, signal)
   }
 
   async #runWithLease(stop: AbortSignal): Promise<void> {
@@ -122,6 +128,7 @@ export class Worker<Tables> {
     this.#wake = () => waiting.abort()
     const free = this.#settings.concurrency - this.#running.size
     if (free === 0) return await pause(MAX_SLEEP_MS, waiting.signal)
+    const waitOut = (error: unknown): Promise<void> => this.#waitOut(error, shift.signal)
     try {
       const attempt = new Attempt(this.#place.scheduler.takeSnapshot())
       const { own, due, nextAt } = await this.#survey(attempt, lease, free)
@@ -134,7 +141,8 @@ export class Worker<Tables> {
     } catch (error) {
       // The lease has ended, and its keep-alive has not noticed yet.
       if (hasCode(error, Code.NOT_FOUND)) shift.abort(error)
-      else await this.#waitOut(error, shift.signal)
+      else if (error instanceof BinaryKeyError) await this.#bury(error.stored, error).catch(waitOut)
+      else await waitOut(error)
     }
   }
 
@@ -147,9 +155,15 @@ export class Worker<Tables> {
     // A handler that ends during the reads may still have its claim in the snapshot.
     const running = new Set(this.#running)
     const layout = this.#layout
-    const claims = new Map(
-      await attempt.scan(prefixRange(layout.claims), { limit: Infinity, reverse: false }),
-    )
+    const { snapshot } = attempt
+    await snapshot.open()
+    checkFormat({ store: this.#place.store, attempt, mayWrite: false })
+    const found = await attempt.scan(prefixRange(layout.claims), {
+      limit: Infinity,
+      reverse: false,
+    })
+    // A claim that another tool has copied without its lease would never end.
+    const claims = new Map(found.filter(([key]) => snapshot.peek(key)?.hasLease))
     const limit = claims.size + running.size + free
     const own: Placed[] = []
     const due: Placed[] = []
@@ -163,10 +177,12 @@ export class Worker<Tables> {
         holder = claims.get(layout.claim(job.id))
         dueAt = layout.parseDueAt(key)
       } catch (error) {
-        await this.#bury(key, text, error)
+        await this.#bury(snapshot.peek(key) as Stored, error)
         continue
       }
       if (running.has(job.id) || own.length + due.length === free) continue
+      // Another tool may have copied the job, and one request cannot write its claim twice.
+      running.add(job.id)
       if (holder === lease.id.toString(16)) own.push({ key, text, job })
       if (holder !== undefined) continue
       if (dueAt > Date.now()) return { own, due, nextAt: dueAt }
@@ -175,21 +191,25 @@ export class Worker<Tables> {
     return { own, due, nextAt: Infinity }
   }
 
-  /** Moves what another program has written into the queue to the dead, with its text as the payload. */
-  async #bury(key: string, text: string, cause: unknown): Promise<void> {
-    const { maxRequestBytes, report } = this.#place.store
+  /**
+   * Moves what another program has written into the queue to the dead, with its text as the payload. Not
+   * as a transaction, which can name only keys that are UTF-8.
+   */
+  async #bury({ key, keyBytes, value = '', modRevision }: Stored, cause: unknown): Promise<void> {
+    const { etcd, layout, maxRequestBytes, report, closed: signal } = this.#place.store
     // JSON needs up to six bytes for a character.
-    const payload = text.slice(0, maxRequestBytes / 8)
+    const payload = value.slice(0, maxRequestBytes / 8)
     const error = formatError(cause).slice(0, MAX_ERROR_LENGTH)
     const job = { id: nextJobId(), payload, attempts: 0, error }
-    try {
-      await this.#move({ key, text, job }, this.#layout.deadJob(job.id), job)
+    const compare = [{ key: keyBytes ?? key, modRevision }]
+    const success = [
+      { delete: keyBytes ?? key },
+      { put: layout.deletionMarker(this.#layout.jobs), value: '' },
+      { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
+    ]
+    // Another worker may be faster.
+    if ((await etcd.txn({ compare, success }, { signal })).succeeded)
       report(`the job ${job.id} of ${this.#name} is dead, since it cannot be read`, cause)
-    } catch (failure) {
-      if (!isLost(failure)) throw failure
-      // Another worker was faster, unless the key is no UTF-8 and cannot be named at all.
-      if (key.includes('\ufffd')) throw cause
-    }
   }
 
   /** Not as a transaction: workers race for the same jobs, and a lost race must not fail a batch. */
@@ -219,7 +239,7 @@ export class Worker<Tables> {
 
   #start(placed: Placed, shift: Scope): void {
     const { id } = placed.job
-    this.#hasReportedFull = false
+    this.#awaited = null
     this.#running.add(id)
     const handled = this.#handle(placed, shift.signal)
       .catch((error: unknown) => {
@@ -321,6 +341,12 @@ export class Worker<Tables> {
     attempt.set(key, undefined)
     attempt.set(this.#layout.claim(job.id), undefined)
   }
+}
+
+/** What must happen before a worker can go on after this error; null if waiting does not help. */
+function findRemedy(error: unknown): string | null {
+  if (isFull(error)) return 'there is space'
+  return error instanceof TablesError && error.code === 'UNREADABLE' ? 'a key is repaired' : null
 }
 
 function isLost(error: unknown): boolean {

@@ -4,7 +4,7 @@
  * The key of an entry is the row's values, followed by the row's key unless the index is unique. So two
  * transactions that claim the same unique values conflict on one key. The value is the row's key.
  */
-import { TablesError } from '../base/errors.ts'
+import { formatError, TablesError } from '../base/errors.ts'
 import type { Writes } from '../commit/attempt.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
@@ -31,6 +31,34 @@ export function toEntryKey(
   if (!values.every(isScalar)) return undefined
   const entry = layout.space(formatIndexName(index)) + encodeParts(values)
   return index.unique ? entry : entry + SEPARATOR + encodeKey(key)
+}
+
+/** As `toEntryKey`, for a row that was read: one that cannot be in the index is UNREADABLE. */
+export function toStoredEntryKey(
+  layout: Layout,
+  index: StoredIndex,
+  key: Key,
+  row: unknown,
+): string | undefined {
+  try {
+    return toEntryKey(layout, index, key, row)
+  } catch (cause) {
+    const stored = layout.space(index.table) + encodeKey(key)
+    const message = `the row at the key ${stored} cannot enter ${formatIndexName(index)}: ${formatError(cause)}`
+    throw new TablesError('UNREADABLE', message, { cause })
+  }
+}
+
+/** The key of the row that an entry names. */
+export function parseOwner(entry: string, text: string): Key {
+  const key = parseJson(entry, text) as Key
+  try {
+    encodeKey(key)
+    return key
+  } catch (cause) {
+    const message = `the value of the key ${entry} is not the key of a row`
+    throw new TablesError('UNREADABLE', message, { cause })
+  }
 }
 
 export function parseRowKey(space: string, stored: string): Key {
@@ -106,7 +134,7 @@ async function findOwner(
 ): Promise<string | undefined> {
   const owner = await attempt.getBefore(entry)
   if (owner === undefined) return undefined
-  const key = parseJson(entry, owner) as Key
+  const key = parseOwner(entry, owner)
   const text = await attempt.get(store.layout.space(index.table) + encodeKey(key))
   return findOldEntry(store.layout, index, key, text) === entry ? owner : undefined
 }

@@ -3,17 +3,10 @@ import { checkOptions } from '../base/checks.ts'
 import { TablesError } from '../base/errors.ts'
 import { findIndex, type StoredIndex } from '../format/catalog.ts'
 import { parseJson } from '../format/json.ts'
-import {
-  encodeKey,
-  encodeParts,
-  type Key,
-  prefixRange,
-  type Scalar,
-  tupleRange,
-} from '../format/keys.ts'
+import { encodeKey, encodeParts, prefixRange, type Scalar, tupleRange } from '../format/keys.ts'
 import { type Context, readCatalog } from './context.ts'
 import type { Entry, Index, ListOptions } from './definition.ts'
-import { listEntryWrites, toEntryKey } from './entries.ts'
+import { listEntryWrites, parseOwner, toEntryKey, toStoredEntryKey } from './entries.ts'
 import { LIST_OPTIONS, planListing, skipPast } from './listing.ts'
 
 type Values = Scalar | readonly Scalar[]
@@ -87,11 +80,11 @@ export class IndexHandle implements Index {
   /** Undefined if another tool has changed or deleted the row, and left its entry behind. */
   async #readRow(index: StoredIndex, entry: string, owner: string): Promise<Entry | undefined> {
     const { attempt, store } = this.#context
-    const key = parseJson(entry, owner) as Key
+    const key = parseOwner(entry, owner)
     const stored = store.layout.space(index.table) + encodeKey(key)
     const text = await attempt.get(stored)
     const value = text === undefined ? undefined : parseJson(stored, text)
-    return toEntryKey(store.layout, index, key, value) === entry ? { key, value } : undefined
+    return toStoredEntryKey(store.layout, index, key, value) === entry ? { key, value } : undefined
   }
 
   #locate(index: StoredIndex, after: Entry): string {

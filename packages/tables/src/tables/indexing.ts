@@ -1,7 +1,8 @@
 /** The life of an index: it enters the catalog, is filled with the rows before it, and is dropped. */
 import { coordination, LockLostError } from '@coracle/coordination'
-import { formatError, TablesError } from '../base/errors.ts'
+import { TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
+import { BinaryKeyError } from '../commit/attempt.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import {
@@ -15,7 +16,7 @@ import {
 import { parseJson } from '../format/json.ts'
 import { prefixRange } from '../format/keys.ts'
 import { type Context, readCatalog } from './context.ts'
-import { addEntries, parseRowKey, toEntryKey } from './entries.ts'
+import { addEntries, parseRowKey, toStoredEntryKey } from './entries.ts'
 import { skipPast } from './listing.ts'
 
 export type DeclaredIndex = Omit<StoredIndex, 'ready'>
@@ -34,11 +35,7 @@ export async function declareIndexes(
   for (const index of declared) {
     const known = findIndex(catalog, formatIndexName(index))
     if (known !== undefined) checkSame(known, index)
-    else {
-      const rows = prefixRange(store.layout.space(index.table))
-      const first = await attempt.scan(rows, { limit: 1, reverse: false })
-      added.push({ ...index, ready: first.length === 0 })
-    }
+    else added.push({ ...index, ready: await isEmpty(context, index.table) })
   }
   if (added.length > 0) attempt.set(store.layout.catalog, formatCatalog([...catalog, ...added]))
 }
@@ -102,6 +99,17 @@ export async function dropIndex(
   }
 }
 
+/** All calls wait for the declarations, so a key that is in the way must fail only the filling. */
+async function isEmpty({ attempt, store }: Context, table: string): Promise<boolean> {
+  const rows = prefixRange(store.layout.space(table))
+  try {
+    return (await attempt.scan(rows, { limit: 1, reverse: false })).length === 0
+  } catch (error) {
+    if (error instanceof BinaryKeyError) return false
+    throw error
+  }
+}
+
 /** Enters the next rows, and tells whether they were the last. */
 async function fillSome(context: Context, name: string, limit: number): Promise<boolean> {
   const { attempt, store } = context
@@ -118,14 +126,8 @@ async function fillSome(context: Context, name: string, limit: number): Promise<
   const rows = await attempt.scan(rest, { limit, reverse: false })
   const added = rows.flatMap(([stored, text]) => {
     const key = parseRowKey(space, stored)
-    const row = parseJson(stored, text)
-    try {
-      const entry = toEntryKey(layout, index, key, row)
-      return entry === undefined ? [] : [{ key, entry }]
-    } catch (cause) {
-      const message = `the row at the key ${stored} cannot enter ${name}: ${formatError(cause)}`
-      throw new TablesError('UNREADABLE', message, { cause })
-    }
+    const entry = toStoredEntryKey(layout, index, key, parseJson(stored, text))
+    return entry === undefined ? [] : [{ key, entry }]
   })
   await addEntries(context, index, added, attempt.writes)
   const last = rows[limit - 1]?.[0]
