@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { formatPosition, parsePosition, type Position } from '../src/position.ts'
+import { fingerprint } from '../src/ticks.ts'
 
 /** How version 0.2.0 reads a cursor. Its processes stop at anything else. */
 const RELEASED = /^(\S+) (pending|passed) \d+$/
@@ -19,5 +20,13 @@ test('a run that version 0.2.0 has begun is the first attempt, whatever its toke
     tick: 5,
     attempts: 1,
     timetable: null,
+  })
+})
+
+test('a cursor of version 0.3.0 keeps its attempts, and belongs to the same timetable', () => {
+  expect(parsePosition('1970-01-01T00:00:00.005Z pending 0148394567700001217')).toEqual({
+    tick: 5,
+    attempts: 12,
+    timetable: fingerprint({ cron: '0 9 * * *', timeZone: 'Europe/Berlin' }),
   })
 })

@@ -1,7 +1,6 @@
 import {
   decodeCommand,
   encodeCommand,
-  FROM_ETCD,
   kvStateMachine,
   type KvStateMachine,
 } from '@coracle/kv-state-machine'
@@ -143,7 +142,9 @@ test.each([
 ])('with %o, history is compacted: %s', async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
   using staged = stage({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
   staged.put()
-  const data = encodeCommand({ type: 'publish-member', request: FROM_ETCD })
+  // The mark as released versions have stored it.
+  const request = { id: 'from etcd', name: '', clientUrls: [] }
+  const data = encodeCommand({ type: 'publish-member', request })
   if (isFromEtcd) staged.stateMachine.apply([{ index: 2, term: 1, data }])
   await staged.pass(2 * HOUR_MS)
   expect(staged.stateMachine.compactRevision > 0).toBe(isCompacted)
