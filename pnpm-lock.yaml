@@ -717,6 +717,9 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
 
   packages/etcd-api:
     dependencies:

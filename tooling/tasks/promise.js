@@ -7,8 +7,13 @@ import { run, vitest } from './steps.js'
 
 // All packages share one version.
 const { version } = JSON.parse(readFileSync('packages/raft-core/package.json', 'utf8'))
-// With this variable, the tests of released data write a new sample before they open all samples.
-process.env.CORACLE_PROMISE = version
+const projects = ['kv-server', 'replica', 'tables', 'embedded']
+const testData = () => vitest([...projects.map((name) => `--project=${name}`), 'test/released-'])
+
 const names = await run(process.execPath, ['tooling/tasks/api.js', '--release'], 'inherit')
-const data = await vitest(['--project', 'kv-server', '--project', 'replica', 'test/released-'])
+// With this variable, the tests of released data write a new sample. Only their next run opens it.
+process.env.CORACLE_PROMISE = version
+const written = await testData()
+delete process.env.CORACLE_PROMISE
+const data = written.ok ? await testData() : written
 if (!names.ok || !data.ok) process.exitCode = 1

@@ -1,14 +1,24 @@
 /** The directories of every release open in this version. They replay these machines, so only add to them. */
-import { join } from 'node:path'
+import { cpSync, readdirSync, readFileSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { inProcessNetwork } from '@coracle/cluster'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
-import { defineMachine, type Machine, type ReplicaOptions } from '../src/index.ts'
+import {
+  defineMachine,
+  type Machine,
+  readBackup,
+  type ReplicaOptions,
+  restoreBackup,
+} from '../src/index.ts'
 import { counter, directory, start } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
+const crashed = new ReleasedData(join(import.meta.dirname, 'released/crashed'), { since: '0.3.0' })
 
+const FOUNDERS = ['a', 'b', 'c']
 const TEN_YEARS_MS = 315_360_000_000
 
 const notebook = defineMachine({
@@ -24,6 +34,9 @@ const notebook = defineMachine({
     },
     countSoon: ({ timers }) => timers.set('soon', 1),
     hasTimer: ({ timers }, name: string) => timers.has(name),
+    // Only format 2 keeps an object that inherits nothing.
+    addBare: ({ state }) => Reflect.set(state, 'bare', Object.create(null)),
+    hasBare: ({ state }) => Object.getPrototypeOf(Reflect.get(state, 'bare')) === null,
   },
   onTimer({ state }) {
     state.count += 1
@@ -42,10 +55,14 @@ function startAll<State extends object, Own>(
   parent: string,
   options: ReplicaOptions = {},
 ) {
-  const founders = ['a', 'b', 'c']
-  const shared = { founders, network: inProcessNetwork(memoryNetwork()), tickMs: 50, ...options }
+  const shared = {
+    founders: FOUNDERS,
+    network: inProcessNetwork(memoryNetwork()),
+    tickMs: 50,
+    ...options,
+  }
   return Promise.all(
-    founders.map((address) =>
+    FOUNDERS.map((address) =>
       start(machine, { ...shared, address, location: join(parent, address) }),
     ),
   )
@@ -55,7 +72,7 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
   await Promise.all(replicas.map((replica) => replica.close()))
 }
 
-/** The first note ends up in a snapshot. The second stays in the log, with a timer that fired and with digests. */
+/** Version 0.2.0 left the second note in the log. Later ones take a snapshot when they close. */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)
   await first[0]!.commands.add(10)
@@ -108,5 +125,86 @@ test.each(released.releases())(
     const parent = await directory()
     const written = await released.unpack(release, { into: parent })
     expect(await open(parent)).toEqual(written)
+  },
+)
+
+/** Waits until the log of every replica has the words in this order. Entries have their names as text. */
+async function untilLogged(parent: string, ...words: string[]): Promise<void> {
+  const pattern = new RegExp(words.join('.*'), 's')
+  const readLog = (location: string): string =>
+    readdirSync(location)
+      .filter((name) => name.startsWith('log-'))
+      .map((name) => readFileSync(join(location, name), 'latin1'))
+      .join('')
+  await until(`the logs have ${words.join(', ')}`, () =>
+    FOUNDERS.every((address) => pattern.test(readLog(join(parent, address)))),
+  )
+}
+
+/** The directories as a crash would leave them: no replica takes a step during the copy. */
+async function copyAsCrashed(parent: string): Promise<string> {
+  const copy = await directory()
+  // A lock is a socket, and an unfinished file may be renamed at any moment.
+  const filter = (path: string): boolean => !/^lock-|\.new$/.test(basename(path))
+  cpSync(parent, copy, { recursive: true, filter })
+  return copy
+}
+
+/** `a` has closed, with a snapshot. `b` and `c` have crashed, with all calls only in their logs. */
+async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
+  const running = await directory()
+  const options = { tickMs: 20, checkIntervalMs: 1, snapshotAgeMs: 0 }
+  const replicas = await startAll(notebook, running, options)
+  const { commands, read, backup, close } = replicas[0]!
+  await untilLogged(running, 'reformat')
+  await commands.countSoon()
+  await until('the timer has fired', () => read(({ count }) => count === 1))
+  await commands.addBare()
+  await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })
+  await untilLogged(running, 'last call', 'check', 'report')
+  // By the seal, a replay is accepted even if a later compiler gives the commands another text.
+  await untilLogged(running, 'last call', 'receipt', 'seal')
+  await writeFile(join(running, 'backup'), backup())
+  const stamps = await read((state) => state.stamps)
+  await close()
+  const parent = await copyAsCrashed(running)
+  await closeAll(replicas)
+  return { parent, stamps }
+}
+
+async function checkCrashed(parent: string, stamps: unknown): Promise<void> {
+  const expected = [1, [everyKindOfValue()], stamps]
+  const select = (state: {
+    count: number
+    values: readonly unknown[]
+    stamps: readonly number[]
+  }) => [state.count, state.values, state.stamps]
+  const backup = await readFile(join(parent, 'backup'))
+  expect(select((await readBackup(notebook, backup)).state)).toStrictEqual(expected)
+  const location = await directory()
+  await restoreBackup(backup, { location })
+  const restarted = await startAll(notebook, parent, { tickMs: 20 })
+  const replicas = [...restarted, await start(notebook, { location })]
+  for (const { commands, read, status } of replicas) {
+    expect(await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })).toBe(1)
+    expect(await commands.hasTimer('note 0')).toBe(true)
+    expect(await commands.hasBare()).toBe(true)
+    expect(await read(select)).toStrictEqual(expected)
+    expect(status().alarms).toEqual([])
+  }
+  await closeAll(replicas)
+}
+
+test('this version writes logs and a backup for the tests of later versions', async () => {
+  const { parent, stamps } = await writeAndCrash()
+  await crashed.maybeRecord(parent, stamps)
+  await checkCrashed(parent, stamps)
+})
+
+test.each(crashed.releases())(
+  'replicas of %s replay their logs after a crash, and their backup is restored',
+  async (release) => {
+    const parent = await directory()
+    await checkCrashed(parent, await crashed.unpack(release, { into: parent }))
   },
 )

@@ -1,0 +1,209 @@
+/**
+ * The keys of every release are read, and written on, by this version. All samples are checked against
+ * the values here, so change none of them.
+ */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { ReleasedData, until } from '@coracle/tooling-test-support'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { type Database, type Key, queue, table, typed } from '../src/index.ts'
+import { useServer } from './support.ts'
+
+const released = new ReleasedData(join(import.meta.dirname, 'released'), { since: '0.3.0' })
+const server = useServer()
+
+/** Jobs are due by the wall clock, so it stands still at this time. */
+const NOW = 1_000_000_000_000
+const HOUR_MS = 3_600_000
+
+/** In their order. */
+const KEYS: readonly Key[] = [
+  [-1e30, -42, -0.5, 0, 1e-7, 7, [7, -1], [7, 'a b', ''], 42.5, 2 ** 53, 1e30],
+  ['', '\0 !"#$%', ['a', 1], 'a/b.c', 'ключ', '\ufffd', '😀'],
+].flat()
+const VALUES = [null, true, -0.1, 1e21, '', '"\n\ud800鍵', [], [1, [null]], {}, { a: { b: 'c' } }]
+const ROWS = KEYS.map((key, at) => ({ key, value: VALUES[at % VALUES.length] }))
+/** In the order of `byRank`. The last one is in no index. */
+const USERS = [
+  { key: 'ada', value: { email: 'ada@example.com', isAdmin: false, rank: -1.5 } },
+  { key: 7, value: { email: 'a b', isAdmin: false, rank: 10 } },
+  { key: ['x', 1], value: { email: '', isAdmin: true, rank: 2 } },
+  { key: 'nobody', value: { email: null } },
+]
+/** More than one commit enters into a new index. */
+const TAGS = Array.from({ length: 60 }, (_, key) => ({ key, value: { name: `tag ${key}` } }))
+
+const TABLES = {
+  rows: table<unknown, Key>(),
+  users: table({
+    key: typed<Key>(),
+    indexes: { byEmail: { on: ['email'], unique: true }, byRank: { on: ['isAdmin', 'rank'] } },
+  }),
+  tags: table<unknown, number>(),
+  jobs: queue<{ fate: string }>(),
+}
+const INDEXED_TAGS = {
+  tags: table({ key: typed<number>(), indexes: { byName: { on: ['name'], unique: true } } }),
+}
+
+type Db = Database<typeof TABLES>
+/** A key, its value, and whether it has a lease. */
+type Sample = [string, string, boolean][]
+
+let directory: string
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'coracle-tables-'))
+  vi.setSystemTime(NOW)
+})
+afterEach(async () => {
+  vi.useRealTimers()
+  await rm(directory, { recursive: true })
+})
+
+/** Takes the keys while the database is open and a handler runs, as a crash leaves them. */
+async function write(): Promise<Sample> {
+  await using db = server.open(TABLES)
+  await db.transaction(({ rows, users, tags }) => {
+    for (const { key, value } of ROWS) rows.put(key, value)
+    for (const { key, value } of USERS) users.put(key, value)
+    for (const { key, value } of TAGS) tags.put(key, value)
+    tags.put(TAGS.length, TAGS[0]!.value)
+    rows.put('deleted', 1)
+  })
+  await db.transaction(({ rows }) => (rows.delete('deleted'), ['result']), {
+    idempotencyKey: 'call 1',
+  })
+  // The duplicate at the end leaves the index half filled.
+  await using indexing = server.open(INDEXED_TAGS)
+  await expect(indexing.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
+
+  await failOnce(db, 'dead', { maxAttempts: 1 })
+  await failOnce(db, 'failed', { backoffMs: HOUR_MS })
+  await db.transaction(({ jobs }) => jobs.add({ fate: 'claimed' }))
+  await new Promise((started, failed) => {
+    db.work('jobs', async (_, { signal }) => {
+      started(null)
+      await until(() => signal.aborted)
+    }).catch(failed)
+  })
+  await db.transaction(({ jobs }) => {
+    jobs.add({ fate: 'waiting' }, { delayMs: 1 })
+    jobs.add({ fate: 'delayed' }, { delayMs: 2 * HOUR_MS })
+  })
+  const { pairs } = await server.etcd.range({ prefix: '' })
+  return pairs.map(({ keyText, text, lease }) => [keyText, text, lease !== 0n])
+}
+
+async function failOnce(db: Db, fate: string, options: object): Promise<void> {
+  const stop = new AbortController()
+  const before = server.reported.length
+  await db.transaction(({ jobs }) => jobs.add({ fate }))
+  const fail = () => Promise.reject(new Error('refused'))
+  const working = db.work('jobs', fail, { ...options, signal: stop.signal })
+  await until(() => server.reported.length > before)
+  stop.abort()
+  await working
+}
+
+/** Checks the sample in the directory on an empty server. */
+async function check(): Promise<void> {
+  const sample = JSON.parse(await readFile(join(directory, 'keys.json'), 'utf8')) as Sample
+  const lease = await server.etcd.leases.grant(3_600)
+  await Promise.all(
+    sample.map(([key, value, hasLease]) => server.etcd.put(key, value, hasLease ? { lease } : {})),
+  )
+  await using db = server.open(TABLES)
+  expect(await db.transaction(() => 'ran again', { idempotencyKey: 'call 1' })).toEqual(['result'])
+  await checkRows(db)
+  await checkIndexes(db)
+  await checkJobs(db, () => server.etcd.leases.revoke(lease.id))
+  await checkFilling()
+}
+
+async function checkRows(db: Db): Promise<void> {
+  expect(await db.read(({ rows }) => rows.list())).toEqual(ROWS)
+  await db.transaction(async ({ rows }) => {
+    for (const { key, value } of ROWS) {
+      expect(await rows.get(key)).toEqual(value)
+      rows.put(key, 'new')
+    }
+  })
+  expect(await db.read(({ rows }) => rows.list())).toEqual(
+    KEYS.map((key) => ({ key, value: 'new' })),
+  )
+}
+
+async function checkIndexes(db: Db): Promise<void> {
+  const indexed = USERS.slice(0, -1)
+  await db.read(async ({ users }) => {
+    expect(await users.byRank.list()).toEqual(indexed)
+    expect(await users.byRank.list(false, { from: 0 })).toEqual([USERS[1]])
+    for (const user of indexed) expect(await users.byEmail.get(user.value.email!)).toEqual(user)
+  })
+  // Code that does not declare the indexes learns of them from the catalog.
+  await using unaware = server.open({ users: table<unknown, Key>() })
+  const duplicate = unaware.transaction(({ users }) => users.put('eve', { email: 'a b' }))
+  await expect(duplicate).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
+  await unaware.transaction(({ users }) => USERS.forEach(({ key }) => users.delete(key)))
+  expect((await server.etcd.range({ prefix: 'db/users' })).pairs).toEqual([])
+}
+
+async function checkJobs(db: Db, endClaims: () => Promise<unknown>): Promise<void> {
+  const [live, dead] = await db.read(({ jobs }) => Promise.all([jobs.list(), jobs.listDead()]))
+  expect(
+    [...live, ...dead].map(({ payload, attempts, error }) => [payload, attempts, error]),
+  ).toEqual([
+    [{ fate: 'claimed' }, 1, undefined],
+    [{ fate: 'waiting' }, 0, undefined],
+    [{ fate: 'failed' }, 1, 'refused'],
+    [{ fate: 'delayed' }, 0, undefined],
+    [{ fate: 'dead' }, 1, 'refused'],
+  ])
+  /** Runs a worker at a time, until it has finished all but some jobs. */
+  const work = async (at: number, left: number): Promise<string[]> => {
+    vi.setSystemTime(at)
+    const handled: string[] = []
+    await using worker = server.open(TABLES)
+    await Promise.race([
+      worker.work('jobs', ({ fate }, { attempt }) => handled.push(`${fate} ${attempt}`)),
+      until(async () => (await db.read(({ jobs }) => jobs.list())).length <= left),
+    ])
+    return handled
+  }
+  expect(await work(NOW + HOUR_MS - 1, 3)).toEqual(['waiting 1'])
+  await endClaims()
+  expect(await work(NOW + HOUR_MS, 1)).toEqual(['claimed 2', 'failed 2'])
+  expect(await db.transaction(({ jobs }) => jobs.retry(dead[0]!.id))).toBe(true)
+  expect(await work(NOW + 2 * HOUR_MS, 0)).toEqual(['dead 1', 'delayed 1'])
+}
+
+async function checkFilling(): Promise<void> {
+  await using db = server.open(INDEXED_TAGS)
+  await expect(db.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
+  await db.transaction(({ tags }) => tags.delete(TAGS.length))
+  await db.ready()
+  const found = await db.read(({ tags }) => tags.byName.list())
+  expect(found.sort((a, b) => a.key - b.key)).toEqual(TAGS)
+}
+
+test('this version writes keys for the tests of later versions', async () => {
+  const sample = await write()
+  for (const kind of ['.deleted', '.filled', '.results', '.sessions', 'jobs.claims'])
+    expect(
+      sample.some(([key]) => key.startsWith(`db/${kind}/`)),
+      kind,
+    ).toBe(true)
+  await writeFile(join(directory, 'keys.json'), JSON.stringify(sample))
+  await released.maybeRecord(directory, null)
+  await server.etcd.delete({ prefix: '' })
+  await check()
+})
+
+test.each(released.releases())(
+  'the rows, indexes, jobs and results of %s are read and changed',
+  async (release) => {
+    await released.unpack(release, { into: directory })
+    await check()
+  },
+)
