@@ -87,7 +87,8 @@ function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
   if (index % JUMP_EVERY !== 0) return null
   // To just below 2^31, then 2^32 and so on, which the next writes cross; now and then much further.
-  const step = index % (5 * JUMP_EVERY) === 0 ? 2 ** 48 : 2 ** 31
+  // A long run must stay clear of 2^53, where revisions end and the store refuses writes.
+  const step = index % (5 * JUMP_EVERY) === 0 && revision < 2 ** 52 ? 2 ** 48 : 2 ** 31
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }
 

@@ -11,3 +11,14 @@ test.each([10, 16, 49, 51])(
   },
   60_000,
 )
+
+test('the jumps of a long run do not use up the revisions', async () => {
+  const workload = kvWorkload()
+  const machine = workload.open()
+  const put = (index: number) =>
+    machine.apply([
+      { index, term: 1, data: workload.encode({ type: 'put', key: 'k', value: `${index}` }) },
+    ])
+  for (let index = 1; index < 10_000; index += 1) await put(index)
+  expect(await put(10_000)).toEqual(['9999'])
+})
