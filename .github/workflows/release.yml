@@ -49,6 +49,20 @@ jobs:
           npx -y pnpm@12 release
           npx -y pnpm@12 archives
 
+      - name: Publish to npm
+        if: env.HAS_NPM_TOKEN == 'true'
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          for archive in archives/*.tgz; do
+            name=$(tar -xOf "$archive" package/package.json | jq -r .name)
+            # An earlier run may have published some of the packages before it failed.
+            if [ "$(npm view "$name@$VERSION" version)" != "$VERSION" ]; then npm publish "./$archive"; fi
+          done
+
+      # This comes last because it creates the tag. Until then, a run that failed can be repeated.
       - name: Push the branches, and create the release
         env:
           GH_TOKEN: ${{ github.token }}
@@ -58,12 +72,3 @@ jobs:
             apps/kv-server/CHANGELOG.md > "$RUNNER_TEMP/notes.md"
           gh release create "v$VERSION" --target "$GITHUB_SHA" --notes-file "$RUNNER_TEMP/notes.md" \
             archives/coracle-server-*.tgz archives/*.tar.gz*
-
-      - name: Publish to npm
-        if: env.HAS_NPM_TOKEN == 'true'
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          for archive in archives/*.tgz; do npm publish "./$archive"; done
