@@ -57,7 +57,8 @@ function accepts(address: string): Promise<boolean> {
   })
 }
 
-async function writes(address: string): Promise<boolean> {
+/** Puts one small key, and tells whether that succeeded. */
+export async function writes(address: string): Promise<boolean> {
   const client = connect(address)
   try {
     await call(client, '/etcdserverpb.KV/Put', putRequest('back'))

@@ -49,10 +49,10 @@ export async function* measureScale(
   const megabytes = (keys * (KEY_BYTES + valueBytes)) / 1e6
   // A small store is there before the new member has started.
   if (megabytes >= 100) {
-    const idle = await inTurn(all, 1, (cluster) => transfer(cluster))
+    const idle = await inTurn(all, 1, (cluster) => transfer(cluster, megabytes))
     yield row(['transfer to a new member', 'MB/s'], idle, (seconds) => megabytes / seconds)
     const busy = await inTurn(all, 1, (cluster) =>
-      transferUnderLoad(cluster, (seconds) => run(cluster, { seconds })),
+      transferUnderLoad(cluster, megabytes, (seconds) => run(cluster, { seconds })),
     )
     yield row(['transfer under full load', 'MB/s'], busy, ({ seconds }) => megabytes / seconds)
     yield row(['rate of puts during the transfer', '%'], busy, ({ share }) => 100 * share)

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import {
+  type Child,
   coracle,
   createCluster,
   Member,
@@ -36,7 +37,7 @@ export function findEtcd(): Product | null {
 export interface Learner extends AsyncDisposable {
   /** The client address. */
   readonly address: string
-  readonly pid: number
+  readonly process: Child
 }
 
 /** Running members with data on the disk and fsync. */
@@ -101,7 +102,7 @@ export async function startCluster(
       learner.start({ flags: ['--initial-cluster-state=existing'] })
       return {
         address: learner.address,
-        pid: learner.process.pid,
+        process: learner.process,
         async [Symbol.asyncDispose]() {
           await learner.kill()
           await remove()
