@@ -12,6 +12,7 @@ import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
 import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
+import { useScratchDirectory } from './scratch.ts'
 import { benchSimulation } from './simulation.ts'
 import { TABLES_BENCHES } from './tables/bench.ts'
 import { type Bench, line, machine, type Row, table } from './report.ts'
@@ -45,6 +46,7 @@ if (unknown !== undefined) {
 const progress = (what: string): void => {
   process.stderr.write(`… ${what}\n`)
 }
+useScratchDirectory()
 const rows: Row[] = []
 for (const [name, bench] of Object.entries(BENCHES)) {
   // `etcd` includes `objects`.
