@@ -2,7 +2,7 @@
  * Data that releases wrote, for later versions to open. Each archive is one small file of compressed JSON,
  * so that Node alone can read it.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
@@ -24,19 +24,16 @@ const USELESS = /\/(?:LOG|LOG\.old|LOCK)$/
 /** A folder with an archive for each release. */
 export class ReleasedData {
   readonly #folder: string
-  readonly #since: string
 
-  /** `since` is the first version that writes this kind of data. */
-  constructor(folder: string, { since = '0.0.0' }: { readonly since?: string } = {}) {
+  constructor(folder: string) {
     this.#folder = folder
-    this.#since = since
   }
 
-  /** Throws if there are none although that version is reached, so that their tests cannot vanish. */
+  /** Throws if there are none, so that their tests cannot vanish. */
   releases(): string[] {
     const names = existsSync(this.#folder) ? readdirSync(this.#folder) : []
     const archives = names.filter((name) => name.endsWith(EXTENSION))
-    if (archives.length === 0 && PROMISED_VERSION === undefined && isReached(this.#since))
+    if (archives.length === 0 && PROMISED_VERSION === undefined)
       throw new Error(`${this.#folder} has no archive: run pnpm promise`)
     return archives.map((name) => name.slice(0, -EXTENSION.length))
   }
@@ -63,13 +60,6 @@ export class ReleasedData {
   #fileOf(release: string): string {
     return join(this.#folder, release + EXTENSION)
   }
-}
-
-function isReached(version: string): boolean {
-  // All packages share one version.
-  const manifest = join(import.meta.dirname, '../../packages/raft-core/package.json')
-  const present = (JSON.parse(readFileSync(manifest, 'utf8')) as { version: string }).version
-  return present.localeCompare(version, 'en', { numeric: true }) >= 0
 }
 
 async function filesIn(directory: string): Promise<Archive['files']> {

@@ -8,7 +8,7 @@ import { memoryNetwork } from '@coracle/transport-memory'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Embedded, restoreEmbedded, startEmbedded } from '../src/index.ts'
 
-const released = new ReleasedData(join(import.meta.dirname, 'released'), { since: '0.3.0' })
+const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
 const OPTIONS = { tickMs: 20, autoCompaction: null, log() {} }
 const TEN_YEARS = 315_360_000

@@ -16,7 +16,7 @@ import {
 import { counter, directory, start } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
-const crashed = new ReleasedData(join(import.meta.dirname, 'released/crashed'), { since: '0.3.0' })
+const crashed = new ReleasedData(join(import.meta.dirname, 'released/crashed'))
 
 const FOUNDERS = ['a', 'b', 'c']
 const TEN_YEARS_MS = 315_360_000_000

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { type Database, type Key, queue, table, typed } from '../src/index.ts'
 import { useServer } from './support.ts'
 
-const released = new ReleasedData(join(import.meta.dirname, 'released'), { since: '0.3.0' })
+const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()
 
 /** Jobs are due by the wall clock, so it stands still at this time. */
