@@ -13,12 +13,13 @@ const founders = ['a', 'b']
 
 /** Starts a, while b replies that it is empty. Returns a function that asks a for its state. */
 function startFirstFounder(
-  nextId: () => string,
+  nextId: (requestType: string) => string,
   options: ClusterOptions = {},
 ): () => Promise<Reply> {
   const network = inProcessNetwork(memoryNetwork())
   const peer = { id: 'b', address: 'b' }
-  const reply = async () => JSON.stringify({ state: 'empty', id: nextId(), founders })
+  const reply = async (request: string) =>
+    JSON.stringify({ state: 'empty', id: nextId(JSON.parse(request).type), founders })
   const port = network.attach({ ...peer, timeoutMs: 0, reply })
   // It waits for the vote of b until the test aborts it.
   start({ ...options, network, address: 'a', founders }).catch(() => {})
@@ -27,8 +28,12 @@ function startFirstFounder(
 }
 
 test('founding starts over if a founder has another id in the second round', async () => {
-  const ids = ['first', 'second']
-  const ask = startFirstFounder(() => ids.shift() ?? 'third')
+  // The first round is repeated while the founder listens, so only the second one counts.
+  let secondRounds = 0
+  const ask = startFirstFounder((type) => {
+    if (type === 'found' && ++secondRounds === 1) return 'second'
+    return secondRounds === 0 ? 'first' : 'third'
+  })
   await eventually(async () => expect((await ask()).state).toBe('member'))
   expect(await ask()).toMatchObject({ membership: { voters: expect.arrayContaining(['third']) } })
 })
