@@ -157,6 +157,21 @@ test('a migration that fails changes nothing, and can be corrected', async () =>
   expect(await (await run('a', total)).commands.double()).toBe(4n)
 })
 
+test('a migration that changes its argument leaves the state of the running version alone', async () => {
+  const run = clusterOf(['a', 'b'])
+  await Promise.all([run('a', counter), run('b', counter)])
+  const inPlace = defineMachine({
+    ...total,
+    previous: counter,
+    migrate: (state) => ({ total: BigInt((state.count += 10)) }),
+  })
+  const { commands, read } = await run('a', inPlace)
+  await commands.add(1)
+  // Until b has the new version, too, a read at a migrates the state anew.
+  expect(await read((state) => state.total)).toBe(11n)
+  expect(await commands.add(1)).toBe(2)
+})
+
 test('a migration that begins to fail during the rollout leaves the old version running', async () => {
   const run = clusterOf(['a', 'b'])
   await Promise.all([run('a', counter), run('b', counter)])
