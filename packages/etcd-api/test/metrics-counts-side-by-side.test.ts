@@ -83,52 +83,48 @@ async function countsAt(address: string): Promise<Samples> {
   return new Map([...samples].filter(([name]) => COUNTED.test(name)))
 }
 
-test.runIf(isInstalled('etcd'))(
-  'the same requests have the same counts as in etcd',
-  async () => {
-    await using ours = await startHarness()
-    await using etcd = await startRealEtcd()
-    const both = [ours, etcd] as const
-    const before = await Promise.all(both.map(({ address }) => countsAt(address)))
-    // etcd 3.6 has dropped the second names of these counters.
-    const isDropped = (name: string): boolean =>
-      /^etcd_debugging_mvcc_(?:put|delete|range|txn)_total$/.test(name) && !before[1]?.has(name)
-    const growth = async (side: 0 | 1): Promise<Record<string, number>> => {
-      const now = await countsAt(both[side].address)
-      const grown = [...now].map(
-        ([name, value]) => [name, value - (before[side]?.get(name) ?? 0)] as const,
-      )
-      return Object.fromEntries(grown.filter(([name, by]) => by !== 0 && !isDropped(name)))
-    }
-    // etcd completes some work after the response.
-    const agree = (what: string): Promise<void> =>
-      eventually(async () => expect(await growth(0), what).toEqual(await growth(1)))
-    for (const [what, path, body] of REQUESTS) {
-      for (const { address } of both) await post(address, `/v3/${path}`, body)
-      await agree(what)
-    }
-    const metadata = { 'client-api-version': '3.5' }
-    const streams = both.map(({ client }) => client.duplex('Watch/Watch', metadata))
-    for (const stream of streams) {
-      stream.send({ create_request: { key: text('a'), prev_kv: true } })
-      await stream.next()
-    }
-    await agree('a watch of a client that says who it is')
-    for (const [what, method, request] of [
-      ['an event', 'KV/Put', { key: text('a') }],
-      ['an event about what was there', 'KV/Put', { key: text('a') }],
-      ['an event about what is gone', 'KV/DeleteRange', { key: text('a') }],
-    ] as const) {
-      for (const { client } of both) await client.call(method, request, { metadata })
-      for (const stream of streams) await stream.next()
-      await agree(what)
-    }
-    for (const stream of streams) stream[Symbol.dispose]()
-    for (const { client } of both) await client.stream('Maintenance/Snapshot')
-    await agree('a snapshot')
-    for (const { client } of both) await client.call('Maintenance/HashKV')
-    await agree('a hash of a revision')
-    expect(Object.keys(await growth(0)).length).toBeGreaterThan(16)
-  },
-  60_000,
-)
+test.runIf(isInstalled('etcd'))('the same requests have the same counts as in etcd', async () => {
+  await using ours = await startHarness()
+  await using etcd = await startRealEtcd()
+  const both = [ours, etcd] as const
+  const before = await Promise.all(both.map(({ address }) => countsAt(address)))
+  // etcd 3.6 has dropped the second names of these counters.
+  const isDropped = (name: string): boolean =>
+    /^etcd_debugging_mvcc_(?:put|delete|range|txn)_total$/.test(name) && !before[1]?.has(name)
+  const growth = async (side: 0 | 1): Promise<Record<string, number>> => {
+    const now = await countsAt(both[side].address)
+    const grown = [...now].map(
+      ([name, value]) => [name, value - (before[side]?.get(name) ?? 0)] as const,
+    )
+    return Object.fromEntries(grown.filter(([name, by]) => by !== 0 && !isDropped(name)))
+  }
+  // etcd completes some work after the response.
+  const agree = (what: string): Promise<void> =>
+    eventually(async () => expect(await growth(0), what).toEqual(await growth(1)))
+  for (const [what, path, body] of REQUESTS) {
+    for (const { address } of both) await post(address, `/v3/${path}`, body)
+    await agree(what)
+  }
+  const metadata = { 'client-api-version': '3.5' }
+  const streams = both.map(({ client }) => client.duplex('Watch/Watch', metadata))
+  for (const stream of streams) {
+    stream.send({ create_request: { key: text('a'), prev_kv: true } })
+    await stream.next()
+  }
+  await agree('a watch of a client that says who it is')
+  for (const [what, method, request] of [
+    ['an event', 'KV/Put', { key: text('a') }],
+    ['an event about what was there', 'KV/Put', { key: text('a') }],
+    ['an event about what is gone', 'KV/DeleteRange', { key: text('a') }],
+  ] as const) {
+    for (const { client } of both) await client.call(method, request, { metadata })
+    for (const stream of streams) await stream.next()
+    await agree(what)
+  }
+  for (const stream of streams) stream[Symbol.dispose]()
+  for (const { client } of both) await client.stream('Maintenance/Snapshot')
+  await agree('a snapshot')
+  for (const { client } of both) await client.call('Maintenance/HashKV')
+  await agree('a hash of a revision')
+  expect(Object.keys(await growth(0)).length).toBeGreaterThan(16)
+})

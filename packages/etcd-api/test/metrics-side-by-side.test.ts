@@ -40,28 +40,24 @@ const MEANINGLESS = new RegExp(
   ].join('|'),
 )
 
-test.runIf(isInstalled('etcd'))(
-  'types, labels and buckets are those of etcd',
-  async () => {
-    await using ours = await startHarness({ metricsDetail: 'extensive' })
-    await using etcd = await startRealEtcd(['--metrics=extensive'])
-    const scraped = async (address: string): Promise<ReadonlyMap<string, Metric>> => {
-      await post(address, '/v3/kv/put', { key: 'YQ==' })
-      return metricsOf((await http(address, '/metrics')).body)
-    }
-    const [own, theirs] = [await scraped(ours.address), await scraped(etcd.address)]
-    const shared = [...own.keys()].filter((name) => theirs.has(name))
-    expect(shared.length).toBeGreaterThan(70)
-    const missing = [...theirs.keys()].filter((name) => !own.has(name))
-    expect(missing.filter((name) => !MEANINGLESS.test(name))).toEqual([])
-    for (const name of shared) {
-      const [mine, its] = [own.get(name), theirs.get(name)]
-      expect(mine?.type, name).toBe(its?.type)
-      if (mine?.labels.size !== 0 && its?.labels.size !== 0)
-        expect(mine?.labels, name).toEqual(its?.labels)
-      if (mine?.bounds.size !== 0 && its?.bounds.size !== 0)
-        expect(mine?.bounds, name).toEqual(its?.bounds)
-    }
-  },
-  40_000,
-)
+test.runIf(isInstalled('etcd'))('types, labels and buckets are those of etcd', async () => {
+  await using ours = await startHarness({ metricsDetail: 'extensive' })
+  await using etcd = await startRealEtcd(['--metrics=extensive'])
+  const scraped = async (address: string): Promise<ReadonlyMap<string, Metric>> => {
+    await post(address, '/v3/kv/put', { key: 'YQ==' })
+    return metricsOf((await http(address, '/metrics')).body)
+  }
+  const [own, theirs] = [await scraped(ours.address), await scraped(etcd.address)]
+  const shared = [...own.keys()].filter((name) => theirs.has(name))
+  expect(shared.length).toBeGreaterThan(70)
+  const missing = [...theirs.keys()].filter((name) => !own.has(name))
+  expect(missing.filter((name) => !MEANINGLESS.test(name))).toEqual([])
+  for (const name of shared) {
+    const [mine, its] = [own.get(name), theirs.get(name)]
+    expect(mine?.type, name).toBe(its?.type)
+    if (mine?.labels.size !== 0 && its?.labels.size !== 0)
+      expect(mine?.labels, name).toEqual(its?.labels)
+    if (mine?.bounds.size !== 0 && its?.bounds.size !== 0)
+      expect(mine?.bounds, name).toEqual(its?.bounds)
+  }
+})

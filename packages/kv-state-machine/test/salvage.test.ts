@@ -79,48 +79,42 @@ const flipIn =
     text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
 const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
 
-test(
-  'after any damage to one file, every readable pair is right or named as lost',
-  { timeout: 60_000 },
-  async () => {
-    const history = fc.record({
-      before: fc.array(command, { minLength: 60, maxLength: 200 }),
-      after: fc.array(command, { maxLength: 8 }),
-    })
-    const kind = fc.constantFrom('flip', 'flip', 'cut', 'remove')
-    const property = fc.asyncProperty(
-      history,
-      kind,
-      fc.nat(),
-      fc.nat(),
-      async (given, how, file, byte) => {
-        const { truth, restored, lost, damage } = await salvage(given, (name, content, names) => {
-          const others = names.filter((each) => !each.startsWith('checkpoint'))
-          if (name !== others[file % others.length]) return content
-          const at = byte % content.length
-          return { flip: flipped(content, at), cut: content.slice(0, at), remove: null }[how]
-        })
-        fc.pre(!damage.join().includes('another outcome'))
-        expect(restored.revision).toBe(truth.revision)
-        expect(restored.leases()).toEqual(truth.leases())
-        for (
-          let revision = Math.max(1, restored.compactRevision);
-          revision <= truth.revision;
-          revision++
-        ) {
-          const [found, wanted] = [restored, truth].map((store) =>
-            read(store, '\0', '\0', { revision }).kvs.filter(
-              ({ key }) => !lost.includes(text(key)),
-            ),
-          )
-          expect(found).toEqual(wanted)
-        }
-        for (const key of lost) expect(read(restored, key).kvs).toEqual([])
-      },
-    )
-    await fc.assert(property, { seed: 1, numRuns: 150 })
-  },
-)
+test('after any damage to one file, every readable pair is right or named as lost', async () => {
+  const history = fc.record({
+    before: fc.array(command, { minLength: 60, maxLength: 200 }),
+    after: fc.array(command, { maxLength: 8 }),
+  })
+  const kind = fc.constantFrom('flip', 'flip', 'cut', 'remove')
+  const property = fc.asyncProperty(
+    history,
+    kind,
+    fc.nat(),
+    fc.nat(),
+    async (given, how, file, byte) => {
+      const { truth, restored, lost, damage } = await salvage(given, (name, content, names) => {
+        const others = names.filter((each) => !each.startsWith('checkpoint'))
+        if (name !== others[file % others.length]) return content
+        const at = byte % content.length
+        return { flip: flipped(content, at), cut: content.slice(0, at), remove: null }[how]
+      })
+      fc.pre(!damage.join().includes('another outcome'))
+      expect(restored.revision).toBe(truth.revision)
+      expect(restored.leases()).toEqual(truth.leases())
+      for (
+        let revision = Math.max(1, restored.compactRevision);
+        revision <= truth.revision;
+        revision++
+      ) {
+        const [found, wanted] = [restored, truth].map((store) =>
+          read(store, '\0', '\0', { revision }).kvs.filter(({ key }) => !lost.includes(text(key))),
+        )
+        expect(found).toEqual(wanted)
+      }
+      for (const key of lost) expect(read(restored, key).kvs).toEqual([])
+    },
+  )
+  await fc.assert(property, { seed: 1, numRuns: 150 })
+})
 
 test.each<[string, History, Damage, { lost: string[]; left: string[]; compacted: number }]>([
   [
@@ -173,31 +167,27 @@ test('a transaction that compares a lost value is named', async () => {
   expect(damage[1]).toContain('a transaction after revision 4 compares a damaged key')
 })
 
-test(
-  'without its checkpoint and after damage to another file, every key is right or named as lost',
-  { timeout: 60_000 },
-  async () => {
-    const commands = fc.array(command, { minLength: 60, maxLength: 200 })
-    const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
-      const found = await salvage({ before: all }, (name, content, names) => {
-        if (name.startsWith('checkpoint')) return byte % 2 === 0 ? flipped(content, -1) : null
-        const others = names.filter((each) => each.startsWith('segments'))
-        const isHit = name === others[file % (others.length + 1)]
-        return isHit ? flipped(content, byte % content.length) : content
-      })
-      const { truth, restored, lost, damage } = found
-      const { kvs } = read(truth, '\0', '\0')
-      expect(found.contents).not.toBeNull()
-      expect(read(restored, '\0', '\0').kvs).toEqual(
-        kvs.filter(({ key }) => !lost.includes(text(key))),
-      )
-      expect(lost.length).toBeLessThanOrEqual(1)
-      for (const { lease } of kvs) if (lease !== 0n) expect(restored.lease(lease)).not.toBeNull()
-      expect(damage.join()).toContain('users and roles are lost')
+test('without its checkpoint and after damage to another file, every key is right or named as lost', async () => {
+  const commands = fc.array(command, { minLength: 60, maxLength: 200 })
+  const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
+    const found = await salvage({ before: all }, (name, content, names) => {
+      if (name.startsWith('checkpoint')) return byte % 2 === 0 ? flipped(content, -1) : null
+      const others = names.filter((each) => each.startsWith('segments'))
+      const isHit = name === others[file % (others.length + 1)]
+      return isHit ? flipped(content, byte % content.length) : content
     })
-    await fc.assert(property, { seed: 1, numRuns: 25 })
-  },
-)
+    const { truth, restored, lost, damage } = found
+    const { kvs } = read(truth, '\0', '\0')
+    expect(found.contents).not.toBeNull()
+    expect(read(restored, '\0', '\0').kvs).toEqual(
+      kvs.filter(({ key }) => !lost.includes(text(key))),
+    )
+    expect(lost.length).toBeLessThanOrEqual(1)
+    for (const { lease } of kvs) if (lease !== 0n) expect(restored.lease(lease)).not.toBeNull()
+    expect(damage.join()).toContain('users and roles are lost')
+  })
+  await fc.assert(property, { seed: 1, numRuns: 25 })
+})
 
 test('a state without its checkpoint and its index is not taken for an empty one', async () => {
   const found = await salvage({ before }, (name, content) =>

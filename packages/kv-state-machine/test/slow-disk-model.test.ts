@@ -70,93 +70,88 @@ function shifted<Request>(request: Request, base: number): Request {
   return Object.fromEntries(fields) as Request
 }
 
-test(
-  'on a slow disk and with huge numbers, all agrees with the model and no read blocks',
-  { timeout: 120_000 },
-  async () => {
-    const property = fc.asyncProperty(
-      fc.array(step, { maxLength: 120, size: 'max' }),
-      setting,
-      async (steps, { revision, sequence, delay, ...sizes }) => {
-        const files = new SlowFiles()
-        files.delay = () => rounds(delay)
-        const faults: DiskFault[] = []
-        const options = {
-          ...sizes,
-          eventLoop: loop,
-          fileBytes: 100,
-          replayPerTurn: 4,
-          onFault: faults.push.bind(faults),
+test('on a slow disk and with huge numbers, all agrees with the model and no read blocks', async () => {
+  const property = fc.asyncProperty(
+    fc.array(step, { maxLength: 120, size: 'max' }),
+    setting,
+    async (steps, { revision, sequence, delay, ...sizes }) => {
+      const files = new SlowFiles()
+      files.delay = () => rounds(delay)
+      const faults: DiskFault[] = []
+      const options = {
+        ...sizes,
+        eventLoop: loop,
+        fileBytes: 100,
+        replayPerTurn: 4,
+        onFault: faults.push.bind(faults),
+      }
+      const machine = await open(files, options)
+      const sweep = { next: sequence, end: sequence, revision: -1 }
+      ;(machine as unknown as KvMachine).store.loadKeys(
+        { origin: 0, end: sequence, sweep, keyBytes: 0 },
+        new Tree(),
+        [],
+      )
+      const face = machine.cooperative(loop)
+      const model = new Model()
+      const inMemory = kvStateMachine()
+      const reference = opened(inMemory)
+      const stream = machine.watchStream(loop)
+      const watchers: [WatchRecord, WatchRecord][] = []
+      const reads: [Promise<unknown>, unknown][] = []
+      const run = async (next: KvCommand): Promise<void> => {
+        // A watcher that is behind may lose to a compaction. One that waits for the disk must not.
+        if (next.type === 'compact' || next.type === 'new-cluster') {
+          stream.resume()
+          await until(() => machine.watchCounts().behind === 0)
         }
-        const machine = await open(files, options)
-        const sweep = { next: sequence, end: sequence, revision: -1 }
-        ;(machine as unknown as KvMachine).store.loadKeys(
-          { origin: 0, end: sequence, sweep, keyBytes: 0 },
-          new Tree(),
-          [],
-        )
-        const face = machine.cooperative(loop)
-        const model = new Model()
-        const inMemory = kvStateMachine()
-        const reference = opened(inMemory)
-        const stream = machine.watchStream(loop)
-        const watchers: [WatchRecord, WatchRecord][] = []
-        const reads: [Promise<unknown>, unknown][] = []
-        const run = async (next: KvCommand): Promise<void> => {
-          // A watcher that is behind may lose to a compaction. One that waits for the disk must not.
-          if (next.type === 'compact' || next.type === 'new-cluster') {
-            stream.resume()
-            await until(() => machine.watchCounts().behind === 0)
-          }
-          apply(inMemory, next)
+        apply(inMemory, next)
+        reference.turns.takeAll()
+        expect(await fetched(await applyTo(face, next))).toEqual(model.apply(next))
+      }
+      const jump = (bumpRevision: number) => run({ type: 'new-cluster', request: { bumpRevision } })
+      await jump(revision)
+      for (const next of steps) {
+        const base = model.compactRevision - 2
+        if ('command' in next) await run(shifted(next.command, base))
+        else if ('jump' in next) await jump(next.jump)
+        else if ('ranges' in next) {
+          const ranges = shifted(next.ranges, base)
+          const ends: (() => void)[] = []
+          const call = { cancelled: false, onceOver: ends.push.bind(ends) }
+          const request = txn({
+            success: ranges.map((each) => ({ type: 'range', request: each })),
+          })
+          const [reading, expected] =
+            ranges.length === 1
+              ? [face.range(ranges[0]!, call), model.range(ranges[0]!)]
+              : [face.readTxn(request, call), model.apply({ type: 'txn', request })]
+          const answer = Promise.resolve(reading).then(fetched)
+          reads.push([answer.finally(() => ends.forEach((end) => end())), expected])
+        } else if ('back' in next) {
+          const startRevision = Math.max(model.revision + 1 - next.back, model.compactRevision)
+          const request = watchRequest('a', next.end, { startRevision, prevKv: next.prevKv })
+          watchers.push([watch(stream, request), watch(reference.stream, request)])
           reference.turns.takeAll()
-          expect(await fetched(await applyTo(face, next))).toEqual(model.apply(next))
-        }
-        const jump = (bumpRevision: number) =>
-          run({ type: 'new-cluster', request: { bumpRevision } })
-        await jump(revision)
-        for (const next of steps) {
-          const base = model.compactRevision - 2
-          if ('command' in next) await run(shifted(next.command, base))
-          else if ('jump' in next) await jump(next.jump)
-          else if ('ranges' in next) {
-            const ranges = shifted(next.ranges, base)
-            const ends: (() => void)[] = []
-            const call = { cancelled: false, onceOver: ends.push.bind(ends) }
-            const request = txn({
-              success: ranges.map((each) => ({ type: 'range', request: each })),
-            })
-            const [reading, expected] =
-              ranges.length === 1
-                ? [face.range(ranges[0]!, call), model.range(ranges[0]!)]
-                : [face.readTxn(request, call), model.apply({ type: 'txn', request })]
-            const answer = Promise.resolve(reading).then(fetched)
-            reads.push([answer.finally(() => ends.forEach((end) => end())), expected])
-          } else if ('back' in next) {
-            const startRevision = Math.max(model.revision + 1 - next.back, model.compactRevision)
-            const request = watchRequest('a', next.end, { startRevision, prevKv: next.prevKv })
-            watchers.push([watch(stream, request), watch(reference.stream, request)])
-            reference.turns.takeAll()
-          } else if (next.act === 'persist') await face.persist(metaAt(1), { signal })
-          else if (next.act === 'clean') await face.defragment()
-          else if (next.act === 'pause') stream.pause()
-          else await rounds(50).then(() => stream.resume())
-        }
-        stream.resume()
-        const { watcher } = watch(stream, watchRequest('none'))
-        await until(() => watcher.bookmark !== null && machine.watchCounts().behind === 0)
-        for (const [own, expected] of watchers)
-          expect([own.events, own.compacted]).toEqual([expected.events, expected.compacted])
-        for (const [answer, expected] of reads) expect(await answer).toEqual(expected)
-        await face.persist(metaAt(2), { signal })
-        await machine[Symbol.asyncDispose]()
-        const again = await open(files.inner)
-        expect(again.hashKv(0)).toEqual(inMemory.hashKv(0))
-        const keys = range('\0', '\0', { keysOnly: true })
-        expect(again.range(keys)).toEqual(model.range(keys))
-        expect(faults).toEqual([])
-      },
-    )
-    await fc.assert(property, { numRuns: 80, seed: 22 })
-  },
-)
+        } else if (next.act === 'persist') await face.persist(metaAt(1), { signal })
+        else if (next.act === 'clean') await face.defragment()
+        else if (next.act === 'pause') stream.pause()
+        else await rounds(50).then(() => stream.resume())
+      }
+      stream.resume()
+      const { watcher } = watch(stream, watchRequest('none'))
+      await until(() => watcher.bookmark !== null && machine.watchCounts().behind === 0)
+      for (const [own, expected] of watchers)
+        expect([own.events, own.compacted]).toEqual([expected.events, expected.compacted])
+      for (const [answer, expected] of reads) expect(await answer).toEqual(expected)
+      await face.persist(metaAt(2), { signal })
+      await machine[Symbol.asyncDispose]()
+      const again = await open(files.inner)
+      expect(again.hashKv(0)).toEqual(inMemory.hashKv(0))
+      const keys = range('\0', '\0', { keysOnly: true })
+      expect(again.range(keys)).toEqual(model.range(keys))
+      expect(faults).toEqual([])
+    },
+  )
+  await fc.assert(property, { numRuns: 80, seed: 22 })
+})

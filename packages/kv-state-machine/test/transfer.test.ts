@@ -94,48 +94,44 @@ const step = fc.record({
   wait: fc.nat(40),
 })
 
-test(
-  'members agree, whichever lags, cleans, or has numbered its changes anew',
-  { timeout: 60_000 },
-  async () => {
-    const property = fc.asyncProperty(
-      fc.array(step, { maxLength: 25, size: 'max' }),
-      async (steps) => {
-        const model = kvStateMachine()
-        const log: { index: number; term: number; data: Uint8Array }[] = []
-        const commit = (each: KvCommand): void => {
-          log.push({ index: log.length + 1, term: 1, data: encodeCommand(each) })
-          model.apply(log.slice(-1))
+test('members agree, whichever lags, cleans, or has numbered its changes anew', async () => {
+  const property = fc.asyncProperty(
+    fc.array(step, { maxLength: 25, size: 'max' }),
+    async (steps) => {
+      const model = kvStateMachine()
+      const log: { index: number; term: number; data: Uint8Array }[] = []
+      const commit = (each: KvCommand): void => {
+        log.push({ index: log.length + 1, term: 1, data: encodeCommand(each) })
+        model.apply(log.slice(-1))
+      }
+      const memberOf = async (sweepAtOnce: number, segmentBytes: number) => {
+        const disk = memoryStateDisk()
+        const start = () => open(disk.open(), { sweepAtOnce, segmentBytes, fileBytes: 200 })
+        return { start, machine: await start(), applied: 0 }
+      }
+      const members = [await memberOf(0, 100), await memberOf(100, 150)]
+      for (const { commands, compactBack, member, action, wait } of steps) {
+        commands.forEach(commit)
+        if (compactBack !== null)
+          commit({ type: 'compact', request: { revision: model.revision - compactBack } })
+        const [one, other] = [members[member]!, members[1 - member]!]
+        one.machine.apply(log.slice(one.applied))
+        one.applied = log.length
+        if (action === 'persist') await one.machine.persist(metaAt(1), { signal })
+        else if (action === 'defragment') await one.machine.defragment()
+        else if (action === 'take over') {
+          await one.machine.writeSnapshot(metaAt(1), model.snapshot())
+          await one.machine.adopt({ signal })
+        } else {
+          await transfer(one.machine, other.machine)
+          other.applied = log.length
+          if (wait % 2 === 0) other.machine = await other.start()
+          expectSame(other.machine, model)
         }
-        const memberOf = async (sweepAtOnce: number, segmentBytes: number) => {
-          const disk = memoryStateDisk()
-          const start = () => open(disk.open(), { sweepAtOnce, segmentBytes, fileBytes: 200 })
-          return { start, machine: await start(), applied: 0 }
-        }
-        const members = [await memberOf(0, 100), await memberOf(100, 150)]
-        for (const { commands, compactBack, member, action, wait } of steps) {
-          commands.forEach(commit)
-          if (compactBack !== null)
-            commit({ type: 'compact', request: { revision: model.revision - compactBack } })
-          const [one, other] = [members[member]!, members[1 - member]!]
-          one.machine.apply(log.slice(one.applied))
-          one.applied = log.length
-          if (action === 'persist') await one.machine.persist(metaAt(1), { signal })
-          else if (action === 'defragment') await one.machine.defragment()
-          else if (action === 'take over') {
-            await one.machine.writeSnapshot(metaAt(1), model.snapshot())
-            await one.machine.adopt({ signal })
-          } else {
-            await transfer(one.machine, other.machine)
-            other.applied = log.length
-            if (wait % 2 === 0) other.machine = await other.start()
-            expectSame(other.machine, model)
-          }
-          await rounds(wait)
-          expectSame(one.machine, model)
-        }
-      },
-    )
-    await fc.assert(property, { numRuns: 200, seed: 16 })
-  },
-)
+        await rounds(wait)
+        expectSame(one.machine, model)
+      }
+    },
+  )
+  await fc.assert(property, { numRuns: 200, seed: 16 })
+})
