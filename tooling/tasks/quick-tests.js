@@ -9,7 +9,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { basename, join } from 'node:path'
 import { defaultExclude } from 'vitest/config'
-import { LONG_TESTS } from './long-tests.js'
 
 const ROOT = join(import.meta.dirname, '../..')
 const SEED = join(import.meta.dirname, 'seed.js')
@@ -33,7 +32,7 @@ function projectsOf(folder) {
   const files = readdirSync(join(folder, 'test'), { recursive: true })
     .filter((file) => file.endsWith('.test.ts'))
     .map((file) => `test/${file.replaceAll('\\', '/')}`)
-  const long = files.filter((file) => LONG_TESTS.includes(join(folder, file)))
+  const long = files.filter((file) => file.endsWith('.long.test.ts'))
   const mocking = files.filter(
     (file) =>
       !long.includes(file) && /\bvi\.(doM|m)ock\(/.test(readFileSync(join(folder, file), 'utf8')),

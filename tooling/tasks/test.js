@@ -1,8 +1,7 @@
 /**
  * `pnpm test`: builds the workspace, runs its tests, and always ends with the line `N passed, N failed`.
- * With `--long`, it runs the long tests instead of the others. All other arguments go to Vitest.
+ * With `--long`, it runs the files `*.long.test.ts` instead of the others. All other arguments go to Vitest.
  */
-import { LONG_TESTS } from './long-tests.js'
 import { buildAndTest, turbo, vitest } from './steps.js'
 import { summary } from './summary-reporter.js'
 
@@ -10,9 +9,9 @@ const args = process.argv.slice(2)
 // The quick mode splits some packages into two projects (see quick-tests.js), so there `--project NAME`
 // would miss files. Such a run uses the ordinary mode, without the long tests.
 const quick = args.some((arg) => arg.startsWith('--project'))
-  ? LONG_TESTS.map((path) => `--exclude=${path}`)
+  ? ['--exclude=**/*.long.test.ts']
   : ['--mode=quick']
-const selection = args.includes('--long') ? LONG_TESTS : quick
+const selection = args.includes('--long') ? ['.long.test.ts'] : quick
 const counts = await buildAndTest(
   () => turbo('build'),
   () => vitest([...selection, ...args.filter((arg) => arg !== '--long')]),
