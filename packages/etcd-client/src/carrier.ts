@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { onAbort } from './call/abort.ts'
+export { captureContext, detached, type InContext } from './call/async-context.ts'
 export {
   type Carrier,
   type Connection,

@@ -1,5 +1,6 @@
 /** Puts the parts of a database together, without the types of its tables. */
 import type { EtcdClient } from '@coracle/etcd-client'
+import { captureContext, detached } from '@coracle/etcd-client/carrier'
 import { checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { persist, Scope, Tasks, unlessAborted } from './base/waiting.ts'
@@ -59,7 +60,7 @@ export class OpenDatabase {
     this.#indexes = listIndexes(options.tables)
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS
     this.#isDeclared = this.#indexes.length === 0
-    this.#fill().catch((error: unknown) => {
+    detached(() => this.#fill()).catch((error: unknown) => {
       if (!this.#closing.signal.aborted) this.#store.report('the indexes are not ready', error)
     })
   }
@@ -82,10 +83,13 @@ export class OpenDatabase {
   watch(query: UserBody, options: Stoppable = {}): AsyncIterable<unknown> {
     checkType('query', query, 'function')
     this.#checkStoppable(options)
+    // A generator goes on in the context of whoever asks for its next result.
+    const inContext = captureContext()
+    const bound: UserBody = (tables) => inContext(() => query(tables))
     return {
       [Symbol.asyncIterator]: () => {
         const left = new AbortController()
-        const results = this.#follow(query, left.signal, options.signal)
+        const results = this.#follow(bound, left.signal, options.signal)
         const leave = results.return.bind(results)
         // A generator would first wait for its next result, which may never come.
         results.return = (value) => {

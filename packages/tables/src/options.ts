@@ -1,5 +1,6 @@
 /** The options of a database and of its calls. */
 import type { EtcdClient } from '@coracle/etcd-client'
+import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
 import { formatError } from './base/errors.ts'
 import { Tasks } from './base/waiting.ts'
@@ -81,6 +82,7 @@ export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: Ab
   checkInteger('limits.maxTxnOps', maxTxnOps, 16)
   checkInteger('limits.maxRequestBytes', maxRequestBytes, 16_384)
   checkType('onError', onError, 'function')
+  const inContext = captureContext()
   return {
     etcd,
     layout: new Layout(prefix),
@@ -91,8 +93,10 @@ export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: Ab
     tasks: new Tasks(),
     // In a turn of its own, so that a listener which throws cannot leave work half done.
     report: (consequence, cause) =>
-      queueMicrotask(() =>
-        onError(new Error(`${prefix}: ${consequence}: ${formatError(cause)}`, { cause })),
+      inContext(() =>
+        queueMicrotask(() =>
+          onError(new Error(`${prefix}: ${consequence}: ${formatError(cause)}`, { cause })),
+        ),
       ),
   }
 }

@@ -1,4 +1,5 @@
 /** A call of `transaction` or `read`, from its arrival until its promise settles. */
+import { captureContext } from '@coracle/etcd-client/carrier'
 import { TablesError, unknownOutcome } from '../base/errors.ts'
 import { deferred, MAX_TIMER_MS, onAbort } from '../base/waiting.ts'
 import type { Attempt, Body, Outcome } from './attempt.ts'
@@ -32,7 +33,9 @@ export class Call {
 
   /** The signal must not have aborted. */
   constructor(body: Body, { signal, timeoutMs }: Patience, onSettled: (call: Call) => void) {
-    this.body = body
+    // One loop runs the bodies of all callers.
+    const inContext = captureContext()
+    this.body = (attempt) => inContext(() => body(attempt))
     this.promise = this.#result.promise
     this.#onSettled = onSettled
     if (timeoutMs <= MAX_TIMER_MS)

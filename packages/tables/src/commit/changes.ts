@@ -1,4 +1,5 @@
 /** Tells when what an attempt has read has changed. All who wait share one watch for each space. */
+import { detached } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
 import { type Deferred, deferred, onAbort, pause, RETRY_MS, Scope } from '../base/waiting.ts'
 import type { Attempt } from './attempt.ts'
@@ -73,7 +74,7 @@ export class Changes {
   #open(space: string, revision: number): Feed {
     const feed = { scope: new Scope(this.#store.closed), listeners: new Set<Listener>(), revision }
     this.#feeds.set(space, feed)
-    this.#store.tasks.add(this.#follow(space, feed))
+    this.#store.tasks.add(detached(() => this.#follow(space, feed)))
     return feed
   }
 

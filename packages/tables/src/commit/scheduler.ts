@@ -1,5 +1,6 @@
 /** Takes the calls of a process. Transactions go through one round and one commit at a time. */
 import { setImmediate } from 'node:timers/promises'
+import { detached } from '@coracle/etcd-client/carrier'
 import {
   formatError,
   hasMessage,
@@ -138,7 +139,7 @@ export class Scheduler implements Host {
   #wake(): void {
     if (this.#isRunning) return
     this.#isRunning = true
-    this.#store.tasks.add(this.#runRounds())
+    this.#store.tasks.add(detached(() => this.#runRounds()))
   }
 
   async #runRounds(): Promise<void> {
