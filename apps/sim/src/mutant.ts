@@ -10,7 +10,6 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import type { Machine } from './arguments.ts'
-import { copyWorkspace } from './workspace-copy.ts'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -31,17 +30,8 @@ export interface Mutation {
   readonly description: string
   /** The project that had this bug. */
   readonly origin: string
-  /** The test that must kill the mutant; null for the simulation. */
-  readonly test: TestPlace | null
   /** What the simulation runs: replicas if the id begins with R, the operator with O, mistakes with M. */
   readonly machine: Machine
-}
-
-export interface TestPlace {
-  /** Relative to the root of the project. */
-  readonly file: string
-  /** One test of the file, or null for all. */
-  readonly name: string | null
 }
 
 /** All mutations, ordered by id. */
@@ -52,18 +42,14 @@ export async function mutations(): Promise<readonly Mutation[]> {
   return all.sort((a, b) => order.compare(a.name, b.name))
 }
 
-/** The first lines of a patch are the bug, its origin, and optionally the test that kills the mutant. */
+/** The first lines of a patch are the bug and its origin. */
 async function readMutation(file: string): Promise<Mutation> {
-  const [description = '', as = '', which = ''] = (
-    await readFile(join(PATCHES, file), 'utf8')
-  ).split('\n')
+  const [description = '', as = ''] = (await readFile(join(PATCHES, file), 'utf8')).split('\n')
   const origin = /^As in: (.+)$/.exec(as)?.[1]
   if (origin === undefined || description === '')
     throw new TypeError(`${file} must begin with a line for the bug and a line "As in: …"`)
-  const [, path, name = null] = /^Test: (\S+)(?: (.+))?$/.exec(which) ?? []
-  const test = path === undefined ? null : { file: path, name }
   const machine = MACHINES_BY_PREFIX[file.charAt(0)] ?? 'simple'
-  return { name: file.slice(0, -'.patch'.length), description, origin, test, machine }
+  return { name: file.slice(0, -'.patch'.length), description, origin, machine }
 }
 
 /** A simulation worker with the bug. Disposal removes it. */
@@ -92,28 +78,6 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       logLevel: 'silent',
     })
     return { worker: new URL(`file://${worker}`), [Symbol.asyncDispose]: dispose }
-  } catch (error) {
-    await dispose()
-    throw error
-  }
-}
-
-/** The patched project with all its tests. Disposal removes it. */
-export interface TestedMutant extends AsyncDisposable {
-  readonly folder: string
-}
-
-/** Rejects if the patch does not apply, or if the patched project does not build. */
-export async function buildTestedMutant(mutation: Mutation): Promise<TestedMutant> {
-  const folder = await mkdtemp(join(tmpdir(), 'coracle-mutant-'))
-  const dispose = (): Promise<void> => rm(folder, { recursive: true, force: true })
-  try {
-    await copyWorkspace(root, folder)
-    await applyPatch(mutation, folder)
-    // Tests that start processes need a build of the server, which contains no replica.
-    if (mutation.machine === 'simple')
-      await run(process.execPath, [join(folder, 'apps/kv-server/build.js')])
-    return { folder, [Symbol.asyncDispose]: dispose }
   } catch (error) {
     await dispose()
     throw error

@@ -1,9 +1,8 @@
-import { basename } from 'node:path'
 import type { MutationResult } from './simulate-mutant.ts'
 
-export const TABLE_HEAD = '| id | mutation | bug | as in | killed by | violation |'
+export const TABLE_HEAD = '| id | mutation | bug | as in | violation |'
 
-const HEAD = `${TABLE_HEAD}\n| --- | --- | --- | --- | --- | --- |\n`
+const HEAD = `${TABLE_HEAD}\n| --- | --- | --- | --- | --- |\n`
 
 /**
  * Writes results into the table at the end of the page. Rows of other mutations stay, except for those that are
@@ -28,19 +27,11 @@ export function nameIn(row: string): string {
   return `${trap}-${words.replaceAll(' ', '-')}`
 }
 
-function rowOf({ mutation, found, tried }: MutationResult): string {
+function rowOf({ mutation, found, seeds }: MutationResult): string {
   const [trap = '', ...words] = mutation.name.split('-')
   // The seed that kills a mutant changes with the code, so the page would soon name a wrong one.
-  const killer = mutation.test === null ? 'the simulation' : basename(mutation.test.file)
-  const outcome = found === null ? `survived ${tried}` : killer
-  const cells = [
-    trap,
-    words.join(' '),
-    mutation.description,
-    mutation.origin,
-    outcome,
-    found?.rule ?? '-',
-  ]
+  const outcome = found?.rule ?? `survived ${seeds} seeds`
+  const cells = [trap, words.join(' '), mutation.description, mutation.origin, outcome]
   // An unescaped bar would end the cell.
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
 }

@@ -1,18 +1,14 @@
 #!/usr/bin/env node
-/**
- * Mutation testing: brings known bugs back, one at a time, and checks that the simulation or the test that the
- * patch names kills the mutant.
- */
+/** Mutation testing: brings known bugs back, one at a time, and checks that the simulation finds each. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type MutationResult, simulateMutant } from './simulate-mutant.ts'
-import { buildMutant, buildTestedMutant, type Mutation, mutations } from './mutant.ts'
+import { buildMutant, mutations } from './mutant.ts'
 import { withRows } from './mutation-table.ts'
-import { testMutant } from './test-mutant.ts'
 
-const USAGE = `Mutation testing: brings known bugs back, one at a time, until the simulation or a test fails.
+const USAGE = `Mutation testing: brings known bugs back, one at a time, until the simulation fails.
 
   pnpm mutations                    all mutations
   pnpm mutations T5.1 T6            those whose names begin with these
@@ -46,7 +42,8 @@ async function main(): Promise<number> {
   const results: MutationResult[] = []
   for (const mutation of chosen) {
     try {
-      const result = await tryMutation(mutation, args)
+      await using mutant = await buildMutant(mutation)
+      const result = await simulateMutant(mutation, mutant, args)
       results.push(result)
       console.log(tell(result))
     } catch (error) {
@@ -92,19 +89,8 @@ function atLeastOne(name: string, text: string): number {
   return number
 }
 
-async function tryMutation(
-  mutation: Mutation,
-  how: { readonly seeds: number; readonly workers: number },
-): Promise<MutationResult> {
-  if (mutation.test !== null) {
-    await using tested = await buildTestedMutant(mutation)
-    return await testMutant(mutation, mutation.test, tested)
-  }
-  await using mutant = await buildMutant(mutation)
-  return await simulateMutant(mutation, mutant, how)
-}
-
-function tell({ mutation, found, tried, seconds }: MutationResult): string {
-  const outcome = found === null ? `SURVIVED ${tried}` : `killed by ${found.by}: ${found.rule}`
+function tell({ mutation, found, seeds, seconds }: MutationResult): string {
+  const outcome =
+    found === null ? `SURVIVED ${seeds} seeds` : `killed by seed ${found.seed}: ${found.rule}`
   return `${mutation.name.padEnd(36)} ${outcome} (${seconds.toFixed(1)} s)`
 }

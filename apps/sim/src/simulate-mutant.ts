@@ -5,10 +5,10 @@ import type { Mutant, Mutation } from './mutant.ts'
 
 export interface MutationResult {
   readonly mutation: Mutation
-  /** The seed or test that killed the mutant, and the violation; null if the mutant survived. */
-  readonly found: { readonly by: string; readonly rule: string } | null
-  /** What was run. */
-  readonly tried: string
+  /** The seed that killed the mutant, and the violation; null if the mutant survived. */
+  readonly found: { readonly seed: number; readonly rule: string } | null
+  /** How many seeds were run. */
+  readonly seeds: number
   readonly seconds: number
 }
 
@@ -40,9 +40,8 @@ export async function simulateMutant(
   await Promise.all(Array.from({ length: workers }, work))
   const seconds = (performance.now() - startedAt) / 1000
   // The smallest seed counts, whichever thread finished first.
-  const [first] = broken.sort((a, b) => a.seed - b.seed)
-  const found = first === undefined ? null : { by: `seed ${first.seed}`, rule: first.rule }
-  return { mutation, found, tried: `${next - 1} seeds`, seconds }
+  const [found = null] = broken.sort((a, b) => a.seed - b.seed)
+  return { mutation, found, seeds: next - 1, seconds }
 }
 
 /** The violation of a seed, or null. A crashed thread is a violation, too. */

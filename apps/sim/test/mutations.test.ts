@@ -31,12 +31,11 @@ describe('mutations', () => {
     )
   })
 
-  test('a row names the simulation, and not the seed that killed the mutant', () => {
-    const mutation = all.find((each) => each.test === null)
-    if (mutation === undefined) throw new Error('no mutation is simulated')
-    const found = { by: 'seed 7', rule: 'liveness' }
-    const page = withRows('', [{ mutation, found, tried: '7 seeds', seconds: 1 }], [mutation.name])
-    expect(page).toContain(' | the simulation | liveness |\n')
+  test('a row names the violation, and not the seed that killed the mutant', () => {
+    const mutation = all[0]!
+    const found = { seed: 7, rule: 'liveness' }
+    const page = withRows('', [{ mutation, found, seeds: 7, seconds: 1 }], [mutation.name])
+    expect(page).toContain(` | ${mutation.origin} | liveness |\n`)
   })
 
   test('a mutant is killed', async () => {
