@@ -85,6 +85,9 @@ publicHoistPattern:
   - 'typescript'
   - 'vitest'
 
+# The tests of etcd-client use packages that depend on it.
+ignoreWorkspaceCycles: true
+
 # `npx -y pnpm@12 <script>` on a fresh clone installs by itself.
 verifyDepsBeforeRun: install
 pmOnFail: ignore

@@ -1,14 +1,11 @@
-/** Checks which package may import which, as turbo.json says, and which folder. */
+/** Checks which package may import which, and which folder. */
 import { existsSync, readdirSync } from 'node:fs'
 import { findWrongImports } from './imports.js'
-import { bin, run } from './steps.js'
+import { findWrongArrows } from './layers.js'
 
 const sources = ['packages', 'apps']
   .flatMap((group) => readdirSync(group).map((name) => `${group}/${name}/src`))
   .filter(existsSync)
-const [{ ok }, wrong] = await Promise.all([
-  run(process.execPath, [bin('turbo', 'bin/turbo'), 'boundaries'], 'inherit'),
-  findWrongImports(process.cwd(), sources),
-])
+const wrong = [...findWrongArrows('.'), ...(await findWrongImports(process.cwd(), sources))]
 for (const line of wrong) console.error(line)
-if (!ok || wrong.length > 0) process.exitCode = 1
+if (wrong.length > 0) process.exitCode = 1

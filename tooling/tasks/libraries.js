@@ -1,13 +1,12 @@
 /** Finds the packages that are published. Folders are relative to `root`, the workspace. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { readPackage, workspacePackages } from './workspace.js'
 
 /** The folder and the manifest of every package that users import. */
 export function libraries(root = '.') {
-  return readdirSync(join(root, 'packages'))
-    .map((name) => `packages/${name}`)
-    .filter((folder) => existsSync(join(root, folder, 'package.json')))
-    .map((folder) => readPackage(root, folder))
+  return workspacePackages(root)
+    .filter(({ folder }) => folder.startsWith('packages/'))
     .filter(({ manifest }) => manifest.private !== true)
 }
 
@@ -23,8 +22,4 @@ export function publicExports({ folder, manifest }, root = '.') {
     const source = readFileSync(join(root, folder, conditions['@coracle/source']), 'utf8')
     return !/@internal\s+\* @packageDocumentation/.test(source)
   })
-}
-
-function readPackage(root, folder) {
-  return { folder, manifest: JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')) }
 }

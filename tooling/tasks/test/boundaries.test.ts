@@ -1,11 +1,10 @@
-import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findWrongImports } from '../imports.js'
-import { bin, run } from '../steps.js'
+import { findWrongArrows } from '../layers.js'
 
-const root = new URL('../../..', import.meta.url).pathname
 let workspace = ''
 
 beforeAll(async () => {
@@ -13,42 +12,11 @@ beforeAll(async () => {
 })
 afterAll(() => rm(workspace, { recursive: true }))
 
-type Layer = 'core' | 'adapter' | 'composition' | 'tooling'
 interface Package {
-  /** An app has none. */
-  readonly layer?: Layer
   readonly dependencies?: readonly string[]
-  readonly source?: string
-}
-
-/** What `turbo boundaries` says of a workspace of these packages under our rules. */
-async function boundaries(packages: Record<string, Package>): Promise<string> {
-  await rm(workspace, { recursive: true })
-  await write('package.json', { name: 'root', packageManager: 'pnpm@12.21.0' })
-  await writeFile(join(workspace, 'pnpm-workspace.yaml'), 'packages: [packages/*]\n')
-  await cp(join(root, 'turbo.json'), join(workspace, 'turbo.json'))
-  for (const [name, { layer, dependencies = [], source = '' }] of Object.entries(packages)) {
-    const wanted = dependencies.map((dependency) => [dependency, 'workspace:*'])
-    await write(`packages/${basename(name)}/package.json`, {
-      name,
-      dependencies: Object.fromEntries(wanted),
-    })
-    await write(`packages/${basename(name)}/turbo.json`, {
-      extends: ['//'],
-      tags: layer === undefined ? [] : [layer],
-    })
-    await write(`packages/${basename(name)}/src/index.ts`, source)
-  }
-  const { output } = await run(
-    process.execPath,
-    [bin('turbo', 'bin/turbo'), 'boundaries', '--cwd', workspace],
-    'pipe',
-  )
-  // The report is wrapped wherever a line is full, also inside a name.
-  return output
-    .toString()
-    .replaceAll(/[\s|]+/g, ' ')
-    .replaceAll('/ ', '/')
+  readonly devDependencies?: readonly string[]
+  readonly src?: string
+  readonly test?: string
 }
 
 async function write(path: string, content: unknown): Promise<void> {
@@ -57,52 +25,78 @@ async function write(path: string, content: unknown): Promise<void> {
   await writeFile(file, typeof content === 'string' ? content : JSON.stringify(content))
 }
 
-/** One package per layer, each using everything below it. */
-const SOUND: Record<string, Package> = {
-  '@x/core': { layer: 'core', source: `import { test } from 'vitest'; test` },
-  '@x/storage': { layer: 'adapter', dependencies: ['@x/core'], source: `import '@x/core'` },
-  '@x/simulator': { layer: 'composition', dependencies: ['@x/core', '@x/storage'] },
-  '@x/server': { dependencies: ['@x/core', '@x/storage', '@x/simulator'] },
-}
-
 describe('the arrows between packages', () => {
+  /** What is wrong in a workspace that has only this library. */
+  async function check(name: string, library: Package): Promise<string> {
+    await rm(workspace, { recursive: true })
+    for (const parent of ['apps', 'tooling']) await write(`${parent}/.keep`, '')
+    const ours = (names: readonly string[] = []) =>
+      Object.fromEntries(names.map((each) => [`@coracle/${each}`, 'workspace:*']))
+    await write(`packages/${name}/package.json`, {
+      name: `@coracle/${name}`,
+      dependencies: ours(library.dependencies),
+      devDependencies: ours(library.devDependencies),
+    })
+    for (const part of ['src', 'test'] as const)
+      await write(`packages/${name}/${part}/index.ts`, library[part] ?? '')
+    return findWrongArrows(workspace).join('\n')
+  }
+
   test('may point down', async () => {
-    expect(await boundaries(SOUND)).toContain('no issues found')
+    const src = `import '@coracle/raft-core/codec'`
+    expect(await check('storage-x', { dependencies: ['raft-core'], src })).toBe('')
   })
 
-  test('may not point sideways', async () => {
-    const transport: Package = { layer: 'adapter', dependencies: ['@x/storage'] }
-    expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
-      'Package `@x/storage` found without any tag listed in allowlist for `@x/transport`',
+  test.each([
+    ['sideways', 'storage-file'],
+    ['up', 'simulator'],
+    ['to an app', 'server'],
+    ['to a tool', 'tooling-processes'],
+  ])('may not point %s', async (_, other) => {
+    expect(await check('transport-x', { dependencies: [other] })).toBe(
+      `@coracle/transport-x depends on @coracle/${other}: that is not in a layer below it`,
     )
   })
 
-  test('may not point up', async () => {
-    const transport: Package = { layer: 'adapter', dependencies: ['@x/simulator'] }
-    expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
-      'Package `@x/simulator` found without any tag listed in allowlist for `@x/transport`',
+  test('may point up from a test', async () => {
+    const library = { devDependencies: ['etcd-api'], test: `import '@coracle/etcd-api'` }
+    expect(await check('etcd-client', library)).toBe('')
+  })
+
+  test.each([
+    `import '@coracle/etcd-api'`,
+    `import type { Y } from '@coracle/etcd-api'`,
+    `export * from '@coracle/etcd-api/protocol'`,
+    `export const load = () => import('@coracle/etcd-api')`,
+  ])('may not lead from the sources to what only the tests have: %s', async (src) => {
+    expect(await check('etcd-client', { devDependencies: ['etcd-api'], src })).toMatch(
+      /src\/index.ts imports @coracle\/etcd-api.*: that is not among its dependencies/,
     )
   })
 
-  test('may not point to an app', async () => {
-    const transport: Package = { layer: 'adapter', dependencies: ['@x/server'] }
-    expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
-      'Package `@x/server` found without any tag listed in allowlist for `@x/transport`',
+  test('do not leave raft-core, not even from a test', async () => {
+    expect(await check('raft-core', { devDependencies: ['storage-memory'] })).toContain(
+      'it uses no other package',
     )
   })
 
-  test('are declared', async () => {
-    const transport: Package = { layer: 'adapter', source: `import '@x/core'` }
-    expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
-      'cannot import package `@x/core` because it is not a dependency',
+  test('do not lead from a client to Raft', async () => {
+    expect(await check('tables', { dependencies: ['etcd-api'] })).toContain('without Raft')
+  })
+
+  test('begin at a library that has a layer', async () => {
+    expect(await check('x', {})).toContain('@coracle/x has no layer')
+  })
+
+  test.each(['src', 'test'])('are declared, for %s', async (part) => {
+    expect(await check('transport-x', { [part]: `import '@coracle/raft-core'` })).toContain(
+      'that is not among its dependencies',
     )
   })
 
-  test('do not reach into the files of another package', async () => {
-    const transport: Package = { layer: 'adapter', source: `import '../../core/src/index.ts'` }
-    expect(await boundaries({ ...SOUND, '@x/transport': transport })).toContain(
-      'leaves the package',
-    )
+  test.each(['src', 'test'])('do not reach from %s into the files of another', async (part) => {
+    const library = { [part]: `import '../../raft-core/src/index.ts'` }
+    expect(await check('transport-x', library)).toContain('that leaves the package')
   })
 })
 

@@ -1,7 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { libraries as findLibraries } from '../libraries.js'
 
 const root = new URL('../../..', import.meta.url).pathname
 
@@ -15,31 +16,9 @@ interface Manifest {
 
 const textOf = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8')
 const read = (...path: string[]): unknown => JSON.parse(textOf(...path))
-const exists = (...path: string[]): boolean => existsSync(join(root, ...path))
 
-const folders = ['packages', 'apps', 'tooling']
-  .flatMap((parent) => readdirSync(join(root, parent)).map((name) => join(parent, name)))
-  .filter((folder) => exists(folder, 'package.json'))
-const libraries = folders
-  .filter((folder) => dirname(folder) === 'packages')
-  .map((folder) => ({ folder, manifest: read(folder, 'package.json') as Manifest }))
+const libraries: { folder: string; manifest: Manifest }[] = findLibraries(root)
 const published = ['apps/kv-server', ...libraries.map(({ folder }) => folder)]
-
-// An app stands on top: nothing may import it, since it names no layer, and it may import anything.
-test('what others may import names its layer, so that the arrows are checked', () => {
-  const layers: Record<string, RegExp> = {
-    apps: /^$/,
-    packages: /^(core|adapter|composition|high-level)$/,
-    tooling: /^tooling$/,
-  }
-  const wrong = folders.filter((folder) => {
-    const { tags } = (exists(folder, 'turbo.json') ? read(folder, 'turbo.json') : {}) as {
-      tags?: readonly string[]
-    }
-    return layers[dirname(folder)]?.test(tags?.join() ?? '') !== true
-  })
-  expect(wrong).toEqual([])
-})
 
 test('every entry point of a library runs from its source inside the workspace', () => {
   const wrong = libraries.flatMap(({ folder, manifest }) =>
