@@ -463,18 +463,12 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:*
         version: link:../../packages/bolt-file
-      '@coracle/cluster':
-        specifier: workspace:*
-        version: link:../../packages/cluster
       '@coracle/console':
         specifier: workspace:*
         version: link:../console
       '@coracle/coordination':
         specifier: workspace:*
         version: link:../../packages/coordination
-      '@coracle/embedded':
-        specifier: workspace:*
-        version: link:../../packages/embedded
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
@@ -487,9 +481,6 @@ importers:
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
-      '@coracle/linearizability':
-        specifier: workspace:*
-        version: link:../../packages/linearizability
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
@@ -502,15 +493,15 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
-      '@coracle/tables':
-        specifier: workspace:*
-        version: link:../../packages/tables
       '@coracle/tooling-browser':
         specifier: workspace:*
         version: link:../../tooling/browser
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
+      '@coracle/tooling-targets':
+        specifier: workspace:*
+        version: link:../../tooling/targets
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -695,6 +686,28 @@ importers:
       croner:
         specifier: 'catalog:'
         version: 11.2.0
+    devDependencies:
+      '@coracle/cluster':
+        specifier: workspace:*
+        version: link:../cluster
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../etcd-api
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-targets':
+        specifier: workspace:*
+        version: link:../../tooling/targets
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
 
   packages/embedded:
     dependencies:
@@ -787,6 +800,28 @@ importers:
       '@coracle/etcd-protocol':
         specifier: workspace:^
         version: link:../etcd-protocol
+    devDependencies:
+      '@coracle/coordination':
+        specifier: workspace:*
+        version: link:../coordination
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../etcd-api
+      '@coracle/linearizability':
+        specifier: workspace:*
+        version: link:../linearizability
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../tables
+      '@coracle/tooling-certificates':
+        specifier: workspace:*
+        version: link:../../tooling/certificates
+      '@coracle/tooling-targets':
+        specifier: workspace:*
+        version: link:../../tooling/targets
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/etcd-protocol:
     dependencies:
@@ -917,9 +952,24 @@ importers:
         specifier: workspace:^
         version: link:../etcd-client
     devDependencies:
+      '@coracle/embedded':
+        specifier: workspace:*
+        version: link:../embedded
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../etcd-api
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../etcd-protocol
+      '@coracle/linearizability':
+        specifier: workspace:*
+        version: link:../linearizability
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-targets':
+        specifier: workspace:*
+        version: link:../../tooling/targets
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -996,6 +1046,21 @@ importers:
       protobufjs-cli:
         specifier: 'catalog:'
         version: 2.7.1(protobufjs@8.8.1)
+
+  tooling/targets:
+    dependencies:
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../../packages/etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tooling/tasks:
     devDependencies:

@@ -1,5 +1,7 @@
 /** What the tests, benchmarks and demos of several packages need. */
+export { concurrently } from './concurrently.ts'
 export { COSTLY_JSON, measureCpuMs } from './costly-input.ts'
+export { FROM_SOURCES } from './from-sources.ts'
 export { collectGarbage } from './garbage.ts'
 export { freeAddresses, freePorts } from './ports.ts'
 export { findSnapshotTool, hasTerminals, isEtcdAtLeast, isInstalled } from './programs.ts'

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { FROM_SOURCES } from './from-sources.ts'
 
 interface Entry {
   readonly index: number
@@ -132,15 +133,14 @@ async function startWriter(
   const path = fileURLToPath(program)
   const limit = maxFileBytes === undefined ? 'unlimited' : maxFileBytes / 512
   const shell = ['-c', `ulimit -f ${limit} && exec "$0" "$@"`, process.execPath]
-  const node = [
-    '--conditions=@coracle/source',
-    '--import',
-    '@coracle/tooling-vitest/typescript-loader',
-  ]
-  const child = spawn('sh', [...shell, ...node, path, location, `${fsync}`, `${dataBytes}`], {
-    cwd: dirname(path),
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
+  const child = spawn(
+    'sh',
+    [...shell, ...FROM_SOURCES, path, location, `${fsync}`, `${dataBytes}`],
+    {
+      cwd: dirname(path),
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  )
   const closed = new Promise((resolve) => child.once('close', resolve))
   return {
     location,

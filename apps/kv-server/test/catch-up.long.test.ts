@@ -1,5 +1,6 @@
+import { concurrently } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { concurrently, expectAllHold, startCluster, type TestMember } from './members.ts'
+import { expectAllHold, startCluster, type TestMember } from './members.ts'
 
 const MISSED = 50_000
 

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { connect, type ConnectionOptions, createServer } from 'node:tls'
 import { startServer } from '@coracle/etcd-api'
 import { checkHostName, type ClientTls, etcdClient } from '@coracle/etcd-client'
+import { startProgram } from '@coracle/tooling-processes/program'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
@@ -18,7 +19,6 @@ import { Authority } from './authority.ts'
 import { ACCEPTED, type Chain, chainForNames, REFUSED, TOLERATED } from './chains.ts'
 import { etcdctl } from './etcdctl.ts'
 import { builtProgram } from './members.ts'
-import { startProgram } from './program.ts'
 
 const folder = new Authority()
 afterAll(() => folder[Symbol.dispose]())

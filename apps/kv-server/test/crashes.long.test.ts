@@ -1,7 +1,7 @@
+import { concurrently } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
 import {
-  concurrently,
   expectAllHold,
   putSomewhere,
   SHORT_TIMEOUTS,

@@ -1,15 +1,10 @@
 /** Members with a failing disk, and invalid protocols on their ports. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { concurrently } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
-import {
-  concurrently,
-  createCluster,
-  expectAllHold,
-  startCluster,
-  type TestMember,
-} from './members.ts'
+import { createCluster, expectAllHold, startCluster, type TestMember } from './members.ts'
 
 test('a member whose writes fail stops with the reason and loses no acknowledged write', async () => {
   // No file of this process may grow beyond 2 MiB.

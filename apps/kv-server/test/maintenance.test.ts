@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { etcdClient } from '@coracle/etcd-client'
 import { flagsOf, planCluster } from '@coracle/tooling-processes'
-import { isInstalled, until } from '@coracle/tooling-test-support'
+import { concurrently, isInstalled, until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { adminOf } from './admin.ts'
@@ -14,7 +14,6 @@ import { fetchMemberId } from './direct-client.ts'
 import { etcdctl } from './etcdctl.ts'
 import {
   builtProgram,
-  concurrently,
   expectAllHold,
   startCluster,
   type TestCluster,

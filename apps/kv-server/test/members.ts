@@ -101,15 +101,3 @@ export async function expectAllHold(
   for (const { hash } of hashes)
     if (hash !== first?.hash) throw new Error(`members differ at revision ${revision}`)
 }
-
-export async function concurrently(
-  count: number,
-  atATime: number,
-  work: (i: number) => Promise<unknown>,
-): Promise<void> {
-  let next = 0
-  const worker = async (): Promise<void> => {
-    while (next < count) await work(next++)
-  }
-  await Promise.all(Array.from({ length: atATime }, worker))
-}

@@ -1,12 +1,11 @@
 /** Membership changes while clients write: no acknowledged write may be lost. */
 import { rm } from 'node:fs/promises'
 import { planMember, StartError } from '@coracle/tooling-processes'
-import { freePorts, until } from '@coracle/tooling-test-support'
+import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { adminOf, type Member } from './admin.ts'
 import { listTexts } from './direct-client.ts'
 import {
-  concurrently,
   expectAllHold,
   putSomewhere,
   SHORT_TIMEOUTS,

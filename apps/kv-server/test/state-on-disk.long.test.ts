@@ -14,12 +14,11 @@ import {
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Code } from '@coracle/etcd-client'
-import { until } from '@coracle/tooling-test-support'
+import { concurrently, until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { listTexts } from './direct-client.ts'
 import {
   builtProgram,
-  concurrently,
   expectAllHold,
   startCluster,
   type TestCluster,

@@ -15,11 +15,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { etcdClient } from '@coracle/etcd-client'
+import { type Ended, type Program, startProgram } from '@coracle/tooling-processes/program'
 import { freePorts, hasTerminals, isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { Authority } from '../authority.ts'
 import { builtProgram, startCluster } from '../members.ts'
-import { type Ended, type Program, startProgram } from '../program.ts'
 
 let server: EmbeddedServer
 beforeAll(async () => {

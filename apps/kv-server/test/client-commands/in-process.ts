@@ -1,8 +1,8 @@
 /** Runs a client command in the test's process, which saves the start of one. One at a time. */
 import { PassThrough } from 'node:stream'
+import type { Ended } from '@coracle/tooling-processes/program'
 import { vi } from 'vitest'
 import { runCommand } from '../../src/run-command.ts'
-import type { Ended } from '../program.ts'
 
 export async function runInProcess(args: readonly string[], input = ''): Promise<Ended> {
   const output = { stdout: '', stderr: '' }

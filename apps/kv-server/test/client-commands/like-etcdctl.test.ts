@@ -1,9 +1,9 @@
 /** The commands for operators beside etcdctl: each gets a server of its own, and both get the same lines. */
 import { execFileSync } from 'node:child_process'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { type Ended, startProgram } from '@coracle/tooling-processes/program'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type Ended, startProgram } from '../program.ts'
 import { runInProcess } from './in-process.ts'
 
 interface Step {

@@ -1,7 +1,8 @@
 /** `pnpm bench:console [statistics] [start] [page]` prints the figures of the console's manual. */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { concurrently } from '@coracle/tooling-test-support'
 import type { Page } from 'playwright-core'
-import { concurrently, startCluster, type TestCluster, type TestMember } from '../members.ts'
+import { startCluster, type TestCluster, type TestMember } from '../members.ts'
 import { launchChromium } from '@coracle/tooling-browser'
 import { profileOf, shareOfStatistics } from './profile.ts'
 

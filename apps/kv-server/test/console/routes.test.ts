@@ -5,18 +5,12 @@ import { get, type IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import type { KeyRange, Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { freePorts, until } from '@coracle/tooling-test-support'
+import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseKey, formatKey } from '../../src/console/operations/key-text.ts'
 import { Authority } from '../authority.ts'
-import {
-  builtProgram,
-  concurrently,
-  startCluster,
-  type TestCluster,
-  type TestMember,
-} from '../members.ts'
+import { builtProgram, startCluster, type TestCluster, type TestMember } from '../members.ts'
 import { startLocalConsole } from './local-console.ts'
 
 const FLAGS = [

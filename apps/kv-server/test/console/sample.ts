@@ -1,7 +1,7 @@
 /** Made-up keys and requests that resemble those of a small platform. */
 import { setTimeout } from 'node:timers/promises'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { concurrently } from '../members.ts'
+import { concurrently } from '@coracle/tooling-test-support'
 
 const APPS = ['checkout', 'search', 'payments', 'catalog', 'mailer']
 const KINDS = [

@@ -1,9 +1,9 @@
 /** Locks while members and the network fail, the history is compacted and logins are voided. */
-import { coordination, type Grant, LockLostError } from '@coracle/coordination'
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
+import { type Fault, TARGETS } from '@coracle/tooling-targets'
 import { eventually, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { type Fault, TARGETS } from '../client/targets.ts'
+import { coordination, type Grant, LockLostError } from '../src/index.ts'
 
 const ROOT = { name: 'root', password: 'secret' }
 

@@ -1,7 +1,7 @@
 /** Histories of transactions while members are killed and cut off, answers are lost and history is compacted. */
+import { PARTITIONED_TARGETS } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { PARTITIONED_TARGETS } from '../client/targets.ts'
 import { AUDIT, FILL, History, randomSteps, seeded, unreliable } from './history.ts'
 
 /** For longer runs: TABLES_SEED=7 TABLES_PER_FAULT=2000 */

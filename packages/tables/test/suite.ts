@@ -1,5 +1,8 @@
 /** What tables do wherever they run. Each test has its own prefix within `app/`. */
 import type { EtcdClient } from '@coracle/etcd-client'
+import type { Cluster } from '@coracle/tooling-targets'
+import { until } from '@coracle/tooling-test-support'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import {
   database,
   type DatabaseOptions,
@@ -7,10 +10,7 @@ import {
   queue,
   table,
   typed,
-} from '@coracle/tables'
-import { until } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import type { Cluster } from '../client/targets.ts'
+} from '../src/index.ts'
 import { pretendFull } from './history.ts'
 
 type Server = Pick<Cluster, 'connect' | typeof Symbol.asyncDispose>

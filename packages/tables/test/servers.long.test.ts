@@ -1,5 +1,5 @@
+import { TARGETS } from '@coracle/tooling-targets'
 import { describe } from 'vitest'
-import { TARGETS } from '../client/targets.ts'
 import { testTables } from './suite.ts'
 
 for (const target of TARGETS.filter(({ name }) => name === 'Coracle' || name === 'etcd'))

@@ -1,6 +1,6 @@
-import { startCluster } from '@coracle/etcd-api'
 import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
+import { startCluster } from '../src/index.ts'
 
 test('a member that is cut off does not answer a transaction that only compares', async () => {
   await using cluster = await startCluster({ members: 3 })

@@ -1,10 +1,10 @@
 /** A client with a namespace, seen from inside and by a client of all keys. */
 import { coordination } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
-import { type EtcdClient, etcdClient, type Keys } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { database, table } from '@coracle/tables'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { etcdClient, type EtcdClient, type Keys } from '../src/index.ts'
 
 /** The closest keys on both sides, and those that a missing translation would hit. */
 const OUTSIDE = ['\0', 'a', 'app', 'app/', 'app0', 'b', 'z']

@@ -1,21 +1,31 @@
 /** The client with certificates on both sides. */
-import { type ClientTls, Code, etcdClient } from '@coracle/etcd-client'
-import { expect, test } from 'vitest'
-import { Authority } from '../authority.ts'
-import { PRODUCTS } from './targets.ts'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { certify } from '@coracle/tooling-certificates'
+import { PRODUCTS } from '@coracle/tooling-targets'
+import { expect, onTestFinished, test } from 'vitest'
+import { type ClientTls, Code, etcdClient } from '../src/index.ts'
+
+function writeTemporary(content: string): string {
+  const directory = mkdtempSync(join(tmpdir(), 'coracle-tls-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const file = join(directory, 'file.pem')
+  writeFileSync(file, content)
+  return file
+}
 
 test.for(PRODUCTS)(
   '$name: both sides check certificates, before any write is sent',
   async (product, { skip }) => {
     skip(!product.canRun)
-    using authority = new Authority()
-    const { certFile, keyFile } = authority.issue()
-    const { cert, key } = authority.issue({ commonName: 'app' })
-    const { ca, caFile } = authority
+    const server = certify('server', '127.0.0.1')
+    const { cert, key } = certify('app', '127.0.0.1')
+    const ca = server.cert
     const flags = [
-      `--cert-file=${certFile}`,
-      `--key-file=${keyFile}`,
-      `--trusted-ca-file=${caFile}`,
+      `--cert-file=${writeTemporary(server.cert)}`,
+      `--key-file=${writeTemporary(server.key)}`,
+      `--trusted-ca-file=${writeTemporary(ca + cert)}`,
       '--client-cert-auth',
     ]
     await using cluster = await product.start({ size: 1, flags, secure: { clients: true } })
@@ -35,7 +45,7 @@ test.for(PRODUCTS)(
     const refusals: [ClientTls | undefined, RegExp][] = [
       [{ ca }, /certificate/],
       [{ cert, key }, /certificate/],
-      [{ ca, cert, key, servername: 'another.test' }, /altnames/],
+      [{ ca, cert, key, servername: 'another.test' }, /another\.test\. is not/],
       [undefined, /TLS/],
     ]
     for (const [tls, reason] of refusals) {

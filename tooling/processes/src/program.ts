@@ -1,4 +1,4 @@
-/** A program that ends with the test at the latest. */
+/** A program that ends with the test at the latest. Apart from index.ts, since it needs Vitest. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
@@ -27,7 +27,9 @@ export function startProgram(
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const)
     child[name].setEncoding('latin1').on('data', (text: string) => (output[name] += text))
-  onTestFinished(() => void child.kill('SIGKILL'))
+  onTestFinished(() => {
+    child.kill('SIGKILL')
+  })
   return {
     child,
     ended: once(child, 'close').then(() => ({ code: child.exitCode, ...output })),

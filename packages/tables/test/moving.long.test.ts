@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startEmbedded } from '@coracle/embedded'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { database, queue, table } from '@coracle/tables'
+import { builtProgram, coracle, startCluster } from '@coracle/tooling-processes'
+import { startProgram } from '@coracle/tooling-processes/program'
 import { expect, onTestFinished, test } from 'vitest'
-import { builtProgram, createCluster } from '../members.ts'
-import { startProgram } from '../program.ts'
+import { database, queue, table } from '../src/index.ts'
 
 const tables = {
   users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }),
@@ -21,7 +21,7 @@ async function signUp(etcd: EtcdClient, name: string, mail: string): Promise<str
   })
 }
 
-async function coracle(...args: string[]): Promise<void> {
+async function runCommand(...args: string[]): Promise<void> {
   const { ended } = startProgram(process.execPath, [builtProgram('main'), ...args])
   expect(await ended).toMatchObject({ code: 0 })
 }
@@ -36,14 +36,14 @@ test('tables move from an embedded server to a cluster by a backup', async () =>
     log() {},
   })
   const id = await signUp(embedded.client, 'ada', 'ada@example.com')
-  await coracle('status', `--endpoints=${embedded.addresses[0]}`)
-  await coracle('snapshot', 'save', file, `--endpoints=${embedded.addresses[0]}`)
+  await runCommand('status', `--endpoints=${embedded.addresses[0]}`)
+  await runCommand('snapshot', 'save', file, `--endpoints=${embedded.addresses[0]}`)
 
-  await using cluster = await createCluster({ size: 1 })
+  await using cluster = await startCluster(coracle(), { size: 1 })
   const member = cluster.members[0]!
   await member.kill()
   const dataDir = `--data-dir=${join(directory, 'restored')}`
-  await coracle('snapshot', 'restore', file, dataDir)
+  await runCommand('snapshot', 'restore', file, dataDir)
   await member.restart({ flags: [dataDir] })
 
   await using etcd = etcdClient({ endpoints: member.address })

@@ -1,18 +1,18 @@
 import { getEventListeners, once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { startProgram } from '@coracle/tooling-processes/program'
+import { FROM_SOURCES, isInstalled, until } from '@coracle/tooling-test-support'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
-  type Coordination,
   coordination,
+  type Coordination,
   type Grant,
   type ScheduledRun,
   type ScheduleOptions,
-} from '@coracle/coordination'
-import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
-import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
-import { isInstalled, until } from '@coracle/tooling-test-support'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
-import { startProgram } from '../program.ts'
+} from '../src/index.ts'
 
 let server: EmbeddedServer
 let etcd: EtcdClient
@@ -263,7 +263,7 @@ describe('lock', () => {
 
   test('the late write of a holder that was paused by SIGSTOP is refused', async () => {
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
-    const holder = startProgram(process.execPath, [fixture, server.addresses[0]!])
+    const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')
     await server.advanceTime(700_000)
     await locks.lock('a', () => etcd.put('data', 'new'))

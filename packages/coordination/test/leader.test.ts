@@ -1,11 +1,11 @@
 /** Following a leader, and what the page "Coming from etcd3" says of that package beside ours. */
 import { once } from 'node:events'
-import { coordination, observeLeader, type ObserveOptions } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { until } from '@coracle/tooling-test-support'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { coordination, observeLeader, type ObserveOptions } from '../src/index.ts'
 
 let server: EmbeddedServer
 let etcd: EtcdClient

@@ -1,7 +1,7 @@
 /** Stops itself while it holds the lock, and writes when it is continued. */
 import { writeSync } from 'node:fs'
-import { coordination } from '@coracle/coordination'
 import { etcdClient } from '@coracle/etcd-client'
+import { coordination } from '../src/index.ts'
 
 const etcd = etcdClient({ endpoints: process.argv[2] })
 await coordination(etcd, { ttl: 600 })

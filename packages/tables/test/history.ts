@@ -6,7 +6,7 @@ import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { AlarmRequest_AlarmAction, AlarmType } from '@coracle/etcd-protocol/wire'
 import { checkLinearizability, type Model, type Operation } from '@coracle/linearizability'
-import { database, table, TablesError, type Transaction, typed } from '@coracle/tables'
+import { database, table, TablesError, type Transaction, typed } from '../src/index.ts'
 
 interface Row {
   readonly balance: number

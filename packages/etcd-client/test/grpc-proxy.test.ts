@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { coordination } from '@coracle/coordination'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
-import { Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { type GrpcProxy, startGrpcProxy } from '@coracle/tooling-targets'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type GrpcProxy, startGrpcProxy } from './grpc-proxy.ts'
+import { Code, etcdClient, type EtcdClient } from '../src/index.ts'
 
 describe.runIf(isInstalled('etcd'))('behind etcd grpc-proxy', () => {
   let directory: string

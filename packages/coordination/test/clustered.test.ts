@@ -1,9 +1,9 @@
 import { startMember } from '@coracle/cluster'
-import { coordination } from '@coracle/coordination'
 import { startServer } from '@coracle/etcd-api'
 import { memoryStorage } from '@coracle/storage-memory'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
+import { coordination } from '../src/index.ts'
 
 test("a lock among a service's own replicas outlives the leader and its disk", async () => {
   const founders = await freeAddresses(3)

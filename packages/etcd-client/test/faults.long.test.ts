@@ -1,14 +1,14 @@
 /** The client under load, while members and the network fail. */
-import { ClientError, type EtcdClient, type Pair } from '@coracle/etcd-client'
 import {
   checkLinearizability,
   keyValue,
   type KeyValueInput,
   type Operation,
 } from '@coracle/linearizability'
+import { TARGETS } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { TARGETS } from './targets.ts'
+import { ClientError, type EtcdClient, type Pair } from '../src/index.ts'
 
 const KEYS = { prefix: 'register/' }
 const WORKERS = 4

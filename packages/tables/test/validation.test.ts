@@ -1,8 +1,8 @@
 /** Each rule of validation is needed: without it, the checker finds an anomaly that it does not find with it. */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
-import { database, table } from '@coracle/tables'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { database, table } from '../src/index.ts'
 import {
   AUDIT,
   FILL,

@@ -1,11 +1,16 @@
 /** All that the client offers, against a single member of each target. */
 import { setTimeout } from 'node:timers/promises'
-import { Code, type EtcdClient, etcdClient, type Pair, type WatchBatch } from '@coracle/etcd-client'
-import { freePorts, until } from '@coracle/tooling-test-support'
+import {
+  type Cluster,
+  GRPC_PROXY,
+  PRODUCTS,
+  startProxy,
+  type Target,
+  TARGETS,
+} from '@coracle/tooling-targets'
+import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { concurrently } from '../members.ts'
-import { startProxy } from './proxy.ts'
-import { type Cluster, GRPC_PROXY, PRODUCTS, type Target, TARGETS } from './targets.ts'
+import { Code, etcdClient, type EtcdClient, type Pair, type WatchBatch } from '../src/index.ts'
 
 const keysOf = (pairs: readonly Pair[]): string[] => pairs.map(({ keyText }) => keyText)
 
