@@ -1,11 +1,12 @@
+import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
-import { quickTests } from './tooling/tasks/quick-tests.js'
+import { testProjects } from './tooling/tasks/test-projects.js'
 
 export default defineConfig(({ mode }) => ({
   test: {
-    ...(mode === 'quick'
-      ? quickTests()
-      : { projects: ['{packages,tooling,apps}/*/vitest.config.ts'], maxWorkers: '100%' }),
+    projects: testProjects({ withLong: mode !== 'quick' }),
+    // A quick file spends about a third of its time waiting. A long one keeps several processes busy.
+    maxWorkers: availableParallelism() + (mode === 'quick' ? 1 : 0),
     // Compiled sources are kept between runs, by the hash of their content.
     experimental: { fsModuleCache: true },
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],

@@ -1,6 +1,6 @@
 /**
- * Runs before each test file that shares its process with others (see quick-tests.js), and undoes the
- * global changes that the previous file may have left behind.
+ * Runs before each test file, and undoes the global changes that the previous file in its process may
+ * have left behind (see test-projects.js).
  */
 import { statSync } from 'node:fs'
 import { vi } from 'vitest'

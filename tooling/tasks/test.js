@@ -6,12 +6,7 @@ import { buildAndTest, turbo, vitest } from './steps.js'
 import { summary } from './summary-reporter.js'
 
 const args = process.argv.slice(2)
-// The quick mode splits some packages into two projects (see quick-tests.js), so there `--project NAME`
-// would miss files. Such a run uses the ordinary mode, without the long tests.
-const quick = args.some((arg) => arg.startsWith('--project'))
-  ? ['--exclude=**/*.long.test.ts']
-  : ['--mode=quick']
-const selection = args.includes('--long') ? ['.long.test.ts'] : quick
+const selection = args.includes('--long') ? ['.long.test.ts'] : ['--mode=quick']
 const counts = await buildAndTest(
   () => turbo('build'),
   () => vitest([...selection, ...args.filter((arg) => arg !== '--long')]),

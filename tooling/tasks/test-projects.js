@@ -1,0 +1,73 @@
+/**
+ * The projects of Vitest: one for each package that has a folder `test`, named after its own folder.
+ *
+ * Vitest normally starts a process for each test file, and most of our files take longer to load the
+ * sources than to run their tests. So the files of a package share a process. A long one still gets its
+ * own, and so does one that calls `vi.mock`, which would replace the module for the others too.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { workspacePackages } from './workspace.js'
+
+const ROOT = join(import.meta.dirname, '../..')
+
+/** Packages resolve to their sources, so that a stack trace points at the code that was written. */
+const conditions = ['@coracle/source']
+
+/** @param {{ withLong: boolean }} options */
+export function testProjects({ withLong }) {
+  return workspacePackages(ROOT)
+    .filter(({ folder }) => existsSync(join(ROOT, folder, 'test')))
+    .map(({ folder }) => {
+      const root = join(ROOT, folder)
+      const name = folder.startsWith('tooling/') ? `tooling-${basename(folder)}` : basename(folder)
+      const files = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+        .filter((file) => file.endsWith('.test.ts'))
+        .map((file) => `test/${file.replaceAll('\\', '/')}`)
+      const apart = files.filter((file) => isLong(file) || isMocking(join(root, file)))
+      const include = apart.filter((file) => withLong || !isLong(file))
+      const isolated = project(root, { name: `${name} (isolated)`, include })
+      return {
+        ...project(root, { name, isolate: false, include: ['test/**/*.test.ts'], exclude: apart }),
+        plugins: include.length === 0 ? [] : [alongWith(isolated)],
+      }
+    })
+}
+
+function isLong(file) {
+  return file.endsWith('.long.test.ts')
+}
+
+function isMocking(path) {
+  return /\bvi\.(doM|m)ock\(/.test(readFileSync(path, 'utf8'))
+}
+
+function project(root, test) {
+  return {
+    root,
+    resolve: { conditions },
+    ssr: { resolve: { conditions, externalConditions: conditions } },
+    test: {
+      setupFiles: ['seed.js', 'between-files.js'].map((file) => join(import.meta.dirname, file)),
+      // How long properties and processes take is the machine's business. These limits end a hang.
+      testTimeout: 180_000,
+      hookTimeout: 180_000,
+      expect: { poll: { timeout: 50_000 } },
+      // Every Node process would parse these certificates when it starts. The tests start hundreds of
+      // processes, and none of them connects to another host.
+      env: { NODE_EXTRA_CA_CERTS: '' },
+      ...test,
+    },
+  }
+}
+
+/** Isolation is a setting of a whole project. With this plugin, `--project NAME` selects both. */
+function alongWith(other) {
+  return {
+    name: 'along-with',
+    async configureVitest({ vitest, injectTestProjects }) {
+      if (vitest.config.project.length > 0) vitest.config.project.push(other.test.name)
+      await injectTestProjects(other)
+    },
+  }
+}
