@@ -5,6 +5,7 @@ import { testProjects } from './tooling/tasks/test-projects.js'
 export default defineConfig(({ mode }) => ({
   test: {
     projects: testProjects({ withLong: mode !== 'quick' }),
+    globalSetup: './tooling/tasks/fresh-builds.js',
     // A quick file spends about a third of its time waiting. A long one keeps several processes busy.
     maxWorkers: availableParallelism() + (mode === 'quick' ? 1 : 0),
     // Compiled sources are kept between runs, by the hash of their content.

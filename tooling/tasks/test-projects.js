@@ -7,16 +7,14 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { workspacePackages } from './workspace.js'
-
-const ROOT = join(import.meta.dirname, '../..')
+import { ROOT, workspacePackages } from './workspace.js'
 
 /** Packages resolve to their sources, so that a stack trace points at the code that was written. */
 const conditions = ['@coracle/source']
 
 /** @param {{ withLong: boolean }} options */
 export function testProjects({ withLong }) {
-  return workspacePackages(ROOT)
+  return workspacePackages()
     .filter(({ folder }) => existsSync(join(ROOT, folder, 'test')))
     .map(({ folder }) => {
       const root = join(ROOT, folder)
@@ -48,7 +46,9 @@ function project(root, test) {
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
-      setupFiles: ['seed.js', 'between-files.js'].map((file) => join(import.meta.dirname, file)),
+      setupFiles: ['refuse-old-build.js', 'seed.js', 'between-files.js'].map((file) =>
+        join(import.meta.dirname, file),
+      ),
       // How long properties and processes take is the machine's business. These limits end a hang.
       testTimeout: 180_000,
       hookTimeout: 180_000,

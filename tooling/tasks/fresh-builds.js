@@ -1,0 +1,37 @@
+/**
+ * Vitest's global setup. Before each run, also in watch mode, it has turbo build what the chosen
+ * tests may start, so that none of them passes on an old build.
+ */
+import { join, sep } from 'node:path'
+import { turbo } from './steps.js'
+import { ROOT, workspacePackages } from './workspace.js'
+
+/** @param {import('vitest/node').TestProject} root */
+export async function setup(root) {
+  // An error would end watch mode. So refuse-old-build.js fails the tests instead.
+  const build = async (files) => {
+    const folders = buildsFor(files)
+    root.provide('isBuilt', folders.length === 0 || (await turbo('build', folders)).ok)
+  }
+  root.onTestsRerun((specifications) => build(specifications.map(({ moduleId }) => moduleId)))
+  await build(root.vitest.state.getPaths())
+}
+
+/** The folders of the packages whose `dist` these test files may run. */
+export function buildsFor(files) {
+  const packages = workspacePackages()
+  const libraries = packages.map(({ folder }) => folder).filter((at) => at.startsWith('packages/'))
+  const folders = packages
+    .filter(({ folder }) => files.some((file) => join(file).startsWith(join(ROOT, folder, sep))))
+    .flatMap(({ folder, manifest }) => [
+      ...(folder.startsWith('apps/') ? [folder] : []),
+      ...(canStartServer(manifest) ? ['apps/kv-server'] : []),
+      // Its tests run the examples of the READMEs.
+      ...(folder === 'tooling/tasks' ? libraries : []),
+    ])
+  return [...new Set(folders)]
+}
+
+function canStartServer({ devDependencies = {} }) {
+  return ['processes', 'targets'].some((name) => `@coracle/tooling-${name}` in devDependencies)
+}
