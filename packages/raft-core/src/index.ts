@@ -46,6 +46,7 @@ export type {
   Transport,
   TransportHandlers,
 } from './contracts/transport.ts'
+export { bindContext } from './async-context.ts'
 export { recognizeCopies } from './copies.ts'
 export { type Environment, systemEnvironment } from './environment.ts'
 export { assert, InvariantError, RaftError, type RaftErrorCode } from './errors.ts'

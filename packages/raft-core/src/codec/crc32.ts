@@ -1,15 +1,12 @@
+import { builtinModule } from '../builtin.ts'
 import { checkBytes } from '../checks.ts'
 
 const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
 type Crc32 = (bytes: Uint8Array, continued: number) => number
 
-interface Host {
-  readonly process?: { getBuiltinModule?(name: string): { readonly crc32?: Crc32 } | undefined }
-}
-
 /** zlib's function, if the runtime has it: tens of times faster on long input. */
-const native = (globalThis as Host).process?.getBuiltinModule?.('node:zlib')?.crc32
+const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undefined)?.crc32
 /** For shorter input, the call costs more than it saves. */
 const MIN_NATIVE_BYTES = 32
 

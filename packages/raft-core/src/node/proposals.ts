@@ -1,3 +1,4 @@
+import { bindContext } from '../async-context.ts'
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
@@ -88,7 +89,7 @@ export class Proposals<Result> {
         deadline,
         term: 0,
         settled: false,
-        isWanted,
+        isWanted: isWanted && bindContext(isWanted),
         resolve,
         reject,
       }

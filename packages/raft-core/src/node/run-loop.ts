@@ -1,3 +1,4 @@
+import { bindContext } from '../async-context.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
@@ -111,7 +112,8 @@ export class RunLoop<Result> {
   async start(): Promise<void> {
     await this.#transport.start({
       onMessage: (message) => this.#inbox.receive(message),
-      onSnapshot: (message, open) => this.#snapshots.receive(message, open),
+      // A snapshot is stored outside of the turns.
+      onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
       onUnreachable: (peer) => this.#inbox.lose(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
     })

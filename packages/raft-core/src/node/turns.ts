@@ -1,3 +1,4 @@
+import { bindContext } from '../async-context.ts'
 import type { Environment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 
@@ -22,7 +23,8 @@ export class Turns {
 
   constructor(environment: Environment, turn: () => void) {
     this.#environment = environment
-    this.#turn = turn
+    // A turn serves all callers, not the one that has requested it.
+    this.#turn = bindContext(turn)
   }
 
   /** The node has stopped and runs no more turns. */

@@ -1,0 +1,85 @@
+/** A node runs in the `AsyncLocalStorage` context of its start, whichever caller wakes it. */
+import { expect, test } from 'vitest'
+import { builtinModule } from '../src/builtin.ts'
+import { type Environment, startNode, systemEnvironment } from '../src/index.ts'
+import { Disk } from './support/disk.ts'
+import { text, voters } from './support/messages.ts'
+import { ListMachine, TestStorage, World } from './support/world.ts'
+
+/** This package has no types of Node. */
+const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
+  AsyncLocalStorage: new () => {
+    run<Result>(store: string, action: () => Result): Result
+    getStore(): string | undefined
+  }
+}
+const USERS = ['ada', 'bob', 'eve']
+const user = new AsyncLocalStorage()
+
+/** Adds the context of each call of a method to `seen`. */
+function spied<Part extends object>(part: Part, seen: Set<unknown>): Part {
+  return new Proxy(part, {
+    get(_, name) {
+      const member: unknown = Reflect.get(part, name)
+      if (typeof member !== 'function') return member
+      return (...args: unknown[]) => (seen.add(user.getStore()), member.apply(part, args))
+    },
+  })
+}
+
+function startAlone(seen = new Set<unknown>()) {
+  const system = systemEnvironment()
+  const environment: Environment = { ...system, every: spied(system, seen).every }
+  const transport = {
+    async start() {},
+    setPeers() {},
+    send() {},
+    async sendSnapshot() {},
+    async [Symbol.asyncDispose]() {},
+  }
+  return user.run('service', () =>
+    startNode({
+      id: 'a',
+      membership: voters('a'),
+      storage: spied(new TestStorage(new Disk()), seen),
+      stateMachine: spied(new ListMachine(), seen),
+      transport,
+      environment,
+      trace: () => seen.add(user.getStore()),
+      tickMs: 5,
+    }),
+  )
+}
+
+test('the state machine, the storage, the trace and the timer have the context of the start', async () => {
+  const seen = new Set<unknown>()
+  await using node = await startAlone(seen)
+  await node.read()
+  await Promise.all(USERS.map((name) => user.run(name, () => node.propose(text(name)))))
+  await user.run('ada', () => node.snapshot())
+  await user.run('bob', () => node.reconfigure({ tickMs: 6 }))
+  expect([...seen]).toEqual(['service'])
+})
+
+test('isWanted has the context of its proposal', async () => {
+  await using node = await startAlone()
+  const seen: unknown[] = []
+  const isWanted = (): boolean => seen.push(user.getStore()) > 0
+  await Promise.all(
+    USERS.map((name) => user.run(name, () => node.propose(text(name), { isWanted }))),
+  )
+  expect(seen).toEqual(USERS)
+})
+
+test('a snapshot is stored in the context of its receiver', async () => {
+  await using world = await World.of(['a'], { keepEntries: 0 })
+  const seen = new Set<unknown>()
+  const storage = new TestStorage(new Disk())
+  await user.run('receiver', () => world.start('b', { storage: spied(storage, seen) }))
+  const { node } = world.at('a')
+  await Promise.all([node.snapshot(), world.settle()])
+  const added = node.changeMembership([{ type: 'add-learner', peer: { id: 'b', address: 'b' } }])
+  await Promise.all([added, world.tick(5)])
+  expect(storage.disk.snapshot).not.toBeNull()
+  expect([...seen]).toEqual(['receiver'])
+})
