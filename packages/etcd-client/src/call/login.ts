@@ -1,6 +1,7 @@
 /** The token that all calls of a client share. */
 import { authNotEnabled } from '@coracle/etcd-protocol/errors'
 import type { AuthenticateResponse } from '@coracle/etcd-protocol/wire'
+import { detached } from './async-context.ts'
 import type { Connection, Metadata } from './carrier.ts'
 import { is } from './client-error.ts'
 import { methodOf } from './methods.ts'
@@ -23,7 +24,7 @@ export class Login {
   renew(connection: Connection): Promise<void> {
     const pending =
       this.#pending.get(connection) ??
-      this.#authenticate(connection).finally(() => this.#pending.delete(connection))
+      detached(() => this.#authenticate(connection).finally(() => this.#pending.delete(connection)))
     this.#pending.set(connection, pending)
     return pending
   }

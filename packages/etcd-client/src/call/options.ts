@@ -1,5 +1,6 @@
 /** The options of a client over any carrier, and of each call. */
 import { callback, checkNames, checkObject, flag, positive, text, wrongType } from '../arguments.ts'
+import { captureContext } from './async-context.ts'
 import type { Metadata } from './carrier.ts'
 import type { ClientError } from './client-error.ts'
 import { type Namespace, namespace, WHOLE_KEY_SPACE } from './namespace.ts'
@@ -81,6 +82,8 @@ export interface Settings {
 export function resolveClient(options: ClientOptions): Settings {
   checkCallOptions(options)
   const { user, timeoutMs = 10_000, metadata, waitForReady = true, trace = () => {} } = options
+  callback('trace', trace)
+  const inContext = captureContext()
   const prefix = text('namespace', options.namespace === undefined ? '' : options.namespace)
   return {
     namespace: prefix === '' ? WHOLE_KEY_SPACE : namespace(Buffer.from(prefix)),
@@ -89,7 +92,7 @@ export function resolveClient(options: ClientOptions): Settings {
     metadata: { ...metadata },
     waitForReady,
     retry: options.retry ?? true,
-    trace: callback('trace', trace),
+    trace: (event) => inContext(() => trace(event)),
   }
 }
 

@@ -2,6 +2,7 @@
 import { Code } from '@coracle/etcd-protocol'
 import { type EtcdError, leaseNotFound } from '@coracle/etcd-protocol/errors'
 import { onAbort } from '../call/abort.ts'
+import { detached } from '../call/async-context.ts'
 import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
 import { after } from '../call/environment.ts'
@@ -105,7 +106,7 @@ function keepAlive(
     ))
   }
 
-  confirm(grantSentAt)
+  detached(() => confirm(grantSentAt))
   const leaveClient = onAbort(caller.ended, () =>
     ended.abort(new ClientError(caller.ended.reason as EtcdError)),
   )

@@ -1,4 +1,5 @@
 /** Chooses the endpoint and its address: one at a time, and the next when it fails. */
+import { detached } from '../call/async-context.ts'
 import { type Carrier, type Connection, NotSentError } from '../call/carrier.ts'
 import { Addresses } from './addresses.ts'
 import { dial, reasonOf, type Route } from './dial.ts'
@@ -47,7 +48,7 @@ export class NetworkCarrier implements Carrier {
   }
 
   connect(): Promise<void> {
-    return (this.#dialing ??= this.#dialInTurn().finally(() => {
+    return (this.#dialing ??= detached(() => this.#dialInTurn()).finally(() => {
       this.#dialing = null
     }))
   }

@@ -1,6 +1,7 @@
 /** Asks for the progress of idle watches, so that they can resume after a compaction of other keys. */
 import { permissionDenied } from '@coracle/etcd-protocol/errors'
 import type { StatusResponse } from '@coracle/etcd-protocol/wire'
+import { detached } from '../call/async-context.ts'
 import type { OpenStream } from '../call/attempts.ts'
 import type { Connection } from '../call/carrier.ts'
 import { is } from '../call/client-error.ts'
@@ -30,7 +31,7 @@ export class IdleWatches {
   /** Asks for the stream's progress from time to time, until the returned function is called. */
   add(stream: WatchStream, intervalMs: number | undefined): () => void {
     if (intervalMs !== undefined) return this.#askEvery(intervalMs, stream)
-    if (this.#dueAt.size === 0) this.#askAfter(INTERVAL_MS)
+    if (this.#dueAt.size === 0) detached(() => this.#askAfter(INTERVAL_MS))
     this.#dueAt.set(stream, this.#environment.now() + INTERVAL_MS)
     return () => {
       this.#dueAt.delete(stream)
