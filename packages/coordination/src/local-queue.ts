@@ -3,7 +3,7 @@
  * where each place costs a lease, its keep-alives and two watches, and lengthens every read of the queue.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
-import { onAbort } from '@coracle/etcd-client/carrier'
+import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import type { Lock } from './options.ts'
 import { isTransient } from './waiting.ts'
 
@@ -77,9 +77,11 @@ export async function inTurn<Result>(
   }
 }
 
+/** The request may outlive the call that starts it, and serve another. */
 function start(request: (signal: AbortSignal) => Promise<unknown>): PendingRequest {
   const controller = new AbortController()
-  return { result: request(controller.signal), abort: (reason) => controller.abort(reason) }
+  const result = detached(() => request(controller.signal))
+  return { result, abort: (reason) => controller.abort(reason) }
 }
 
 export class LocalQueue {

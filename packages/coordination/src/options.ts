@@ -1,5 +1,6 @@
 /** Options and arguments, checked for callers without types. */
 import type { EtcdClient } from '@coracle/etcd-client'
+import { captureContext } from '@coracle/etcd-client/carrier'
 
 export interface CoordinationOptions {
   /**
@@ -57,6 +58,7 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
   checkType('onError', onError, 'function')
   if (!Number.isInteger(ttl) || ttl < 1)
     throw new RangeError(`ttl must be a whole number of seconds from 1, not ${ttl}`)
+  const inContext = captureContext()
   return (name) => {
     checkType('name', name, 'string')
     // Every key under `a/` counts as a request for `a`, so the lock `a/b` would block it.
@@ -64,7 +66,7 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
       throw new RangeError(`name must not be empty or contain "/" (prefix may), and is "${name}"`)
     const report: Lock['report'] = (consequence, cause) => {
       const reason = cause instanceof Error ? cause.message : String(cause)
-      onError(new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause }))
+      inContext(() => onError(new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })))
     }
     return { etcd, name: prefix + name, ttl, report }
   }

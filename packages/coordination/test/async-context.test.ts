@@ -1,0 +1,32 @@
+/** What the calls of a process share has the `AsyncLocalStorage` context of none of them. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { setImmediate } from 'node:timers/promises'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { expect, test } from 'vitest'
+import { inTurn } from '../src/local-queue.ts'
+import { locksOf } from '../src/options.ts'
+
+const user = new AsyncLocalStorage<string>()
+const etcd = { txn() {} } as unknown as EtcdClient
+
+test('a request that a call leaves to the next one belongs to neither', async () => {
+  const lock = locksOf(etcd, {})('a')
+  const request = () => setImmediate().then(() => user.getStore())
+  const left = new AbortController()
+  const first = user.run('ada', () => inTurn(lock, { terms: '', signal: left.signal }, request))
+  const second = user.run('bob', async () => [
+    await inTurn(lock, { terms: '' }, request),
+    user.getStore(),
+  ])
+  left.abort(new Error('too late'))
+  await expect(first).rejects.toThrow('too late')
+  expect(await second).toEqual([undefined, 'bob'])
+})
+
+test('onError has the context of coordination', () => {
+  const seen: unknown[] = []
+  const onError = (): void => void seen.push(user.getStore())
+  const lockOf = user.run('service', () => locksOf(etcd, { onError }))
+  user.run('ada', () => lockOf('a').report('the release failed', new Error('no leader')))
+  expect(seen).toEqual(['service'])
+})
