@@ -1,3 +1,5 @@
+import { bindContext } from '@coracle/raft-core'
+
 /** An event for operators. The `type` and the `fields` are part of the API; the message may change. */
 export interface LogEvent {
   /** `warn` and `error` may need an operator. */
@@ -20,7 +22,7 @@ export function consoleLog({ level, message }: LogEvent): void {
 
 /**
  * A log that neither throws nor leaves a rejection behind. It reports the first failure of `log`, and
- * prints the warnings and errors that `log` has failed on.
+ * prints the warnings and errors that `log` has failed on. It keeps the async context of its creation.
  *
  * @internal
  */
@@ -32,12 +34,12 @@ export function guardLog(log: (event: LogEvent) => unknown): Log {
     hasFailed = true
     consoleLog(event)
   }
-  return (event) => {
+  return bindContext((event) => {
     try {
       const result = log(event)
       if (result instanceof Promise) result.catch((error: unknown) => fallBack(event, error))
     } catch (error) {
       fallBack(event, error)
     }
-  }
+  })
 }

@@ -1,4 +1,10 @@
-import type { Membership, NodeId, RaftNode, Waiting } from '@coracle/raft-core'
+import {
+  bindContext,
+  type Membership,
+  type NodeId,
+  type RaftNode,
+  type Waiting,
+} from '@coracle/raft-core'
 import type { Health } from '../health.ts'
 import { describePeer } from '../protocol/describe.ts'
 import type { Progress, Report } from '../protocol/messages.ts'
@@ -14,6 +20,7 @@ export class Monitor {
   #leaderChanges = 0
   /** Callers share the request in flight. */
   #asking: Promise<Report | undefined> | null = null
+  readonly #askLeader = bindContext(() => this.#supervisor.askLeader())
 
   constructor(node: RaftNode, parts: Parts, supervisor: Supervisor) {
     this.#node = node
@@ -30,7 +37,7 @@ export class Monitor {
     signal?.throwIfAborted()
     if (this.#parts.lifetime.signal.aborted || this.#node.status().role === 'leader')
       return this.health()
-    this.#asking ??= this.#supervisor.askLeader().finally(() => (this.#asking = null))
+    this.#asking ??= this.#askLeader().finally(() => (this.#asking = null))
     const report = await this.#asking
     signal?.throwIfAborted()
     return this.#toHealth(report)

@@ -1,0 +1,39 @@
+/** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, test } from 'vitest'
+import { inProcessNetwork, type MemberOptions, type Network } from '../src/index.ts'
+import { start } from './support.ts'
+
+const user = new AsyncLocalStorage<string>()
+
+async function startThree(options: Partial<MemberOptions<number>> = {}) {
+  const network = inProcessNetwork(memoryNetwork())
+  const founders = ['a', 'b', 'c']
+  const members = await user.run('service', () =>
+    Promise.all(founders.map((address) => start({ network, founders, address, ...options }))),
+  )
+  const leader = members.find(({ node }) => node.status().role === 'leader')!
+  return { leader, follower: members.find((member) => member !== leader)! }
+}
+
+test('log has the context of the start, and the work of a leader that of lead', async () => {
+  const seen = new Set<unknown>()
+  const { leader, follower } = await startThree({ log: () => seen.add(user.getStore()) })
+  await user.run('ada', () => leader.lead(() => expect(user.getStore()).toBe('ada')))
+  await user.run('bob', () => leader.remove(follower.node.id))
+  expect([...seen]).toEqual(['service'])
+})
+
+test('the request that callers of fetchHealth share belongs to none of them', async () => {
+  const seen = new Set<unknown>()
+  const wrapNetwork = (network: Network): Network => ({
+    attach(endpoint) {
+      const port = network.attach(endpoint)
+      return { ...port, request: (...args) => (seen.add(user.getStore()), port.request(...args)) }
+    },
+  })
+  const { follower } = await startThree({ wrapNetwork })
+  await user.run('ada', () => follower.fetchHealth())
+  expect([...seen]).toEqual(['service'])
+})
