@@ -1,11 +1,12 @@
 /** Carries the calls of a client to the services in the same process. */
-import type {
-  Carrier,
-  Connection,
-  Metadata,
-  Method,
-  PendingCall,
-  Stream,
+import {
+  captureContext,
+  type Carrier,
+  type Connection,
+  type Metadata,
+  type Method,
+  type PendingCall,
+  type Stream,
 } from '@coracle/etcd-client/carrier'
 import { complete } from '@coracle/etcd-protocol'
 import type { IoScheduler } from '@coracle/kv-state-machine'
@@ -22,6 +23,8 @@ export class InProcessCarrier implements Carrier, Connection {
   readonly ended: AbortSignal
   readonly #rpcs: ReadonlyMap<string, Rpc>
   readonly #scheduler: IoScheduler
+  /** As over a socket, the async context of a caller does not reach the services. */
+  readonly #inServer = captureContext()
 
   constructor(rpcs: ReadonlyMap<string, Rpc>, scheduler: IoScheduler, ended: AbortSignal) {
     this.#rpcs = rpcs
@@ -45,23 +48,27 @@ export class InProcessCarrier implements Carrier, Connection {
     const call = new InProcessCall(metadata)
     const respond = async (): Promise<object> =>
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
-    const cancel = (): void => call.finish()
-    return { response: respond().catch(rethrow).finally(cancel), cancel }
+    const finish = (): void => call.finish()
+    return {
+      response: this.#inServer(() => respond().catch(rethrow).finally(finish)),
+      cancel: () => this.#inServer(finish),
+    }
   }
 
   open(method: Method, metadata: Metadata): Stream {
     const rpc = this.#findRpc(method)
     const stream = new InProcessStream(metadata)
-    if (rpc.kind === 'duplex') rpc.call(stream)
+    if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))
+    const next = (): Promise<object | null> =>
+      stream
+        .next()
+        .then((message) => message && this.#copy(method, message))
+        .catch(rethrow)
     return {
-      send: (request) => stream.send(method.requests.decode(request)),
-      next: () =>
-        stream
-          .next()
-          .then((message) => message && this.#copy(method, message))
-          .catch(rethrow),
-      cancel: () => stream.finish(),
+      send: (request) => this.#inServer(() => stream.send(method.requests.decode(request))),
+      next: () => this.#inServer(next),
+      cancel: () => this.#inServer(() => stream.finish()),
     }
   }
 

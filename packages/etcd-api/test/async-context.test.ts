@@ -1,0 +1,24 @@
+/** The `AsyncLocalStorage` context of a client in the same process does not reach the server. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { type Environment, systemEnvironment } from '@coracle/raft-core'
+import { expect, test } from 'vitest'
+import { startServer } from '../src/index.ts'
+
+const user = new AsyncLocalStorage<string>()
+
+test('the timers of a server have the context of its start', async () => {
+  const seen = new Set<unknown>()
+  const system = systemEnvironment()
+  const environment: Environment = {
+    ...system,
+    every(intervalMs, beat) {
+      // The others are the deadlines of the client.
+      if (intervalMs < 1_000) seen.add(user.getStore())
+      return system.every(intervalMs, beat)
+    },
+  }
+  await using server = await user.run('service', () => startServer({ environment }))
+  const { id } = await server.client.leases.grant(60)
+  await user.run('ada', () => server.client.leases.renew(id))
+  expect([...seen]).toEqual(['service'])
+})
