@@ -1,5 +1,6 @@
 /** The server side of one HTTP/2 connection (RFC 9113). */
 import type { Duplex } from 'node:stream'
+import { bindContext } from '@coracle/raft-core'
 import type { Handler } from '../grpc/call.ts'
 import type { Deadlines } from '../grpc/deadlines.ts'
 import type { OutgoingMessage } from '../grpc/outgoing-message.ts'
@@ -91,7 +92,9 @@ export class Connection implements GrpcConnection, HttpConnection {
       if (!this.#isClosed) this.#frames.take(type, flags, streamId, bytes, start, end)
     })
     this.#sendSettings()
-    socket.on('data', (bytes: Uint8Array) => this.read(bytes))
+    // A paused socket goes on in the async context of the call whose write has drained it.
+    const read = bindContext((bytes: Uint8Array) => this.read(bytes))
+    socket.on('data', read)
     socket.on('drain', () => this.#sender.socketDrained())
     socket.on('error', () => this.destroy())
     socket.on('end', () => this.destroy())

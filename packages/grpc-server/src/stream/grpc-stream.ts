@@ -1,4 +1,5 @@
 /** One gRPC call on an HTTP/2 stream. */
+import { bindContext } from '@coracle/raft-core'
 import { ErrorCode } from '../http2/frames.ts'
 import type { Http2Stream, StreamConnection } from './http2-stream.ts'
 import { ReceiveWindow } from './receive-window.ts'
@@ -103,12 +104,12 @@ export class GrpcStream implements DuplexCall, Http2Stream {
 
   onCancelled(listener: () => void): void {
     if (this.cancelled) queueMicrotask(listener)
-    else if (!this.isClosed) (this.#onCancelled ??= []).push(listener)
+    else if (!this.isClosed) (this.#onCancelled ??= []).push(bindContext(listener))
   }
 
   onceOver(listener: () => void): void {
     if (this.isClosed) queueMicrotask(listener)
-    else (this.#closeListeners ??= []).push(listener)
+    else (this.#closeListeners ??= []).push(bindContext(listener))
   }
 
   /**
@@ -237,7 +238,10 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   receive(receiver: Receiver): void {
     if (typeof receiver?.message !== 'function' || typeof receiver.end !== 'function')
       throw new TypeError('a receiver must have the methods message and end')
-    this.#receiver = receiver
+    this.#receiver = {
+      message: bindContext((message) => receiver.message(message)),
+      end: bindContext(() => receiver.end()),
+    }
   }
 
   pause(): void {
@@ -284,7 +288,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
       return true
     }
     const queue = (this.#queue ??= new SendQueue())
-    queue.push(message, onSent)
+    queue.push(message, onSent && bindContext(onSent))
     this.#connection.scheduleSend(this)
     if (queue.bytes < this.#connection.maxQueuedBytes) return true
     this.#isBackpressured = true
@@ -293,7 +297,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
 
   onRoom(listener: () => void): void {
     checkFunction('listener', listener)
-    this.#onRoom = listener
+    this.#onRoom = bindContext(listener)
   }
 
   end(status?: Status): void {
