@@ -1,4 +1,5 @@
 import {
+  bindContext,
   type Closable,
   type Command,
   type DurableStateMachine,
@@ -78,11 +79,11 @@ export function durableKvStateMachine(
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)
   const disk = new Disk(files, {
-    onFault(fault) {
+    onFault: bindContext((fault) => {
       onFault?.(fault)
       const { kind, isFatal, error } = fault
       if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption?.(error)
-    },
+    }),
     isCompacted: (sequence): boolean => machine.store.isCompacted(sequence),
   })
   const checkpoints = new Checkpoints(disk, { cacheBytes, fileBytes }, KV_STATE_CODEC)
@@ -105,7 +106,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
 
   constructor(checkpoints: Checkpoints<KvState>, options: DurableKvStateMachineOptions) {
     super(options, checkpoints)
-    const { throttle = () => undefined } = options
+    const throttle = bindContext(options.throttle ?? (() => undefined))
     this.#checkpoints = checkpoints
     this.#background = new BackgroundWork(this, checkpoints, throttle)
     this.#snapshots = new DurableSnapshots(this, checkpoints, throttle)

@@ -1,3 +1,4 @@
+import { bindContext } from '@coracle/raft-core'
 import { finish, type IoTask, type MaybePromise, type Pause, runBatch, type Task } from './task.ts'
 
 /** Runs tasks round-robin on an event loop. */
@@ -39,7 +40,8 @@ export function taskScheduler(loop: EventLoop): IoScheduler {
     isTurnScheduled = true
     loop.schedule(runTurn)
   }
-  const runTurn = (): void => {
+  // A turn serves all tasks, not the one that has scheduled it.
+  const runTurn = bindContext(() => {
     isTurnScheduled = false
     const first = waiting.shift()
     if (first === undefined) return
@@ -51,7 +53,7 @@ export function taskScheduler(loop: EventLoop): IoScheduler {
     }
     if (hasMore) waiting.push(first)
     scheduleTurn()
-  }
+  })
   return {
     run<Result>(task: IoTask<Result>) {
       const first = runBatch(task)

@@ -1,3 +1,4 @@
+import { bindContext } from '@coracle/raft-core'
 import { type IoTask, runBatch } from '../tasks/task.ts'
 
 /** The work of watchers, which the streams lend their event loop. */
@@ -19,7 +20,8 @@ export class Turns {
 
   constructor(work: TurnWork, schedule: (turn: () => void) => void) {
     this.#work = work
-    this.#schedule = schedule
+    // A turn serves all watchers, not the caller that has woken it.
+    this.#schedule = bindContext(schedule)
   }
 
   /** There is work, and it does not wait for the disk. */

@@ -1,0 +1,53 @@
+/** What the callers of a store share has the `AsyncLocalStorage` context of none of them. */
+import { expect, test } from 'vitest'
+import { kvStateMachine, taskScheduler } from '../src/index.ts'
+import { loop, open, SlowFiles, until } from './on-disk.ts'
+import { applyPut } from './requests.ts'
+import { watch, watchRequest } from './watchers.ts'
+
+interface Host {
+  readonly process: {
+    getBuiltinModule(name: 'node:async_hooks'): {
+      AsyncLocalStorage: new () => {
+        run<Result>(store: string, action: () => Result): Result
+        getStore(): string | undefined
+      }
+    }
+  }
+}
+
+/** This package has no types of Node. */
+const { process } = globalThis as unknown as Host
+const user = new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)()
+const USERS = ['ada', 'bob']
+
+test('history reaches a sink in the context of the store, whichever watcher has woken the turn', async () => {
+  const machine = user.run('service', () => kvStateMachine())
+  const seen: unknown[] = []
+  using stream = machine.watchStream(loop)
+  applyPut(machine, 'a')
+  const request = watchRequest('a', '', { startRevision: 1 })
+  for (const name of USERS)
+    user.run(name, () => watch(stream, request, () => seen.push(user.getStore())))
+  await until(() => seen.length === USERS.length)
+  expect(seen).toEqual(['service', 'service'])
+})
+
+test('the turns of a scheduler belong to none of its tasks', async () => {
+  const scheduler = user.run('service', () => taskScheduler(loop))
+  function* task() {
+    yield
+    return user.getStore()
+  }
+  const results = USERS.map(async (name) => await user.run(name, () => scheduler.run(task())))
+  expect(await Promise.all(results)).toEqual(['service', 'service'])
+})
+
+test('onFault has the context of the store', async () => {
+  const seen: unknown[] = []
+  const onFault = (): void => void seen.push(user.getStore())
+  await using machine = await user.run('service', () => open(new SlowFiles(), { onFault }))
+  const fault = { kind: 'read', file: null, error: new Error('EIO'), isFatal: false } as const
+  user.run('ada', () => machine.disk!.report(fault))
+  expect(seen).toEqual(['service'])
+})
