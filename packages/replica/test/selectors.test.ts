@@ -109,18 +109,16 @@ test('the event loop turns while the copy for the selectors of a new version is 
   expect((await watch.next()).value).toEqual([20_002, true])
 })
 
-test('watches of one selector share its work, and each gets its own copy', async () => {
+test('watches that select the same each get their own copy', async () => {
   const flags = defineMachine({
     initial: () => ({ flags: ['a'] }),
     commands: { add: ({ state }, flag: string) => state.flags.push(flag) },
   })
   const replica = await start(flags, { storage: memoryStorage() })
-  let runs = 0
-  const selector = (state: { flags: string[] }) => (++runs, state.flags)
+  const selector = (state: { flags: string[] }) => state.flags
   const watches = Array.from({ length: 50 }, () => replica.watch(selector)[Symbol.asyncIterator]())
   const next = () => Promise.all(watches.map(async (watch) => (await watch.next()).value))
   await next()
-  runs = 0
   const [values] = await Promise.all([next(), replica.commands.add('b')])
-  expect([runs, new Set(values).size, values[49]]).toEqual([1, 50, ['a', 'b']])
+  expect([new Set(values).size, values[49]]).toEqual([50, ['a', 'b']])
 })

@@ -1,4 +1,4 @@
-import type { Environment } from '@coracle/raft-core'
+import { bindContext, type Environment } from '@coracle/raft-core'
 import type { Work } from '../codec/work.ts'
 
 /** Does one piece of work at a time, and gives the event loop a turn between its slices. */
@@ -6,6 +6,8 @@ export class Slices {
   readonly #environment: Environment
   /** Resolves when all work so far has ended; null if it has. */
   #idle: Promise<void> | null = null
+  /** The work runs functions of the machine, and what it computes serves every caller. */
+  readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
 
   constructor(environment: Environment) {
     this.#environment = environment
@@ -14,7 +16,7 @@ export class Slices {
   /** Work of a single slice is done at once, unless other work is under way. */
   run<Value>(work: Work<Value>): Value | Promise<Value> {
     if (this.#idle === null) {
-      const step = work.next()
+      const step = this.#step(work)
       if (step.done === true) return step.value
     }
     const done = this.#continue(work, this.#idle)
@@ -30,7 +32,7 @@ export class Slices {
     await earlier
     for (;;) {
       await new Promise<void>((resume) => this.#environment.schedule(resume))
-      const step = work.next()
+      const step = this.#step(work)
       if (step.done === true) return step.value
     }
   }

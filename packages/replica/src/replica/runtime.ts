@@ -1,5 +1,5 @@
 import type { Health, Leadership, RunningMember } from '@coracle/cluster'
-import { RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import { bindContext, RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
 import type { CallOptions } from '../calls.ts'
 import { isSame, type Packed, unpack } from '../codec/packed.ts'
 import type { Work } from '../codec/work.ts'
@@ -120,9 +120,17 @@ export class Runtime {
     ) as Value
   }
 
-  async *watch<Value>(selector: Selector, { signal }: Waiting): AsyncGenerator<Value> {
+  watch<Value>(selector: Selector, waiting: Waiting): AsyncGenerator<Value> {
+    // A generator goes on in the async context of whoever asks for its next value.
+    const select = bindContext((): Seen => ({
+      revision: this.#local.interpreter.revision,
+      selection: this.#selections.select(selector),
+    }))
+    return this.#follow(select, waiting)
+  }
+
+  async *#follow<Value>(select: () => Seen, { signal }: Waiting): AsyncGenerator<Value> {
     const local = this.#local
-    const selections = this.#selections
     let last = null as Seen | null
     while (!this.#isStopped) {
       signal?.throwIfAborted()
@@ -132,17 +140,12 @@ export class Runtime {
         continue
       }
       // The first value is like a read: its caller asks for it now.
-      const pause = last === null ? null : selections.pause
+      const pause = last === null ? null : this.#selections.pause
       if (pause !== null) {
         await pause
         continue
       }
       const previous: Seen | null = last
-      const select = (): Seen => ({
-        revision: local.interpreter.revision,
-        selection:
-          previous === null ? selections.select(selector) : selections.selectOnce(selector),
-      })
       last = local.interpreter.hasView ? select() : await this.#withView(select)
       const isNew = previous === null || !isSame(previous.selection, last.selection)
       if (isNew) yield unpack(last.selection) as Value
@@ -217,9 +220,10 @@ export class Runtime {
   /** Migrates the copy for selectors in slices, and selects before the next entry can outdate it. */
   async #withView<Value>(select: () => Value): Promise<Value> {
     const { slices, interpreter } = this.#local
+    const selectAsCaller = bindContext(select)
     function* work(): Work<Value> {
       yield* interpreter.view()
-      return select()
+      return selectAsCaller()
     }
     return await slices.run(work())
   }

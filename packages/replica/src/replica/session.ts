@@ -1,4 +1,10 @@
-import type { LogIndex, NodeStatus, RaftError, Term } from '@coracle/raft-core'
+import {
+  bindContext,
+  type LogIndex,
+  type NodeStatus,
+  type RaftError,
+  type Term,
+} from '@coracle/raft-core'
 import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
@@ -46,6 +52,8 @@ export class Session {
   #term: Term
   /** Those that no entry has yet. */
   #receipts: number[] = []
+  /** A batch belongs to none of its callers. */
+  readonly #flush = bindContext(() => this.#sendOpen())
 
   constructor(id: LogIndex, parts: Parts) {
     this.id = id
@@ -63,7 +71,7 @@ export class Session {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
     this.#checkRoom()
-    if (this.#open === null) this.#parts.settings.environment.schedule(() => this.#flush())
+    if (this.#open === null) this.#parts.settings.environment.schedule(this.#flush)
     const open = (this.#open ??= { calls: [], callers: [], bytes: 0 })
     open.calls.push(call)
     open.bytes += bytes
@@ -113,7 +121,7 @@ export class Session {
       throw new ReplicaError('UNAVAILABLE', `${calls} calls are already pending: retry later`)
   }
 
-  #flush(): void {
+  #sendOpen(): void {
     if (this.#open === null) return
     const { calls, callers } = this.#open
     const { environment, timeoutMs, stamp } = this.#parts.settings

@@ -8,13 +8,12 @@ import { ReadOnly, type Selector } from './read-only.ts'
 /** How long watches may work before the event loop gets a turn. */
 const SLICE_MS = 10
 
-/** Evaluates selectors. Between two changes of the state, watches share the work. */
+/** Evaluates selectors. Between two changes of the state, watches share the encoding of an object. */
 export class Selections {
   readonly #interpreter: Interpreter
   readonly #environment: Environment
   readonly #readOnly = new ReadOnly()
   #revision = -1
-  #bySelector = new WeakMap<Selector, Packed>()
   /** By the object of the state: the watches of one route are closures that select the same. */
   #byObject = new WeakMap<object, Packed>()
   #slice: { readonly endMs: number; readonly over: Promise<void> } | null = null
@@ -39,7 +38,7 @@ export class Selections {
     return nowMs < this.#slice.endMs ? null : this.#slice.over
   }
 
-  /** Runs the selector. */
+  /** Runs the selector for every caller: one function may select by the caller's async context. */
   select(selector: Selector): Packed {
     this.#dropOutdated()
     const { value, resolve } = this.#readOnly.select(finish(this.#interpreter.view()), selector)
@@ -50,17 +49,9 @@ export class Selections {
     return packed
   }
 
-  /** Runs the selector, unless it has run for another watch since the last change. */
-  selectOnce(selector: Selector): Packed {
-    this.#dropOutdated()
-    if (!this.#bySelector.has(selector)) this.#bySelector.set(selector, this.select(selector))
-    return this.#bySelector.get(selector)
-  }
-
   #dropOutdated(): void {
     if (this.#revision === this.#interpreter.revision) return
     this.#revision = this.#interpreter.revision
-    this.#bySelector = new WeakMap()
     this.#byObject = new WeakMap()
   }
 }
