@@ -86,15 +86,15 @@ test('it reports a crashed member and the new leader, and restarts the member', 
   await launcher.printed(/infra3 +(leader|follower)/)
   const rows = [...launcher.output.matchAll(TABLE_ROW)]
   const [, name, , , pid] = rows.find(([, , role]) => role === 'leader') ?? []
+  // A busy launcher may report the new leader before the crash, so the order is left open.
+  launcher.output = ''
   process.kill(Number(pid), 'SIGKILL')
   await launcher.printed(new RegExp(`${name} is down: it was killed by SIGKILL`))
-  const [, heir] = await launcher.printed(/is down[^]*(infra\d) leads since term \d+/)
+  const [, heir] = await launcher.printed(/(infra\d) leads since term \d+/)
   expect(heir).not.toBe(name)
   const index = ['infra1', 'infra2', 'infra3'].indexOf(String(name))
   await using client = directClient(`127.0.0.1:${ports[index]}`)
-  await until('the member is back', () =>
-    client.put('a', 'b', { timeoutMs: 500 }).catch(() => null),
-  )
+  await until('the member is back', () => client.put('a', 'b').catch(() => null))
 })
 
 test('a port in use is an error with exit code 1', async () => {
