@@ -1,12 +1,5 @@
-import { simulate } from '@coracle/simulator'
 import { expect, test } from 'vitest'
 import { kvWorkload } from '../src/kv-workload.ts'
-
-// These failed while the engine kept distances between revisions in 32 bits.
-test.each([10, 16, 49, 51])('the store survives jumps of its revision: seed %i', async (seed) => {
-  const { violation } = await simulate({ seed, workload: kvWorkload() })
-  expect(violation).toBeNull()
-})
 
 test('the jumps of a long run do not use up the revisions', async () => {
   const workload = kvWorkload()

@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest'
 import { simulateOperator } from '../src/operator/simulate.ts'
 
-test('a cluster survives its operator', async () => {
-  for (let seed = 1; seed <= 20; seed++) {
-    const { violation } = await simulateOperator({ seed, traceLines: 0 })
-    expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
-  }
-})
-
 test('voters close right after an election, and the majority stays', async () => {
   for (const seed of [1_441, 2_034, 2_432])
     expect((await simulateOperator({ seed, traceLines: 0 })).violation).toBeNull()

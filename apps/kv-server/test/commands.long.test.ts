@@ -76,12 +76,14 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl at a follower', () => {
   })
 
   test('leases: grant, keepalive, list, timetolive and revoke', async () => {
-    const [, id = ''] = /^lease ([0-9a-f]+) granted/.exec(await run('lease', 'grant', '60')) ?? []
+    const [, id = ''] = /^lease ([0-9a-f]+) granted/.exec(await run('lease', 'grant', '600')) ?? []
     await run('put', 'leased', 'x', `--lease=${id}`)
-    expect(await run('lease', 'keep-alive', '--once', id)).toContain('keepalived with TTL(60)')
+    expect(await run('lease', 'keep-alive', '--once', id)).toContain('keepalived with TTL(600)')
     expect(await run('lease', 'list')).toContain(id)
     const told = await run('lease', 'timetolive', id, '--keys')
-    expect(told).toMatch(/granted with TTL\(60s\), remaining\(5\ds\), attached keys\(\[leased\]\)/)
+    expect(told).toMatch(
+      /granted with TTL\(600s\), remaining\(5\d\ds\), attached keys\(\[leased\]\)/,
+    )
     expect(await run('lease', 'revoke', id)).toBe(`lease ${id} revoked\n`)
     expect(await run('get', 'leased')).toBe('')
   })

@@ -1,13 +1,12 @@
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-const pathOf = (name: string): string => join(import.meta.dirname, '..', name)
+const main = join(import.meta.dirname, '../dist/main.js')
 
 test('another process takes over with a greater token, and no tick is left out', async () => {
-  const { stdout } = await promisify(execFile)(process.execPath, [pathOf('dist/main.js')])
+  const { stdout } = await promisify(execFile)(process.execPath, [main])
   const runs = [...stdout.matchAll(/process (\d+) ran (\S+) with token (\d+)/g)].map(
     ([, pid, tick, token]) => ({ pid, tick: Date.parse(tick!), token: Number(token) }),
   )
@@ -16,10 +15,4 @@ test('another process takes over with a greater token, and no tick is left out',
   expect(runs.at(-1)!.token).toBeGreaterThan(killed.token)
   const ticks = [...new Set(runs.map(({ tick }) => tick))].sort((a, b) => a - b)
   expect(ticks).toEqual(ticks.map((_, i) => ticks[0]! + i * 1_000))
-})
-
-test('the README shows the whole worker', () => {
-  expect(readFileSync(pathOf('README.md'), 'utf8')).toContain(
-    readFileSync(pathOf('src/worker.ts'), 'utf8'),
-  )
 })

@@ -1,0 +1,27 @@
+/** Corruption checks between processes, and the way out when a majority is lost. */
+import { expect, test } from 'vitest'
+import { adminOf } from './admin.ts'
+import { expectAllHold, startCluster, type TestMember } from './members.ts'
+
+test('periodic corruption checks raise no alarm for equal members', async () => {
+  await using cluster = await startCluster({ flags: ['--corrupt-check-time=200ms'] })
+  const [first] = cluster.members as [TestMember]
+  for (let i = 0; i < 20; i++) await first.client.put(`key/${i}`, 'x')
+  using admin = adminOf(first.address)
+  await first.kill()
+  await first.restart({ flags: ['--initial-corrupt-check'] })
+  await expectAllHold(cluster.members, 'key/0', new Map([['key/0', 'x']]))
+  expect(await admin.alarms()).toEqual([])
+})
+
+test('--force-new-cluster restarts a member as a one-member cluster, to which others can be added', async () => {
+  await using cluster = await startCluster({ size: 3 })
+  const [survivor] = cluster.members as [TestMember]
+  await survivor.client.put('kept', 'yes')
+  await Promise.all(cluster.members.map((member) => member.kill()))
+  await survivor.restart({ flags: ['--force-new-cluster'] })
+  await expectAllHold([survivor], 'kept', new Map([['kept', 'yes']]))
+  using admin = adminOf(survivor.address)
+  expect((await admin.members()).map(({ name }) => name)).toEqual(['infra1'])
+  expect(await admin.add('http://127.0.0.1:9')).toMatchObject({ isLearner: false })
+})

@@ -1,0 +1,40 @@
+/** Each simulation, for more seeds or longer ones than the quick tests can afford. */
+import { simulate } from '@coracle/simulator'
+import { expect, test } from 'vitest'
+import { kvWorkload } from '../src/kv-workload.ts'
+import { simulateOperator } from '../src/operator/simulate.ts'
+import { MISTAKES } from '../src/replicas/bank.ts'
+import { simulateMistakes } from '../src/replicas/mistakes.ts'
+import { simulateReplicas } from '../src/replicas/simulate.ts'
+
+// These failed while the engine kept distances between revisions in 32 bits.
+test.each([10, 16, 49, 51])('the store survives jumps of its revision: seed %i', async (seed) => {
+  const { violation } = await simulate({ seed, workload: kvWorkload() })
+  expect(violation).toBeNull()
+})
+
+test('replicas keep their properties in every scenario', async () => {
+  const scenarios = new Set<unknown>()
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation, plan } = await simulateReplicas({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine replica --seed ${seed}`).toBeNull()
+    scenarios.add(Reflect.get(plan, 'scenario'))
+  }
+  expect(scenarios.size).toBe(5)
+})
+
+test('replicas come through every mistake of their developer', async () => {
+  const left = new Set<unknown>(MISTAKES)
+  for (let seed = 1; left.size > 0; seed++) {
+    const { violation, plan } = await simulateMistakes({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine mistakes --seed ${seed}`).toBeNull()
+    left.delete(Reflect.get(plan, 'mistake'))
+  }
+})
+
+test('a cluster survives its operator', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation } = await simulateOperator({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
+  }
+})
