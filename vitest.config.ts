@@ -4,10 +4,10 @@ import { testProjects } from './tooling/tasks/test-projects.js'
 
 export default defineConfig(({ mode }) => ({
   test: {
-    projects: testProjects({ withLong: mode !== 'quick' }),
+    projects: testProjects(mode),
     globalSetup: './tooling/tasks/fresh-builds.js',
-    // A quick file spends about a third of its time waiting. A long one keeps several processes busy.
-    maxWorkers: availableParallelism() + (mode === 'quick' ? 1 : 0),
+    // A file spends about a third of its time waiting, for a disk or for an election.
+    maxWorkers: availableParallelism() + 1,
     // Compiled sources are kept between runs, by the hash of their content.
     experimental: { fsModuleCache: true },
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],

@@ -4,6 +4,7 @@
  */
 import { join, sep } from 'node:path'
 import { turbo } from './steps.js'
+import { isLong } from './test-projects.js'
 import { ROOT, workspacePackages } from './workspace.js'
 
 /** @param {import('vitest/node').TestProject} root */
@@ -17,18 +18,23 @@ export async function setup(root) {
   await build(root.vitest.state.getPaths())
 }
 
-/** The folders of the packages whose `dist` these test files may run. */
+/**
+ * The folders of the packages whose `dist` these test files may run. For a quick test, that is at
+ * most the server, which is one bundle: all other builds together take ten times as long.
+ */
 export function buildsFor(files) {
   const packages = workspacePackages()
   const libraries = packages.map(({ folder }) => folder).filter((at) => at.startsWith('packages/'))
-  const folders = packages
-    .filter(({ folder }) => files.some((file) => join(file).startsWith(join(ROOT, folder, sep))))
-    .flatMap(({ folder, manifest }) => [
-      ...(folder.startsWith('apps/') ? [folder] : []),
-      ...(canStartServer(manifest) ? ['apps/kv-server'] : []),
+  const folders = packages.flatMap(({ folder, manifest }) => {
+    const own = files.filter((file) => join(file).startsWith(join(ROOT, folder, sep)))
+    const hasLong = own.some(isLong)
+    return [
+      ...(own.length > 0 && canStartServer(manifest) ? ['apps/kv-server'] : []),
+      ...(hasLong && folder.startsWith('apps/') ? [folder] : []),
       // Its tests run the examples of the READMEs.
-      ...(folder === 'tooling/tasks' ? libraries : []),
-    ])
+      ...(hasLong && folder === 'tooling/tasks' ? libraries : []),
+    ]
+  })
   return [...new Set(folders)]
 }
 

@@ -12,27 +12,28 @@ import { ROOT, workspacePackages } from './workspace.js'
 /** Packages resolve to their sources, so that a stack trace points at the code that was written. */
 const conditions = ['@coracle/source']
 
-/** @param {{ withLong: boolean }} options */
-export function testProjects({ withLong }) {
+/** @param {string} mode `quick` or `long` for the tests of that tier; any other for both */
+export function testProjects(mode) {
   return workspacePackages()
     .filter(({ folder }) => existsSync(join(ROOT, folder, 'test')))
     .map(({ folder }) => {
-      const root = join(ROOT, folder)
+      const dir = join(ROOT, folder)
       const name = folder.startsWith('tooling/') ? `tooling-${basename(folder)}` : basename(folder)
-      const files = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+      const files = readdirSync(join(dir, 'test'), { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.test.ts'))
         .map((file) => `test/${file.replaceAll('\\', '/')}`)
-      const apart = files.filter((file) => isLong(file) || isMocking(join(root, file)))
-      const include = apart.filter((file) => withLong || !isLong(file))
-      const isolated = project(root, { name: `${name} (isolated)`, include })
+      const apart = files.filter((file) => isLong(file) || isMocking(join(dir, file)))
+      const include = apart.filter((file) => mode !== (isLong(file) ? 'quick' : 'long'))
+      const sharing = mode === 'long' ? [] : ['test/**/*.test.ts']
+      const isolated = project({ dir, name: `${name} (isolated)`, include })
       return {
-        ...project(root, { name, isolate: false, include: ['test/**/*.test.ts'], exclude: apart }),
+        ...project({ dir, name, isolate: false, include: sharing, exclude: apart }),
         plugins: include.length === 0 ? [] : [alongWith(isolated)],
       }
     })
 }
 
-function isLong(file) {
+export function isLong(file) {
   return file.endsWith('.long.test.ts')
 }
 
@@ -40,9 +41,10 @@ function isMocking(path) {
   return /\bvi\.(doM|m)ock\(/.test(readFileSync(path, 'utf8'))
 }
 
-function project(root, test) {
+function project(test) {
   return {
-    root,
+    // With the same root, projects share the cache of compiled sources, and compile each only once.
+    root: ROOT,
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
@@ -65,6 +67,7 @@ function project(root, test) {
 function alongWith(other) {
   return {
     name: 'along-with',
+    api: { vitest: { experimental: { ignoreFsModuleCache: true } } },
     async configureVitest({ vitest, injectTestProjects }) {
       if (vitest.config.project.length > 0) vitest.config.project.push(other.test.name)
       await injectTestProjects(other)

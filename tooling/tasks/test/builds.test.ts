@@ -9,8 +9,14 @@ test.each([
   ['apps/kv-server', ['apps/kv-server']],
   ['apps/sim', ['apps/sim']],
   ['tooling/tasks', expect.arrayContaining(['packages/raft-core', 'packages/tables'])],
-])('the tests of %s wait for the builds that they may run', (folder, builds) => {
-  expect(buildsFor([join(ROOT, folder, 'test/any.test.ts')])).toEqual(builds)
+])('the long tests of %s wait for the builds that they may run', (folder, builds) => {
+  expect(buildsFor([join(ROOT, folder, 'test/any.long.test.ts')])).toEqual(builds)
+})
+
+test('quick tests wait for no build but that of the server', () => {
+  const folders = ['apps/kv-server', 'apps/sim', 'tooling/tasks']
+  const files = folders.map((folder) => join(ROOT, folder, 'test/any.test.ts'))
+  expect(buildsFor(files)).toEqual(['apps/kv-server'])
 })
 
 test('a package is built with what it ships with, and not with what its tests use', () => {
