@@ -48,11 +48,8 @@ export class InProcessCarrier implements Carrier, Connection {
     const call = new InProcessCall(metadata)
     const respond = async (): Promise<object> =>
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
-    const finish = (): void => call.finish()
-    return {
-      response: this.#inServer(() => respond().catch(rethrow).finally(finish)),
-      cancel: () => this.#inServer(finish),
-    }
+    const cancel = (): void => call.finish()
+    return { response: this.#inServer(respond).catch(rethrow).finally(cancel), cancel }
   }
 
   open(method: Method, metadata: Metadata): Stream {
