@@ -81,18 +81,24 @@ install() { as_root apt-get install -qq -y --no-install-recommends "$1" >/dev/nu
 # A server is only unpacked, because installing it would start it as a service.
 unpack() { (cd "$scratch" && apt-get download -qq "$1" && dpkg --extract "$1"_*.deb .); }
 
-# on_other_node COMMAND...: Coracle supports Node 20 and later, and its image and archives contain
-# Node 24. This runs the command on the one of the two that the machine does not have.
-on_other_node() {
-  local major=24 package node
-  if [ "$(node -p 'parseInt(process.versions.node)')" -ge 24 ]; then major=20; fi
+# on_node MAJOR COMMAND...: runs the command on this version of Node, which npx fetches.
+on_node() {
+  local major=$1 package node
+  shift
   package="node-$(node -p 'process.platform + "-" + process.arch')@$major"
   node=$(npx -y -p "$package" node -p process.execPath) || return
   "$node" --version | grep "^v$major\." && PATH="$(dirname "$node"):$PATH" "$@"
 }
 
+# on_other_node COMMAND...: Coracle supports Node 20 and later, and its image and archives contain
+# Node 24. This runs the command on the one of the two that the machine does not have.
+on_other_node() {
+  local major=24
+  if [ "$(node -p 'parseInt(process.versions.node)')" -ge 24 ]; then major=20; fi
+  on_node "$major" "$@"
+}
+
 prepare() {
   step 'install the programs that tests need' install_programs
   step 'install packages' pnpm install --frozen-lockfile --reporter=append-only
-  step 'build' pnpm build
 }
