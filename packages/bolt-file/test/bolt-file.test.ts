@@ -46,6 +46,8 @@ describe('a written file', () => {
           ]),
         )
       }),
+      // Shrinking a file of this size would take minutes.
+      { endOnFailure: true },
     )
   })
 
