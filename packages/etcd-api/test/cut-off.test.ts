@@ -2,7 +2,14 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { startCluster } from '../src/index.ts'
 
-test('a member that is cut off does not answer a transaction that only compares', async () => {
+/** As in the time before the member notices that it has no leader. */
+const UNAWARE = { timeoutMs: 100, metadata: { hasleader: 'false' } }
+const UNANSWERED = {
+  code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
+  outcome: 'not-applied',
+}
+
+test('a member that is cut off answers neither a read nor a transaction that only compares', async () => {
   await using cluster = await startCluster({ members: 3 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!
@@ -12,12 +19,8 @@ test('a member that is cut off does not answer a transaction that only compares'
 
   await cluster.partition([follower])
   await leader.client.delete('lock')
-  // As in the time before the member notices that it has no leader.
-  const unaware = { timeoutMs: 100, metadata: { hasleader: 'false' } }
-  await expect(follower.client.txn(held, unaware)).rejects.toMatchObject({
-    code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
-    outcome: 'not-applied',
-  })
+  await expect(follower.client.txn(held, UNAWARE)).rejects.toMatchObject(UNANSWERED)
+  await expect(follower.client.get('lock', UNAWARE)).rejects.toMatchObject(UNANSWERED)
   expect(await leader.client.txn(held)).toMatchObject({
     succeeded: false,
     answers: [],
