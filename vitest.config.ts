@@ -8,8 +8,6 @@ export default defineConfig(({ mode }) => ({
     globalSetup: './tooling/tasks/fresh-builds.js',
     // A file spends about a third of its time waiting, for a disk or for an election.
     maxWorkers: availableParallelism() + 1,
-    // Compiled sources are kept between runs, by the hash of their content.
-    experimental: { fsModuleCache: true },
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],
     // Output of tests that pass is noise.
     silent: 'passed-only',

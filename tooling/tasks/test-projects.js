@@ -51,6 +51,9 @@ function project(test) {
       setupFiles: ['refuse-old-build.js', 'seed.js', 'between-files.js'].map((file) =>
         join(import.meta.dirname, file),
       ),
+      // Compiled sources are kept between runs, by the hash of their content. Not so at the root: when
+      // the lockfile has changed, Vitest removes the cache while the global setup still writes to it.
+      experimental: { fsModuleCache: true },
       // How long properties and processes take is the machine's business. These limits end a hang.
       testTimeout: 180_000,
       hookTimeout: 180_000,
