@@ -6,9 +6,8 @@ import { simulate, type StorageWorld, type TestedDisk } from '../src/index.ts'
 /** The first violation and its seed; null if there is none. */
 async function firstViolation(
   storage: (world: StorageWorld) => TestedDisk,
-  seeds = 20,
 ): Promise<{ seed: number; property: string; why: string } | null> {
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await simulate({ seed, storage, traceLines: 0 })
     if (violation !== null) return { seed, ...violation }
   }
@@ -39,17 +38,6 @@ function altered(
 }
 
 describe('a custom storage', () => {
-  test('passes if it keeps its contract: the disk of storage-memory', async () => {
-    expect(await firstViolation(({ sync }) => memoryDisk({ sync }), 2)).toBeNull()
-  })
-
-  test('gives the same run for the same seed', async () => {
-    const storage = ({ sync }: StorageWorld): TestedDisk => memoryDisk({ sync })
-    const first = await simulate({ seed: 4, storage })
-    expect(await simulate({ seed: 4, storage })).toEqual(first)
-    expect(first.tally.lives).toBeGreaterThan(first.plan.nodes)
-  })
-
   test('fails if it loses a vote in a crash', async () => {
     const found = await firstViolation((world) =>
       altered(world, (storage) => ({

@@ -6,9 +6,8 @@ import { simulate, type TestedNetwork, type TransportWorld } from '../src/index.
 /** The first violation and its seed; null if there is none. */
 async function firstViolation(
   transport: (world: TransportWorld) => TestedNetwork,
-  seeds = 20,
 ): Promise<{ seed: number; property: string; why: string } | null> {
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await simulate({ seed, transport, traceLines: 0 })
     if (violation !== null) return { seed, ...violation }
   }
@@ -55,17 +54,6 @@ function seldom(
 const BREACH = { property: 'transport contract' }
 
 describe('a custom transport', () => {
-  test('passes if it keeps its contract: the network of transport-memory', async () => {
-    expect(await firstViolation((world) => memoryNetwork(world), 2)).toBeNull()
-  })
-
-  test('gives the same run for the same seed', async () => {
-    const transport = (world: TransportWorld): TestedNetwork => memoryNetwork(world)
-    const first = await simulate({ seed: 3, transport })
-    expect(await simulate({ seed: 3, transport })).toEqual(first)
-    expect(first.tally.messages).toBeGreaterThan(100)
-  })
-
   test('fails if it delivers to the wrong node', async () => {
     const found = await firstViolation((world) =>
       altered(

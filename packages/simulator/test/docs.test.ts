@@ -39,7 +39,7 @@ describe('the README', () => {
   })
 
   test('shows custom parts as the tests run them', () => {
-    const tests = read('custom-storage.test.ts') + read('custom-transport.test.ts')
+    const tests = read('custom-parts.long.test.ts')
     for (const part of ['({ sync }) => memoryDisk({ sync })', '(world) => memoryNetwork(world)']) {
       expect(readme).toContain(part)
       expect(tests).toContain(part)

@@ -1,0 +1,53 @@
+/** Correct parts, whose simulations run to their end. Faulty ones are found soon, in the other files. */
+import { memoryDisk } from '@coracle/storage-memory'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { describe, expect, test } from 'vitest'
+import { simulate, type SimulateOptions } from '../src/index.ts'
+import { Counter, firstViolation, workloadOf } from './counter.ts'
+
+type Parts = Required<SimulateOptions>
+
+describe('a custom state machine', () => {
+  test('passes if it is correct', async () => {
+    expect(await firstViolation(workloadOf(() => new Counter()))).toBeNull()
+  })
+
+  test('passes with a generator that reads the current state for its snapshot', async () => {
+    class Live extends Counter {
+      override async *snapshot(): AsyncGenerator<Uint8Array> {
+        yield new TextEncoder().encode(`${this.count}`)
+      }
+    }
+    expect(await firstViolation(workloadOf(() => new Live()))).toBeNull()
+  })
+})
+
+describe('a custom storage', () => {
+  const storage: Parts['storage'] = ({ sync }) => memoryDisk({ sync })
+
+  test('passes if it keeps its contract: the disk of storage-memory', async () => {
+    for (const seed of [1, 2])
+      expect((await simulate({ seed, storage, traceLines: 0 })).violation).toBeNull()
+  })
+
+  test('gives the same run for the same seed', async () => {
+    const first = await simulate({ seed: 4, storage })
+    expect(await simulate({ seed: 4, storage })).toEqual(first)
+    expect(first.tally.lives).toBeGreaterThan(first.plan.nodes)
+  })
+})
+
+describe('a custom transport', () => {
+  const transport: Parts['transport'] = (world) => memoryNetwork(world)
+
+  test('passes if it keeps its contract: the network of transport-memory', async () => {
+    for (const seed of [1, 2])
+      expect((await simulate({ seed, transport, traceLines: 0 })).violation).toBeNull()
+  })
+
+  test('gives the same run for the same seed', async () => {
+    const first = await simulate({ seed: 3, transport })
+    expect(await simulate({ seed: 3, transport })).toEqual(first)
+    expect(first.tally.messages).toBeGreaterThan(100)
+  })
+})
