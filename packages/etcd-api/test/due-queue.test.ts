@@ -1,18 +1,10 @@
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
 import { dueQueue } from '../src/services/lease/due-queue.ts'
 
-/** A reproducible pseudo-random number generator. */
-function dice(seed: number): (sides: number) => number {
-  let state = seed
-  return (sides) => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0
-    return (state >>> 8) % sides
-  }
-}
-
 test('matches a sorted list, with changed and deleted items', () => {
   for (let seed = 1; seed <= 50; seed++) {
-    const roll = dice(seed)
+    const roll = seededRandom(seed)
     const queue = dueQueue()
     const model = new Map<bigint, number>()
     for (let step = 0; step < 400; step++) {

@@ -2,12 +2,12 @@
 import { Agent, request } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
+import { type Random, seededRandom } from '@coracle/raft-core/conformance'
 import { collectGarbage } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
 import { gatewayPaths } from '../src/server/gateway/paths.ts'
 import { rawClient, type RawClient, wireId } from './harness.ts'
-import { random, type Random } from './random.ts'
 import { randomRequests } from './random-requests.ts'
 
 /** `.ci/nightly` sends more. */
@@ -46,7 +46,7 @@ test(
   'the server survives arbitrary bytes, and keeps none of them',
   { timeout: 7_200_000 },
   async () => {
-    const dice = random(Number(process.env['CORACLE_SEED'] ?? 1))
+    const dice = seededRandom(Number(process.env['CORACLE_SEED'] ?? 1))
     const answers = { taken: 0, refused: 0 }
     const sizes: number[] = []
     for (let done = 0; done < INPUTS; done += BATCH) {

@@ -1,5 +1,6 @@
 /** The JSON mapping of proto3, for every message of the schema and with malformed text. */
 import { codecNamed, codecOf, fromBigInt, MESSAGES, METHODS } from '@coracle/etcd-protocol'
+import { type Random, seededRandom } from '@coracle/raft-core/conformance'
 import * as fc from 'fast-check'
 import protobuf, { type Field } from 'protobufjs'
 import { describe, expect, test } from 'vitest'
@@ -249,7 +250,7 @@ describe('a stream is split into its objects', () => {
 describe('hostile input', () => {
   const runs = Number(process.env['CORACLE_FUZZ_RUNS'] ?? 10_000)
   const requests = [...new Set(METHODS.map(({ requestType }) => requestType))]
-  const next = random(1)
+  const next = seededRandom(1)
 
   test(
     `${runs} texts that are nearly JSON are decoded or throw JsonErrors`,
@@ -313,19 +314,6 @@ describe('hostile input', () => {
     },
   )
 })
-
-/** Reproducible random numbers below `limit` (xorshift). */
-function random(seed: number): (limit: number) => number {
-  let state = seed
-  return (limit) => {
-    state ^= state << 13
-    state ^= state >>> 17
-    state ^= state << 5
-    return (state >>> 0) % limit
-  }
-}
-
-type Random = ReturnType<typeof random>
 
 const TOKENS = [
   '{',

@@ -2,9 +2,9 @@
  * Locks with random cancellations, repeated calls, expired leases, foreign unlocks and delayed
  * responses of the cluster.
  */
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { afterEach, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
-import { random } from './random.ts'
 import { stagedTime } from './staged-time.ts'
 
 const STEPS = 60
@@ -40,7 +40,7 @@ test.each(Array.from({ length: 30 }, (_, seed) => seed))(
     const time = stagedTime()
     harness = await startHarness({ environment: time })
     const { node, server } = harness
-    const dice = random(seed)
+    const dice = seededRandom(seed)
     const anyLease = (): number => LEASES[dice(LEASES.length)] ?? 1
     const waiting = new Map<AbortController, number>()
     const owners: QueueEntry[] = []

@@ -1,6 +1,6 @@
 /** Random requests of every kind, valid and invalid, reproducible by seed. */
+import type { Random } from '@coracle/raft-core/conformance'
 import { text, wireId } from './harness.ts'
-import type { Random } from './random.ts'
 
 /** `WATCH` and `KEEP_ALIVE` use streams, all others are unary. */
 export interface Step {

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { METHODS } from '@coracle/etcd-protocol'
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Harness, MEMBER_ID, wireId, startHarness, text } from './harness.ts'
 
@@ -183,11 +184,10 @@ describe('malformed requests', () => {
   })
 
   test('random bytes never crash the server', async () => {
-    let state = 1
-    const random = (): number => (state = (state * 48_271) % 0x7fff_ffff)
+    const random = seededRandom(1)
     const methods = ['KV/Put', 'KV/Range', 'KV/Txn', 'KV/DeleteRange', 'KV/Compact']
     for (let round = 0; round < 300; round++) {
-      const bytes = Uint8Array.from({ length: random() % 40 }, () => random() % 256)
+      const bytes = Uint8Array.from({ length: random(40) }, () => random(256))
       const path = `/etcdserverpb.${methods[round % methods.length]}`
       await harness.client.bytes(path, bytes).catch((error: { code: number }) => {
         expect([3, 5, 11, 13]).toContain(error.code)

@@ -1,9 +1,9 @@
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { eventually, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer } from '../src/index.ts'
 import { rawClient, text, wireId } from './harness.ts'
 import { intended } from './intended-differences.ts'
-import { random } from './random.ts'
 import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.ts'
 import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
@@ -141,7 +141,7 @@ function sideBySide(): void {
 }
 
 async function compareSequence(sides: Sides, seed: number): Promise<void> {
-  const dice = random(seed)
+  const dice = seededRandom(seed)
   const isWatching = seed % WATCHES === 0
   const requests = randomRequests(dice, isWatching)
   const steps: Step[] = []

@@ -16,7 +16,10 @@ import { encodeCommand } from '../src/index.ts'
 
 /** The bytes of a text, one per character. */
 export function bytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0))
+  // `Uint8Array.from` would take longer than the store does with the result.
+  const result = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) result[at] = text.charCodeAt(at)
+  return result
 }
 
 export function text(of: Uint8Array): string {

@@ -3,6 +3,7 @@ import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Entry } from '@coracle/raft-core'
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { LevelStorage } from '../src/level-storage.ts'
@@ -29,15 +30,6 @@ function openStorage(): LevelStorage {
   })
 }
 
-/** Returns random integers below its argument. */
-function chance(seed: number): (below: number) => number {
-  let state = seed
-  return (below) => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0
-    return Math.floor((state / 2 ** 32) * below)
-  }
-}
-
 async function append(storage: LevelStorage, index: number, dataBytes: number): Promise<void> {
   const entry: Entry = { index, term: 1, type: 'command', data: new Uint8Array(dataBytes).fill(7) }
   await storage.append({ reset: null, entries: [entry], hardState: null })
@@ -60,7 +52,7 @@ async function tear(path: string, from: number, pick: (below: number) => number)
 test.each(Array.from({ length: 25 }, (_, seed) => seed))(
   'nothing acknowledged is lost, and nothing is called damaged, by power cuts (seed %i)',
   async (seed) => {
-    const pick = chance(seed)
+    const pick = seededRandom(seed)
     const before = join(root, 'before')
     let acknowledged = 0
     for (let cut = 0; cut < 5; cut++) {

@@ -54,10 +54,18 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
   return joined(parts)
 }
 
-/** Whole numbers below `limit`, the same ones for the same seed. */
+/**
+ * Whole numbers below `limit`, the same ones for the same seed.
+ *
+ * @internal
+ */
 export type Random = (limit: number) => number
 
-/** Seeded random numbers (mulberry32), the same on every machine. */
+/**
+ * Seeded random numbers (mulberry32), the same on every machine.
+ *
+ * @internal
+ */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   return (limit) => {
@@ -72,7 +80,11 @@ export function seededRandom(seed: number): Random {
 export function seededBytes(length: number, seed: number): Uint8Array {
   const random = seededRandom(seed)
   const bytes = new Uint8Array(length)
-  for (let at = 0; at < length; at++) bytes[at] = random(256)
+  let word = 0
+  for (let at = 0; at < length; at++) {
+    word = at % 4 === 0 ? random(2 ** 32) : word >>> 8
+    bytes[at] = word
+  }
   return bytes
 }
 
@@ -94,8 +106,10 @@ function firstDifference(actual: unknown, expected: unknown, at: string): string
 function differentBytes(actual: Uint8Array, expected: Uint8Array, at: string): string | null {
   if (actual.byteLength !== expected.byteLength)
     return `${at} has ${actual.byteLength} bytes, and ${expected.byteLength} were expected`
-  const index = actual.findIndex((byte, i) => byte !== expected[i])
-  return index === -1 ? null : `${at} differs at byte ${index} of ${actual.byteLength}`
+  for (let index = 0; index < actual.length; index++)
+    if (actual[index] !== expected[index])
+      return `${at} differs at byte ${index} of ${actual.byteLength}`
+  return null
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
