@@ -671,6 +671,9 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/tooling-virtual-time':
+        specifier: workspace:*
+        version: link:../../tooling/virtual-time
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -879,6 +882,9 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/tooling-virtual-time':
+        specifier: workspace:*
+        version: link:../../tooling/virtual-time
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -1133,6 +1139,18 @@ importers:
   tooling/tsup: {}
 
   tooling/typescript: {}
+
+  tooling/virtual-time:
+    dependencies:
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../../packages/simulator
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tooling/vitest:
     dependencies:

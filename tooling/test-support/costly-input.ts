@@ -1,4 +1,5 @@
 /** For tests that bound the work which a malformed request causes. */
+import { GCProfiler, getHeapStatistics } from 'node:v8'
 
 const fill = (piece: string, length: number): string => piece.repeat(length / piece.length)
 
@@ -16,16 +17,23 @@ export const COSTLY_JSON: Readonly<Record<string, (length: number) => string>> =
 }
 
 /**
- * The CPU time of this process while `run` lasts, in milliseconds. Above `enoughMs` it tries again, and takes
- * the least: the collector may have dealt with the garbage of others.
+ * The bytes that this process allocates while `run` lasts, garbage included. Unlike a time, they count
+ * the values that a parser builds alike on every machine.
  */
-export async function measureCpuMs(run: () => Promise<unknown>, enoughMs = 0): Promise<number> {
-  let leastMs = Infinity
-  for (let tries = 0; tries < 3 && leastMs > enoughMs; tries++) {
-    const before = process.cpuUsage()
-    await run()
-    const { user, system } = process.cpuUsage(before)
-    leastMs = Math.min(leastMs, (user + system) / 1_000)
+export async function countAllocatedBytes(run: () => Promise<unknown>): Promise<number> {
+  const profiler = new GCProfiler()
+  const before = bytesInUse()
+  profiler.start()
+  await run()
+  let bytes = bytesInUse() - before
+  for (const { beforeGC, afterGC } of profiler.stop().statistics) {
+    const [full, swept] = [beforeGC.heapStatistics, afterGC.heapStatistics]
+    bytes += full.usedHeapSize + full.externalMemory - swept.usedHeapSize - swept.externalMemory
   }
-  return leastMs
+  return bytes
+}
+
+function bytesInUse(): number {
+  const { used_heap_size, external_memory } = getHeapStatistics()
+  return used_heap_size + external_memory
 }

@@ -1,10 +1,11 @@
 /** What the tests, benchmarks and demos of several packages need. */
 export { concurrently } from './concurrently.ts'
-export { COSTLY_JSON, measureCpuMs } from './costly-input.ts'
+export { COSTLY_JSON, countAllocatedBytes } from './costly-input.ts'
 export { FROM_SOURCES } from './from-sources.ts'
 export { collectGarbage } from './garbage.ts'
 export { freeAddresses, freePorts } from './ports.ts'
 export { findSnapshotTool, hasTerminals, isEtcdAtLeast, isInstalled } from './programs.ts'
 export { PROMISED_VERSION, ReleasedData } from './released-data.ts'
 export { appendForEver, storageProcessTests } from './storage-process.ts'
-export { eventually, until } from './waiting.ts'
+export { REAL_TICKS } from './ticks.ts'
+export { eventually, until, type Waiting, waitingOn } from './waiting.ts'

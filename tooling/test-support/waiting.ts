@@ -6,30 +6,42 @@ const MAX_INTERVAL_MS = 20
 
 type Ask<Value> = () => Value | null | false | Promise<Value | null | false>
 
-/** Polls until the answer is neither null nor false. The condition in words may come first. */
-export async function until<Value>(
-  ...args: [ask: Ask<Value>] | [what: string, ask: Ask<Value>]
-): Promise<Value> {
-  const [what, ask] = args.length === 1 ? [String(args[0]), args[0]] : args
-  const deadline = performance.now() + TIMEOUT_MS
-  for (let polls = 1; performance.now() < deadline; polls++) {
-    const answer = await ask()
-    if (answer !== null && answer !== false) return answer
-    await setTimeout(Math.min(polls, MAX_INTERVAL_MS))
-  }
-  throw new Error(`timed out waiting until ${what}`)
+export interface Waiting {
+  /** Polls until the answer is neither null nor false. The condition in words may come first. */
+  readonly until: <Value>(
+    ...args: [ask: Ask<Value>] | [what: string, ask: Ask<Value>]
+  ) => Promise<Value>
+  /** Repeats a check until it does not throw. After the timeout, rejects with its last error. */
+  readonly eventually: <Value>(check: () => Value | Promise<Value>) => Promise<Value>
 }
 
-/** Repeats a check until it does not throw. After the timeout, rejects with its last error. */
-export async function eventually<Value>(check: () => Value | Promise<Value>): Promise<Value> {
-  let failure: unknown
-  const passed = until(async () => {
-    try {
-      return { value: await check() }
-    } catch (error) {
-      failure = error
-      return null
+export function waitingOn(clock: { now(): number; sleep(ms: number): Promise<void> }): Waiting {
+  const until: Waiting['until'] = async (...args) => {
+    const [what, ask] = args.length === 1 ? [String(args[0]), args[0]] : args
+    const deadline = clock.now() + TIMEOUT_MS
+    for (let polls = 1; clock.now() < deadline; polls++) {
+      const answer = await ask()
+      if (answer !== null && answer !== false) return answer
+      await clock.sleep(Math.min(polls, MAX_INTERVAL_MS))
     }
-  })
-  return (await passed.catch(() => Promise.reject(failure))).value
+    throw new Error(`timed out waiting until ${what}`)
+  }
+  const eventually: Waiting['eventually'] = async (check) => {
+    let failure: unknown
+    const passed = until(async () => {
+      try {
+        return { value: await check() }
+      } catch (error) {
+        failure = error
+        return null
+      }
+    })
+    return (await passed.catch(() => Promise.reject(failure))).value
+  }
+  return { until, eventually }
 }
+
+const inRealTime = waitingOn({ now: () => performance.now(), sleep: setTimeout })
+
+export const until: Waiting['until'] = inRealTime.until
+export const eventually: Waiting['eventually'] = inRealTime.eventually

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import type { RequestName, RequestOf } from '@coracle/console/api'
 import { etcdClient } from '@coracle/etcd-client'
 import { memoryStorage } from '@coracle/storage-memory'
-import { COSTLY_JSON, freePorts, measureCpuMs } from '@coracle/tooling-test-support'
+import { COSTLY_JSON, countAllocatedBytes, freePorts } from '@coracle/tooling-test-support'
 import { tcpTransport } from '@coracle/transport-tcp'
 import * as fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
@@ -19,8 +19,8 @@ import { startServer } from '../src/member/start/server.ts'
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
-/** How many times the work for a valid put of that length a malformed request may cause. */
-const MAX_WORK = 5
+/** Carrying a body takes up to ten times its length. Parsing one of many values would add twenty. */
+const MAX_ALLOCATED_BYTES = 15 * LENGTH
 
 const COSTLY = new Map([
   ...Object.entries(COSTLY_JSON).map(([what, make]) => [what, make(LENGTH)] as const),
@@ -31,9 +31,8 @@ const COSTLY = new Map([
 let ports: { readonly clients: number; readonly peers: number }
 let clusterId: string
 let token: string
-let maxMs: number
 
-/** The member runs in this process, whose CPU time is measured. */
+/** The member runs in this process, whose allocations are counted. */
 beforeAll(async () => {
   const [clients = 0, peers = 0] = await freePorts(2)
   ports = { clients, peers }
@@ -67,12 +66,6 @@ beforeAll(async () => {
   await etcd.auth.enable()
   const signedIn = await askConsole('signIn', '{"user":"root","password":"root"}', '')
   token = (JSON.parse(signedIn.body) as { token: string }).token
-  let puts = 0
-  const put = async () => {
-    const body = { key: `k${puts++}`, value: 'AAAA'.repeat(LENGTH / 4), modRevision: 0 }
-    expect(await askConsole('put', JSON.stringify(body), token)).toMatchObject({ status: 200 })
-  }
-  maxMs = MAX_WORK * (await measureCpuMs(put))
   return async () => {
     await member[Symbol.asyncDispose]()
     http[Symbol.dispose]()
@@ -111,7 +104,7 @@ function askConsole(name: string, body: string | undefined, as: string): Promise
 }
 
 async function expectCheap(run: () => Promise<void>): Promise<void> {
-  expect(await measureCpuMs(run, maxMs)).toBeLessThanOrEqual(maxMs)
+  expect(await countAllocatedBytes(run)).toBeLessThan(MAX_ALLOCATED_BYTES)
 }
 
 describe('the console', () => {

@@ -1,14 +1,13 @@
 /** A function runs in the `AsyncLocalStorage` context of the call that it was passed to, and in no other. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
-import { inProcessNetwork, type MemberOptions, type Network } from '../src/index.ts'
-import { start } from './support.ts'
+import type { MemberOptions, Network } from '../src/index.ts'
+import { start, virtualNetwork } from './support.ts'
 
 const user = new AsyncLocalStorage<string>()
 
 async function startThree(options: Partial<MemberOptions<number>> = {}) {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const founders = ['a', 'b', 'c']
   const members = await user.run('service', () =>
     Promise.all(founders.map((address) => start({ network, founders, address, ...options }))),

@@ -4,7 +4,7 @@ import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
-import { COMMAND, start } from './support.ts'
+import { COMMAND, startInRealTime } from './support.ts'
 
 test.each([
   ['TCP', tcpTransport],
@@ -17,9 +17,10 @@ test.each([
     transports.set(options.id, opened)
     return opened
   }
+  // Each request between members has a TLS handshake. Shorter ticks would drown a busy machine in them.
   const members = await Promise.all(
     founders.map((address) =>
-      start({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
+      startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),
     ),
   )
   const nodes = members.map(({ node }) => node)

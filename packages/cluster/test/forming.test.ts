@@ -1,14 +1,13 @@
 import { memoryDisk } from '@coracle/storage-memory'
-import { memoryNetwork } from '@coracle/transport-memory'
-import { eventually } from '@coracle/tooling-test-support'
+import { eventually } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
-import { type ClusterOptions, inProcessNetwork, type Member, recoverMember } from '../src/index.ts'
-import { COMMAND, start, waitsFor } from './support.ts'
+import { type ClusterOptions, type Member, recoverMember } from '../src/index.ts'
+import { COMMAND, start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
 
 async function threeFounders(options: ClusterOptions = {}) {
-  const shared = { network: inProcessNetwork(memoryNetwork()), founders, ...options }
+  const shared = { network: virtualNetwork(), founders, ...options }
   const disk = memoryDisk()
   const [c, b, a] = await Promise.all([
     start({ ...shared, address: 'c', storage: disk.open() }),
@@ -26,7 +25,7 @@ const votersOf = ({ node }: Member) => node.status().membership.voters
 const idsOf = (...members: Member[]) => members.map(({ node }) => node.id).sort()
 
 test('founders wait for all of them, and name the missing and the misconfigured', async () => {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   await Promise.all([
     waitsFor(/all founders: c is unreachable .*; b has other founders \(a, b\)/, {
       network,
@@ -70,7 +69,7 @@ test('empty founders leave a survivor alone until an operator recovers it', asyn
 
 test('a learner replaces a dead voter, which returns as a learner, even at another address', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders({
-    replaceAfterMs: 300,
+    replaceAfterMs: 2_000,
     handOver: false,
   })
   const d = await start({ ...shared, address: 'd' })
@@ -112,7 +111,7 @@ test('a member that ran alone gets an address, and grows into a cluster', async 
   const alone = await start({ storage: disk.open() })
   await alone.close()
   disk.crash()
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const a = await start({ network, address: 'a', storage: disk.open() })
   const b = await start({ network, address: 'b', join: 'a' })
   expect(votersOf(b)).toEqual(idsOf(alone))
@@ -125,11 +124,10 @@ test('a member that ran alone gets an address, and grows into a cluster', async 
 })
 
 test('the only founder returns to its cluster after the loss of its disk', async () => {
-  const shared = { network: inProcessNetwork(memoryNetwork()), founders: ['a'] }
+  const shared = { network: virtualNetwork(), founders: ['a'] }
   const [a, b, c] = await Promise.all(founders.map((address) => start({ ...shared, address })))
   await a!.close()
   await eventually(() => b!.node.propose(COMMAND))
-  // It waits longer, so that the announcement of the leader is in time on a slow machine, too.
-  const successor = await start({ ...shared, address: 'a', electionTicks: 200 })
+  const successor = await start({ ...shared, address: 'a' })
   expect(votersOf(successor)).toEqual(idsOf(successor, b!, c!))
 })

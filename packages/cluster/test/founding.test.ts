@@ -1,13 +1,12 @@
 /** Races that need several lost disks or crashes within one request, with the other founder scripted. */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-test-support'
-import { memoryNetwork } from '@coracle/transport-memory'
+import { eventually } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
-import { type ClusterOptions, inProcessNetwork } from '../src/index.ts'
+import type { ClusterOptions } from '../src/index.ts'
 import { findAdmission, foundingMembership } from '../src/protocol/founding.ts'
 import type { Reply } from '../src/protocol/messages.ts'
-import { start } from './support.ts'
+import { start, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b']
 
@@ -16,7 +15,7 @@ function startFirstFounder(
   nextId: (requestType: string) => string,
   options: ClusterOptions = {},
 ): () => Promise<Reply> {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const peer = { id: 'b', address: 'b' }
   const reply = async (request: string) =>
     JSON.stringify({ state: 'empty', id: nextId(JSON.parse(request).type), founders })

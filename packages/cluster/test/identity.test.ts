@@ -1,12 +1,11 @@
 /** The rules for addresses that lead to somebody else. The simulated operator has the common cases. */
 import { bootstrapMembership } from '@coracle/raft-core'
-import { eventually } from '@coracle/tooling-test-support'
-import { memoryNetwork } from '@coracle/transport-memory'
+import { eventually } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
-import { inProcessNetwork, type LogEvent } from '../src/index.ts'
+import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
 import { awaitedByReturning } from '../src/protocol/returning.ts'
-import { start, waitsFor } from './support.ts'
+import { start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
 const DOWN: Reply = { state: 'unreachable', why: 'refused' }
@@ -49,7 +48,7 @@ test('the copy of a member of release 0.2 is refused', () => {
 })
 
 test('a request to join that is meant for another cluster adds nobody', async () => {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const { node, health } = await start({ network, address: 'a', founders: ['a'] })
   const peer = { id: 'b', address: 'b' }
   const port = network.attach({ ...peer, timeoutMs: 0, reply: async () => '' })
@@ -62,7 +61,7 @@ test('a request to join that is meant for another cluster adds nobody', async ()
 })
 
 test('a founder that has seen a survivor does not found when it falls silent', async () => {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false
   const reply = async () => {
@@ -72,7 +71,7 @@ test('a founder that has seen a survivor does not found when it falls silent', a
   }
   network.attach({ ...peer, timeoutMs: 0, reply })
   const events: LogEvent[] = []
-  const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c', tickMs: 5 }
+  const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c' }
   start({ ...options, log: (event) => events.push(event) }).catch(() => {})
   // A warning comes later than a founding would.
   const warning = { level: 'warn', message: expect.stringMatching('where its cluster was seen') }
@@ -80,7 +79,7 @@ test('a founder that has seen a survivor does not found when it falls silent', a
 })
 
 test('two clusters among the contacts are reported, and admit nobody', async () => {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })

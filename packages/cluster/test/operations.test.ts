@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import type { DurableStateMachine, SnapshotMeta } from '@coracle/raft-core'
 import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
-import { eventually, isInstalled, until } from '@coracle/tooling-test-support'
+import { isInstalled } from '@coracle/tooling-test-support'
+import { eventually, until, virtualTime } from '@coracle/tooling-virtual-time'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
@@ -19,12 +20,12 @@ import {
   restoreBackup,
   type RunningMember,
 } from '../src/index.ts'
-import { COMMAND, start } from './support.ts'
+import { COMMAND, start, startInRealTime, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
 
 async function startThree(options: ClusterOptions = {}) {
-  const transports = memoryNetwork()
+  const transports = memoryNetwork({ environment: virtualTime() })
   const shared = { network: inProcessNetwork(transports), founders, ...options }
   const disks = founders.map(() => memoryDisk())
   const members = await Promise.all(
@@ -94,7 +95,7 @@ test('health tells every member of a dead voter, and elections are logged with f
 })
 
 test.runIf(isInstalled('promtool'))('promtool accepts the metrics', async () => {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const member = await start({ network, address: 'a"\\\n', founders: ['a"\\\n'] })
   const input = formatMetrics(member.health())
   expect(input).toContain('coracle_cluster_ready 1\n')
@@ -166,12 +167,13 @@ test('a backup has the acknowledged writes, and founds another cluster', async (
   })
   expect(states[0]![0]).toBeGreaterThanOrEqual(result)
   expect(info).toMatchObject({ name: 'coracle', clusterId: members[0]!.health().clusterId })
+  await Promise.all(members.map((member) => member.close()))
 
   const location = await directory()
   await expect(restoreBackup(backup.subarray(0, -1), { location })).rejects.toThrow('too early')
   await restoreBackup(backup, { location })
   await expect(restoreBackup(backup, { location })).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
-  const restored = await start({ location })
+  const restored = await startInRealTime({ location })
   expect((await restored.node.propose(COMMAND)).result).toBe(states[0]![0]! + 1)
   expect(restored.health().clusterId).not.toBe(info.clusterId)
 })
@@ -188,7 +190,7 @@ test('a backup with any byte changed, missing or added is refused', async () => 
 })
 
 test('a backup that outlives its member gets no checksum', async () => {
-  const member = await start({ location: await directory() })
+  const member = await startInRealTime({ location: await directory() })
   const chunks = member.backup()[Symbol.asyncIterator]()
   await chunks.next()
   await member.close()
@@ -196,7 +198,7 @@ test('a backup that outlives its member gets no checksum', async () => {
 })
 
 test('a durable state machine is backed up, restored and recovered', async () => {
-  const original = await start({ stateMachine: durableCounter({ count: 0 }) })
+  const original = await startInRealTime({ stateMachine: durableCounter({ count: 0 }) })
   await original.node.propose(COMMAND)
   const backup = await buffer(original.backup())
   const read = { count: 0 }
@@ -205,9 +207,9 @@ test('a durable state machine is backed up, restored and recovered', async () =>
 
   const [location, state] = [await directory(), { count: 0 }]
   await restoreBackup(backup, { location })
-  await (await start({ location, stateMachine: durableCounter(state) })).close()
+  await (await startInRealTime({ location, stateMachine: durableCounter(state) })).close()
   await recoverMember({ location, stateMachine: durableCounter(state) })
-  const { node } = await start({ location, stateMachine: durableCounter(state) })
+  const { node } = await startInRealTime({ location, stateMachine: durableCounter(state) })
   expect((await node.propose(COMMAND)).result).toBe(2)
 })
 
@@ -215,7 +217,7 @@ test.each([0, 1])(
   'a restored member refuses the durable state of the original, %i snapshots later',
   async (later) => {
     const state = { count: 0 }
-    const original = await start({ stateMachine: durableCounter(state) })
+    const original = await startInRealTime({ stateMachine: durableCounter(state) })
     const backup = await buffer(original.backup())
     for (let taken = 0; taken < later; taken += 1) {
       await original.node.propose(COMMAND)
@@ -224,10 +226,12 @@ test.each([0, 1])(
     await original.close()
     const location = await directory()
     await restoreBackup(backup, { location })
-    await expect(start({ location, stateMachine: durableCounter(state) })).rejects.toMatchObject({
+    await expect(
+      startInRealTime({ location, stateMachine: durableCounter(state) }),
+    ).rejects.toMatchObject({
       code: 'WRONG_STORAGE',
     })
-    const { node } = await start({ location, stateMachine: durableCounter({ count: 0 }) })
+    const { node } = await startInRealTime({ location, stateMachine: durableCounter({ count: 0 }) })
     expect((await node.propose(COMMAND)).result).toBe(1)
   },
 )
@@ -251,12 +255,15 @@ test('without a majority, a member can start, serve local reads and be backed up
 
 test('a start waits for the lock of its directory, if it is told to', async () => {
   const location = await directory()
-  const first = await start({ location })
-  await expect(start({ location })).rejects.toMatchObject({ code: 'LOCKED' })
-  await expect(start({ location, lockTimeoutMs: 20 })).rejects.toMatchObject({ code: 'LOCKED' })
+  const first = await startInRealTime({ location })
+  await expect(startInRealTime({ location })).rejects.toMatchObject({ code: 'LOCKED' })
+  await expect(startInRealTime({ location, lockTimeoutMs: 20 })).rejects.toMatchObject({
+    code: 'LOCKED',
+  })
   const events: LogEvent[] = []
-  const starting = start({ location, lockTimeoutMs: 600_000, log: (event) => events.push(event) })
-  await until('it waits', () => events.some(({ type }) => type === 'waiting'))
+  const log = (event: LogEvent) => events.push(event)
+  const starting = startInRealTime({ location, lockTimeoutMs: 600_000, log })
+  await expect.poll(() => events.map(({ type }) => type)).toContain('waiting')
   await first.close()
   const second = await starting
   expect(second.node.id).toBe(first.node.id)

@@ -1,16 +1,18 @@
 import { connect } from 'node:net'
-import { freeAddresses } from '@coracle/tooling-test-support'
+import { countAllocatedBytes, freeAddresses } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
 import { parseReply } from '../src/protocol/messages.ts'
-import { COMMAND, start } from './support.ts'
+import { COMMAND, startInRealTime } from './support.ts'
 
+/** A request takes under 1 MB. Using the length that an object claims would take 100. */
+const MAX_ALLOCATED_BYTES = 5_000_000
 const JOIN = { type: 'join', cluster: 'coracle', peer: { id: 'b', address: '127.0.0.1:1' } }
 
 async function startAlone(options: ClusterOptions) {
   const [address = ''] = await freeAddresses(1)
-  return { address, member: await start({ address, founders: [address], ...options }) }
+  return { address, member: await startInRealTime({ address, founders: [address], ...options }) }
 }
 
 /** Resolves with all that the member sends before it closes the connection. */
@@ -54,17 +56,17 @@ const malformed = fc.oneof(
 test('a malformed request gets a short refusal, and writes nothing', async () => {
   const { address, member } = await startAlone({ insecure: true })
   const { lastIndex } = member.node.status()
-  const runs = 200
-  const before = process.cpuUsage()
   await fc.assert(
     fc.asyncProperty(malformed, async (body) => {
-      const response = await post(address, body)
-      expect(response).toMatch(/^HTTP\/1.1 400/)
-      expect(response.length).toBeLessThan(400)
+      const allocated = await countAllocatedBytes(async () => {
+        const response = await post(address, body)
+        expect(response).toMatch(/^HTTP\/1.1 400/)
+        expect(response.length).toBeLessThan(400)
+      })
+      expect(allocated).toBeLessThan(MAX_ALLOCATED_BYTES)
     }),
-    { seed: 1, numRuns: runs },
+    { seed: 1, numRuns: 200 },
   )
-  expect(process.cpuUsage(before).user / 1_000 / runs).toBeLessThan(25)
   expect(member.node.status().lastIndex).toBe(lastIndex)
   expect((await member.node.propose(COMMAND)).result).toBe(1)
 })

@@ -6,7 +6,7 @@ import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
 import { tlsFromSecrets } from '../src/network/secret.ts'
-import { start, waitsFor } from './support.ts'
+import { startInRealTime, waitsFor } from './support.ts'
 
 const OLD = 'o'.repeat(32)
 const NEW = 'n'.repeat(32)
@@ -24,29 +24,49 @@ describe.each([
   ])('founders meet with %s', async (_, ...options) => {
     const founders = await freeAddresses(2)
     const [member] = await Promise.all(
-      founders.map((address, at) => start({ address, founders, transport, ...options[at] })),
+      founders.map((address, at) =>
+        startInRealTime({ address, founders, transport, ...options[at] }),
+      ),
     )
     expect(member!.node.status().membership.voters).toHaveLength(2)
   })
 
   test('only a newcomer with the secret joins, here by a DNS name', async () => {
     const [join = '', address = '', ...others] = await freeAddresses(5)
-    const { node } = await start({ address: join, founders: [join], secret: OLD, transport })
+    const { node } = await startInRealTime({
+      address: join,
+      founders: [join],
+      secret: OLD,
+      transport,
+    })
     const refused = [{ secret: NEW }, { secret: [NEW, OLD] }, { insecure: true }]
     await Promise.all(
       refused.map((options, at) =>
-        waitsFor(/its secret or certificates/, { address: others[at]!, join, ...options }),
+        waitsFor(
+          /its secret or certificates/,
+          { address: others[at]!, join, ...options },
+          startInRealTime,
+        ),
       ),
     )
-    await start({ address, join: join.replace('127.0.0.1', 'localhost'), secret: OLD, transport })
+    await startInRealTime({
+      address,
+      join: join.replace('127.0.0.1', 'localhost'),
+      secret: OLD,
+      transport,
+    })
     expect(node.status().membership.peers).toHaveLength(2)
   })
 })
 
 test('a newcomer joins through another name of a founder', async () => {
   const [founder = '', address = ''] = await freeAddresses(2)
-  const { node } = await start({ address: founder, founders: [founder], secret: OLD })
-  await start({ address, founders: [founder.replace('127.0.0.1', 'localhost')], secret: OLD })
+  const { node } = await startInRealTime({ address: founder, founders: [founder], secret: OLD })
+  await startInRealTime({
+    address,
+    founders: [founder.replace('127.0.0.1', 'localhost')],
+    secret: OLD,
+  })
   expect(node.status().membership.peers).toHaveLength(2)
 })
 
@@ -61,9 +81,15 @@ test('an aborted start releases its port', async () => {
   const stop = new AbortController()
   const log = () => stop.abort(new Error('enough'))
   await expect(
-    start({ address, founders: [address, absent], secret: OLD, signal: stop.signal, log }),
+    startInRealTime({
+      address,
+      founders: [address, absent],
+      secret: OLD,
+      signal: stop.signal,
+      log,
+    }),
   ).rejects.toThrow('enough')
-  await start({ address, founders: [address], secret: OLD })
+  await startInRealTime({ address, founders: [address], secret: OLD })
 })
 
 test.each<[ClusterOptions, string]>([
@@ -80,5 +106,7 @@ test.each<[ClusterOptions, string]>([
   [{ founders: ['a:1', 'a:1'] }, 'twice'],
   [{ voters: 0 }, 'voters must be'],
 ])('invalid options are refused: %#', async (options, message) => {
-  await expect(start({ address: '127.0.0.1:1', secret: OLD, ...options })).rejects.toThrow(message)
+  await expect(
+    startInRealTime({ address: '127.0.0.1:1', secret: OLD, ...options }),
+  ).rejects.toThrow(message)
 })

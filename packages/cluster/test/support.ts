@@ -1,9 +1,14 @@
 import type { StateMachine } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
+import { REAL_TICKS } from '@coracle/tooling-test-support'
+import { virtualTime } from '@coracle/tooling-virtual-time'
+import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
 import {
   type ClusterOptions,
+  inProcessNetwork,
   type MemberOptions,
+  type Network,
   type RunningMember,
   startMember,
 } from '../src/index.ts'
@@ -24,13 +29,27 @@ function counter(): StateMachine<number> {
   }
 }
 
-/** Starts a member, which ends with the test. */
-export function start(options: Partial<MemberOptions<number>>): Promise<RunningMember<number>> {
+type Options = Partial<MemberOptions<number>>
+
+export function virtualNetwork(): Network {
+  return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
+}
+
+/** Starts a member on virtual time, which ends with the test. */
+export function start(options: Options): Promise<RunningMember<number>> {
+  return startOwned({ environment: virtualTime(), handOver: true, ...options })
+}
+
+/** For a member with sockets or files, for which virtual time would not wait. */
+export function startInRealTime(options: Options): Promise<RunningMember<number>> {
+  return startOwned({ ...REAL_TICKS, ...options })
+}
+
+function startOwned(options: Options): Promise<RunningMember<number>> {
   const ended = new AbortController()
   const starting = startMember({
     stateMachine: counter(),
     ...(options.location === undefined ? { storage: memoryStorage() } : {}),
-    tickMs: 15,
     signal: ended.signal,
     log() {},
     ...options,
@@ -44,11 +63,15 @@ export function start(options: Partial<MemberOptions<number>>): Promise<RunningM
 }
 
 /** Starts a member that must wait, and resolves when it has logged this reason. */
-export function waitsFor(reason: RegExp, options: ClusterOptions): Promise<void> {
+export function waitsFor(
+  reason: RegExp,
+  options: ClusterOptions,
+  starter: typeof start = start,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const log: ClusterOptions['log'] = ({ type, message }) => {
       if (type === 'waiting' && reason.test(message)) resolve()
     }
-    start({ ...options, log }).then(() => reject(new Error('the member has started')), reject)
+    starter({ ...options, log }).then(() => reject(new Error('the member has started')), reject)
   })
 }

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
 import { startServer } from '@coracle/etcd-api'
 import { fileStateFiles } from '@coracle/storage-file'
-import { eventually, freeAddresses, until } from '@coracle/tooling-test-support'
+import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   type Embedded,
@@ -97,6 +97,7 @@ test('a member reports on its peers, and a survivor can be recovered', async () 
   const options = founders.map((address, at) => ({
     address,
     founders,
+    ...REAL_TICKS,
     secret: 's'.repeat(32),
     location: locations[at]!,
   }))
@@ -144,6 +145,7 @@ test('without waiting for a majority, a member answers from its own state, and p
   const [first, second] = founders.map((address, at): EmbeddedOptions => ({
     address,
     founders,
+    ...REAL_TICKS,
     secret: 's'.repeat(32),
     location: locations[at]!,
   })) as [EmbeddedOptions, EmbeddedOptions]

@@ -3,14 +3,14 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inProcessNetwork } from '@coracle/cluster'
-import { eventually, ReleasedData } from '@coracle/tooling-test-support'
+import { eventually, REAL_TICKS, ReleasedData } from '@coracle/tooling-test-support'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Embedded, restoreEmbedded, startEmbedded } from '../src/index.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
-const OPTIONS = { tickMs: 20, autoCompaction: null, log() {} }
+const OPTIONS = { ...REAL_TICKS, autoCompaction: null, log() {} }
 const TEN_YEARS = 315_360_000
 
 interface Inventory {

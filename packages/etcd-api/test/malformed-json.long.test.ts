@@ -1,29 +1,25 @@
 /** Every path of the gateway refuses malformed bodies, for little work. */
 import { enumOf, type FieldSchema, fieldsOf, METHODS } from '@coracle/etcd-protocol'
-import { COSTLY_JSON, measureCpuMs } from '@coracle/tooling-test-support'
+import { COSTLY_JSON, countAllocatedBytes } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { gatewayPaths } from '../src/server/gateway/paths.ts'
 import { type Guarded, startGuarded } from './guarded.ts'
-import { base64, post } from './http-client.ts'
+import { post } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'
 
 const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 3)
 const LENGTH = 1_500_000
-/** How many times the work for a valid put of that length a malformed request may cause. */
-const MAX_WORK = 5
+/** Carrying a body takes up to ten times its length. Parsing one of many values would add twenty. */
+const MAX_ALLOCATED_BYTES = 15 * LENGTH
 const INVALID_ARGUMENT = 3
 
 const COSTLY = new Map(Object.entries(COSTLY_JSON).map(([what, make]) => [what, make(LENGTH)]))
 
 let server: Guarded
-let maxMs: number
 beforeAll(async () => {
   server = await startGuarded()
-  const put = JSON.stringify({ key: base64('k'), value: 'AAAA'.repeat(LENGTH / 4) })
-  const headers = { authorization: server.tokens.root }
-  maxMs = MAX_WORK * (await measureCpuMs(() => post(server.address, '/v3/kv/put', put, headers)))
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
@@ -59,7 +55,7 @@ function malformed(requestType: string) {
 
 async function expectRefusal(ask: () => Promise<Record<string, unknown>>): Promise<void> {
   const refused = async () => expect(await ask()).toMatchObject({ code: INVALID_ARGUMENT })
-  expect(await measureCpuMs(refused, maxMs)).toBeLessThanOrEqual(maxMs)
+  expect(await countAllocatedBytes(refused)).toBeLessThan(MAX_ALLOCATED_BYTES)
 }
 
 test.each([...gatewayPaths()].map(([path, rpc], at) => ({ path, rpc, seed: SEED + at })))(

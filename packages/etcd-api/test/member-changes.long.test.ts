@@ -44,7 +44,8 @@ async function expectWrites({ client }: RealMember): Promise<void> {
   await client.call('KV/Put', { key: text('a'), value: text('1') })
 }
 
-describe('adding a voter needs a quorum without it', () => {
+// A rejection takes two election timeouts of waiting.
+describe.concurrent('adding a voter needs a quorum without it', () => {
   test.each([
     [3, 1],
     [5, 2],
@@ -90,7 +91,7 @@ describe('adding a voter needs a quorum without it', () => {
   })
 })
 
-describe('removing a voter needs a quorum without it', () => {
+describe.concurrent('removing a voter needs a quorum without it', () => {
   test('is rejected for an active voter or the leader while another is down', async () => {
     await using cluster = await started(3)
     const leader = await without(cluster, 1)
@@ -110,7 +111,7 @@ describe('removing a voter needs a quorum without it', () => {
   })
 })
 
-describe('a learner', () => {
+describe.concurrent('a learner', () => {
   test('is added and removed while a voter is down: it does not affect the quorum', async () => {
     await using cluster = await started(3)
     const leader = await without(cluster, 1)

@@ -12,7 +12,7 @@ import {
 } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork, type MemoryNetwork } from '@coracle/transport-memory'
-import { until } from '@coracle/tooling-test-support'
+import { REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { type EtcdServer, type EtcdServerOptions, etcdServer } from '../src/index.ts'
 import { CLUSTER_ID, type RawClient, rawClient } from './harness.ts'
 
@@ -65,7 +65,8 @@ export async function startRealCluster(
       transport,
       stateMachine,
       ...(membership && { membership }),
-      tickMs: 10,
+      ...REAL_TICKS,
+      initialElectionTickAdvance: 9,
       ...settings,
     })
     const server: EtcdServer = await etcdServer({

@@ -8,7 +8,7 @@ import { grpcTransport } from '@coracle/transport-grpc'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { counter, directory, start } from './support.ts'
+import { counter, directory, startInRealTime } from './support.ts'
 
 const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   memory: () => memoryDisk(),
@@ -30,7 +30,7 @@ describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
     'and %s transport, calls count once through restarts and a lost disk',
     async (_, network) => {
       const founders = await freeAddresses(3)
-      const options = { ...network(), founders, tickMs: 20, snapshotEntries: 20, keepEntries: 2 }
+      const options = { ...network(), founders, snapshotEntries: 20, keepEntries: 2 }
       const open = async (address: string, kept?: { open(): Storage }) => {
         const disk = kept ?? diskAt(await directory())
         const storage = disk.open()
@@ -39,7 +39,7 @@ describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
           address,
           disk,
           storage,
-          replica: await start(counter, { ...options, address, storage }),
+          replica: await startInRealTime(counter, { ...options, address, storage }),
         }
       }
       const hosts = await Promise.all(founders.map((address) => open(address)))

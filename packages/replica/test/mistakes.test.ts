@@ -3,12 +3,12 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inProcessNetwork } from '@coracle/cluster'
 import { memoryStorage } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-test-support'
+import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decode } from '../src/codec/decode.ts'
 import { type Context, defineMachine, type Replica } from '../src/index.ts'
-import { alarmOf, clusterOf, type Count, counter, directory, start } from './support.ts'
+import { alarmOf, clusterOf, type Count, counter, directory, startInRealTime } from './support.ts'
 
 type Add = (context: Context<Count>, by: number) => unknown
 
@@ -242,9 +242,9 @@ test('a replica that diverges keeps a copy, serves nothing until it has healed, 
   let copy: unknown
   let factor = 2
   const [a, , c] = await Promise.all([
-    start(scaling(1), { ...shared, address: 'a', storage: memoryStorage() }),
-    start(scaling(1), { ...shared, address: 'b', storage: memoryStorage() }),
-    start(
+    startInRealTime(scaling(1), { ...shared, address: 'a', storage: memoryStorage() }),
+    startInRealTime(scaling(1), { ...shared, address: 'b', storage: memoryStorage() }),
+    startInRealTime(
       withAdd(({ state }, by) => (state.count += factor * by)),
       {
         ...shared,
@@ -259,24 +259,24 @@ test('a replica that diverges keeps a copy, serves nothing until it has healed, 
     ),
   ])
   await a.commands.add(100)
-  await eventually(() =>
-    expect(copy).toEqual([expect.stringContaining('state.count (200 and 100)'), { count: 200 }]),
-  )
+  await expect
+    .poll(() => copy)
+    .toEqual([expect.stringContaining('state.count (200 and 100)'), { count: 200 }])
   expect(new Set(await Promise.all(reads))).toEqual(new Set([100]))
   factor = 1
   expect(await c.commands.add(1)).toBe(101)
-  await eventually(async () =>
-    expect(decode(await readFile(join(location, '.diverged.cbor')))).toMatchObject({
-      state: { count: 200 },
-    }),
-  )
+  await expect
+    .poll(async () => decode(await readFile(join(location, '.diverged.cbor'))))
+    .toMatchObject({ state: { count: 200 } })
 })
 
 test('the event loop turns between a command with a large argument and its caller', async () => {
   let hasTurned = false
   const machine = defineMachine({
     initial: counter.initial,
-    commands: { load: (_context, _text: string) => void setImmediate(() => (hasTurned = true)) },
+    commands: {
+      load: (_context, _text: string) => virtualTime().schedule(() => (hasTurned = true)),
+    },
   })
   const { commands } = await clusterOf(['a'], { electionTicks: 2 })('a', machine)
   await commands.load('x'.repeat(200_000))

@@ -1,26 +1,24 @@
 import { buffer } from 'node:stream/consumers'
-import { inProcessNetwork } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
-import { until } from '@coracle/tooling-test-support'
-import { memoryNetwork } from '@coracle/transport-memory'
+import { until } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
 import { readBackup, type ReplicaOptions, restoreBackup } from '../src/index.ts'
-import { counter, directory, start } from './support.ts'
+import { counter, directory, start, startInRealTime, virtualNetwork } from './support.ts'
 
 test('a backup is read without a cluster, and restored with its idempotency keys', async () => {
-  const original = await start(counter, { location: await directory() })
+  const original = await startInRealTime(counter, { location: await directory() })
   const key = { idempotencyKey: 'first' }
   await original.commands.add(5, key)
   const backup = await buffer(original.backup())
   expect((await readBackup(counter, backup)).state).toEqual({ count: 5 })
   const location = await directory()
   await restoreBackup(backup, { location })
-  const { commands } = await start(counter, { location })
+  const { commands } = await startInRealTime(counter, { location })
   expect([await commands.add(5, key), await commands.add(1)]).toEqual([5, 6])
 })
 
 test('the work of a leader ends with a close, before its calls are refused', async () => {
-  const replica = await start(counter, { location: await directory() })
+  const replica = await start(counter, { storage: memoryDisk().open() })
   const leading = replica.lead(async () => {
     for (;;) await replica.commands.add(1)
   })
@@ -30,7 +28,7 @@ test('the work of a leader ends with a close, before its calls are refused', asy
 })
 
 test('without a majority, a replica can start for local reads, and its calls wait', async () => {
-  const shared = { network: inProcessNetwork(memoryNetwork()), founders: ['a', 'b'], tickMs: 10 }
+  const shared = { network: virtualNetwork(), founders: ['a', 'b'] }
   const disks = { a: memoryDisk(), b: memoryDisk() }
   const startAt = (address: 'a' | 'b', options: ReplicaOptions = {}) => {
     disks[address].crash()

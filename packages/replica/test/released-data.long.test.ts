@@ -13,7 +13,7 @@ import {
   type ReplicaOptions,
   restoreBackup,
 } from '../src/index.ts'
-import { counter, directory, start } from './support.ts'
+import { counter, directory, startInRealTime } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const crashed = new ReleasedData(join(import.meta.dirname, 'released/crashed'))
@@ -58,12 +58,11 @@ function startAll<State extends object, Own>(
   const shared = {
     founders: FOUNDERS,
     network: inProcessNetwork(memoryNetwork()),
-    tickMs: 50,
     ...options,
   }
   return Promise.all(
     FOUNDERS.map((address) =>
-      start(machine, { ...shared, address, location: join(parent, address) }),
+      startInRealTime(machine, { ...shared, address, location: join(parent, address) }),
     ),
   )
 }
@@ -153,7 +152,7 @@ async function copyAsCrashed(parent: string): Promise<string> {
 /** `a` has closed, with a snapshot. `b` and `c` have crashed, with all calls only in their logs. */
 async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   const running = await directory()
-  const options = { tickMs: 20, checkIntervalMs: 1, snapshotAgeMs: 0 }
+  const options = { checkIntervalMs: 1, snapshotAgeMs: 0 }
   const replicas = await startAll(notebook, running, options)
   const { commands, read, backup, close } = replicas[0]!
   await untilLogged(running, 'reformat')
@@ -183,8 +182,8 @@ async function checkCrashed(parent: string, stamps: unknown): Promise<void> {
   expect(select((await readBackup(notebook, backup)).state)).toStrictEqual(expected)
   const location = await directory()
   await restoreBackup(backup, { location })
-  const restarted = await startAll(notebook, parent, { tickMs: 20 })
-  const replicas = [...restarted, await start(notebook, { location })]
+  const restarted = await startAll(notebook, parent)
+  const replicas = [...restarted, await startInRealTime(notebook, { location })]
   for (const { commands, read, status } of replicas) {
     expect(await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })).toBe(1)
     expect(await commands.hasTimer('note 0')).toBe(true)

@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { memoryStorage } from '@coracle/storage-memory'
+import { virtualTime } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
 import { pack, unpack } from '../src/codec/packed.ts'
 import { defineMachine } from '../src/index.ts'
@@ -32,7 +34,7 @@ test.each<[string, Selector]>([
 ])('a selector that %s is refused, and changes nothing', (message, selector) => {
   const state = createState()
   expect(() => new ReadOnly().select(state, selector)).toThrow(`the selector ${message}`)
-  expect(pack(state, 'state')).toEqual(pack(createState(), 'state'))
+  assert.deepEqual(pack(state, 'state'), pack(createState(), 'state'))
 })
 
 test.each<Selector>([
@@ -96,7 +98,7 @@ test('the event loop turns while the copy for the selectors of a new version is 
   let hasTurned = false
   const migrate = ({ items }: { items: number[] }) => {
     hasTurned = false
-    setImmediate(() => (hasTurned = true))
+    virtualTime().schedule(() => (hasTurned = true))
     return { items }
   }
   const run = clusterOf(['a', 'b'])

@@ -1,9 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { inProcessNetwork, type LogEvent } from '@coracle/cluster'
+import { inProcessNetwork, type LogEvent, type Network } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-test-support'
+import { REAL_TICKS } from '@coracle/tooling-test-support'
+import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
 import {
@@ -26,12 +27,25 @@ export const counter: Machine<Count, { add: (context: Context<Count>, by: number
     commands: { add: ({ state }, by: number) => (state.count += by) },
   })
 
-/** Starts a replica, which ends with the test. */
-export async function start<State extends object, Own>(
+type Start = <State extends object, Own>(
   machine: Machine<State, Own>,
   options: ReplicaOptions,
-): Promise<RunningReplica<State, Own>> {
-  const replica = await startReplica(machine, { tickMs: 10, log() {}, ...options })
+) => Promise<RunningReplica<State, Own>>
+
+export function virtualNetwork(): Network {
+  return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
+}
+
+/** Starts a replica on virtual time, which ends with the test. */
+export const start: Start = (machine, options) =>
+  startOwned(machine, { environment: virtualTime(), handOver: true, ...options })
+
+/** For a replica with sockets or files, for which virtual time would not wait. */
+export const startInRealTime: Start = (machine, options) =>
+  startOwned(machine, { ...REAL_TICKS, ...options })
+
+const startOwned: Start = async (machine, options) => {
+  const replica = await startReplica(machine, { log() {}, ...options })
   onTestFinished(() => replica.close())
   return replica
 }
@@ -56,7 +70,7 @@ export interface Cluster {
 }
 
 export function clusterOf(founders: string[], shared: ReplicaOptions = {}): Cluster {
-  const network = inProcessNetwork(memoryNetwork())
+  const network = virtualNetwork()
   const hosts = new Map(
     founders.map((address) => [address, { disk: memoryDisk(), close: async () => {} }]),
   )

@@ -1,5 +1,5 @@
 /**
- * The parts of a simulation, from which apps/sim simulates replicas.
+ * The parts of a simulation, from which apps/sim simulates replicas, and tests take virtual time.
  *
  * @internal
  * @packageDocumentation
@@ -8,7 +8,11 @@ export type { DiskConditions } from './disk/conditions.ts'
 export { VirtualDisk } from './disk/virtual-disk.ts'
 export { createRandom, type Random } from './environment/random.ts'
 export { VirtualClock } from './environment/virtual-clock.ts'
-export { virtualEnvironment, type VirtualProcess } from './environment/virtual-environment.ts'
+export {
+  steadyEnvironment,
+  virtualEnvironment,
+  type VirtualProcess,
+} from './environment/virtual-environment.ts'
 export { Coverage } from './environment/faults.ts'
 export { type NetworkConditions, VirtualNetwork } from './network/virtual-network.ts'
 export { Fingerprint } from './observers/fingerprint.ts'

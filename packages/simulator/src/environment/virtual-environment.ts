@@ -48,3 +48,25 @@ export function virtualEnvironment(process: VirtualProcess): Environment {
     },
   }
 }
+
+/** An event loop on virtual time that neither drifts, stalls nor dies. */
+export function steadyEnvironment(clock: VirtualClock, random: Random): Environment {
+  return {
+    now: () => clock.now,
+    random: () => random.next(),
+    schedule: (turn) => clock.after(0, turn),
+    every(intervalMs, beat) {
+      let isOver = false
+      const next = (): void =>
+        clock.after(Math.max(1, intervalMs), () => {
+          if (isOver) return
+          beat()
+          next()
+        })
+      next()
+      return () => {
+        isOver = true
+      }
+    },
+  }
+}

@@ -1,5 +1,4 @@
 import type {
-  Environment,
   InstallSnapshot,
   Message,
   NodeId,
@@ -10,6 +9,7 @@ import type {
 } from '@coracle/raft-core'
 import { crc32, encodeMessage } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
+import { steadyEnvironment } from '../environment/virtual-environment.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../environment/faults.ts'
 import type { Network, Endpoint } from './network.ts'
@@ -42,7 +42,7 @@ export class CheckedNetwork implements Network {
     const { clock, random, conditions } = parts
     this.clock = clock
     this.#breach = parts.breach
-    this.#inner = parts.open({ environment: environmentOf(clock, random) })
+    this.#inner = parts.open({ environment: steadyEnvironment(clock, random) })
     const { minDelayMs, meanDelayMs, loss } = conditions
     this.#inner.delay({ minMs: minDelayMs, maxMs: minDelayMs + 2 * meanDelayMs })
     this.#inner.lose(loss)
@@ -181,27 +181,5 @@ class CheckedTransport implements Transport {
 
   [Symbol.asyncDispose](): PromiseLike<void> {
     return this.#inner[Symbol.asyncDispose]()
-  }
-}
-
-/** The time and randomness of all transports: a clock without drift or stalls. */
-function environmentOf(clock: VirtualClock, random: Random): Environment {
-  return {
-    now: () => clock.now,
-    random: () => random.next(),
-    schedule: (turn) => clock.after(0, turn),
-    every(intervalMs, beat) {
-      let isOver = false
-      const next = (): void =>
-        clock.after(Math.max(1, intervalMs), () => {
-          if (isOver) return
-          beat()
-          next()
-        })
-      next()
-      return () => {
-        isOver = true
-      }
-    },
   }
 }
