@@ -21,14 +21,9 @@ import {
   uint32,
 } from './raw-client.ts'
 
-/** `FUZZ_SECONDS=600` for a long run; the default suits the test suite. */
-const SECONDS = Number(process.env['FUZZ_SECONDS'] ?? 2)
-const budget = {
-  numRuns: 1_000_000,
-  interruptAfterTimeLimit: SECONDS * 1_000,
-  markInterruptAsFailure: false,
-}
-const LONG = { timeout: SECONDS * 10_000 + 20_000 }
+/** `.ci/nightly` makes more. The cheaper a property is, the more often it runs. */
+const RUNS = Number(process.env['CORACLE_FRAME_RUNS'] ?? 10_000)
+const LONG = { timeout: 3_600_000 }
 
 const MAX_BUFFERED_BYTES = 200_000
 const calls = new Set<DuplexCall>()
@@ -151,7 +146,7 @@ describe('random input from a client', () => {
           await turn()
           expect(calls.size).toBe(0)
         }),
-        budget,
+        { numRuns: RUNS / 2 },
       )
     },
   )
@@ -196,7 +191,7 @@ describe('decoders with random input', () => {
           expect((error as Http2Error).code).toBe(9)
         }
       }),
-      budget,
+      { numRuns: 2 * RUNS },
     )
   })
 
@@ -225,7 +220,7 @@ describe('decoders with random input', () => {
         expect(reader.isAtBoundary).toBe(true)
         expect(held).toBe(0)
       }),
-      budget,
+      { numRuns: RUNS },
     )
   })
 
@@ -244,7 +239,7 @@ describe('decoders with random input', () => {
         }
         expect(held).toBeLessThanOrEqual(1_024 + 2 * pieces.length * 50)
       }),
-      budget,
+      { numRuns: 4 * RUNS },
     )
   })
 })

@@ -10,7 +10,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2'
 import { until } from '@coracle/tooling-test-support'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ErrorCode, Flag, FrameType } from '../src/http2/frames.ts'
 import {
   type GrpcServer,
@@ -400,11 +400,14 @@ describe('an aborted HTTP/2 request', () => {
     const short = ask(client, { ':path': '/short' })
     const [, ends] = await exchange()
     const goingAway = once(client, 'goaway')
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
     const stopped = server[Symbol.asyncDispose]()
     await goingAway
     ends.end('done')
     expect((await short).body).toBe('done')
     const over = once(neverEnds, 'close')
+    vi.advanceTimersByTime(300)
     await until(() => endless.destroyed)
     expect(endless.rstCode).toBe(constants.NGHTTP2_CANCEL)
     await Promise.all([over, stopped])

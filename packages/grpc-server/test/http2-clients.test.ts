@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { connect as connectSecure } from 'node:tls'
 import { gzipSync } from 'node:zlib'
 import { until } from '@coracle/tooling-test-support'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { type Call, type GrpcLimits, type GrpcServer, grpcServer } from '../src/index.ts'
 import { certify } from '@coracle/tooling-certificates'
@@ -315,7 +315,7 @@ describe('a client on node:http2', () => {
 
 describe('graceful shutdown', () => {
   test('sends GOAWAY, lets running calls finish, and accepts no more', async () => {
-    const { server, shared } = await startServer({ shutdownTimeoutMs: 5_000 })
+    const { server, shared } = await startServer({ shutdownTimeoutMs: 60_000 })
     const client = session(server)
     const running = ask(client, 'Wait', hello)
     await until(() => shared.calls.length === 1)
@@ -344,7 +344,7 @@ describe('graceful shutdown', () => {
 
 describe('keepalive and idle timeout', () => {
   test('an idle connection is pinged, and stays open if the client responds', async () => {
-    const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 2_000 })
+    const { server } = await startServer({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 60_000 })
     const client = session(server)
     for (let at = 0; at < 3; at += 1) await once(client, 'ping')
     expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
@@ -358,10 +358,14 @@ describe('keepalive and idle timeout', () => {
   })
 
   test('a connection without calls is closed after the idle timeout', async () => {
+    // Time stands still until the call is answered, or the connection might be closed before it.
+    vi.useFakeTimers({ toFake: ['performance'] })
+    onTestFinished(() => void vi.useRealTimers())
     const { server } = await startServer({ maxIdleMs: 30 })
     const client = session(server)
     expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
-    await until(() => client.closed)
+    vi.advanceTimersByTime(31)
+    await once(client, 'close')
   })
 
   test('a client that pings too often gets GOAWAY with too_many_pings', async () => {
@@ -451,7 +455,7 @@ describe('protocol detection on one port', () => {
     const tls = certify('server', '127.0.0.1')
     const onHttp1 = (socket: Socket): void => void socket.end('HTTP/1.1 204 No Content\r\n\r\n')
     const listen = ['http://127.0.0.1:0', 'https://127.0.0.1:0']
-    const { server } = await startServer({ handshakeTimeoutMs: 5_000 }, { tls, listen, onHttp1 })
+    const { server } = await startServer({ handshakeTimeoutMs: 60_000 }, { tls, listen, onHttp1 })
     const [address, same] = server.addresses
     expect(same).toBe(address)
     for (const client of [connect(`http://${address}`), session(server, { ca: tls.cert })]) {

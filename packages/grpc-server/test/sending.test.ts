@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
@@ -154,7 +155,7 @@ describe('a message encoded while it is sent', () => {
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
     await client.answered()
-    expect(join(...payloads(client, 1))).toEqual(message(join(...PIECES)))
+    assert.deepEqual(join(...payloads(client, 1)), message(join(...PIECES)))
   })
 
   test('yields to the event loop even if flow control allows all of it', async () => {

@@ -7,7 +7,7 @@ import { vacantAddress, vacantPath } from './nodes.ts'
 
 networkTransportConformance({
   reportsDown: true,
-  test: (name, body) => test(name, body, 20_000),
+  test,
   open: grpcTransport,
   vacantAddress,
   vacantPath,

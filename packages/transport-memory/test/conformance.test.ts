@@ -5,7 +5,7 @@ import { memoryNetwork } from '../src/index.ts'
 
 transportConformance({
   reportsDown: true,
-  test: (name, body) => test(name, body, 20_000),
+  test,
   floodMessages: 2_000,
   open: async () => {
     const network = memoryNetwork({ maxQueuedMessages: 1_500 })

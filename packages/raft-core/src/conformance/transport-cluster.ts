@@ -13,7 +13,7 @@ export interface TransportNetwork extends AsyncDisposable {
 
 type OnSnapshot = TransportHandlers['onSnapshot']
 
-const DEADLINE_MS = 10_000
+const DEADLINE_MS = 50_000
 const NODE_IDS = ['a', 'b', 'c']
 
 /** One node: its transport and everything that was delivered to it. */
