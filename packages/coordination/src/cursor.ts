@@ -25,7 +25,11 @@ export class Cursor {
   /** Null if the schedule is new. */
   async read(): Promise<Position | null> {
     const { signal } = this.#grant
-    const pair = await retry(() => this.#lock.etcd.get(this.#key, { signal }), signal)
+    const pair = await retry(
+      this.#lock.clock,
+      () => this.#lock.etcd.get(this.#key, { signal }),
+      signal,
+    )
     this.#modRevision = pair?.modRevision ?? 0
     if (pair === null) return null
     const position = parsePosition(pair.text)
@@ -40,7 +44,7 @@ export class Cursor {
     const { isWritten } = await this.#write(position, [held], signal)
     if (isWritten) return true
     // If leadership is lost, the signal is about to abort.
-    await pause(RETRY_MS, signal)
+    await pause(this.#lock.clock, RETRY_MS, signal)
     return false
   }
 
@@ -50,7 +54,7 @@ export class Cursor {
    * their leases would take the tick from each other until it is given up.
    */
   async finish(position: Position, conditions: readonly Condition[]): Promise<void> {
-    using grace = afterGrace(this.#grant.signal, RECORD_GRACE_MS)
+    using grace = afterGrace(this.#lock.clock, this.#grant.signal, RECORD_GRACE_MS)
     try {
       for (;;) {
         const { isWritten, stored } = await this.#write(position, conditions, grace.signal)
@@ -82,7 +86,12 @@ export class Cursor {
       success: [{ put: key, value }, { get: key }],
       failure: [{ get: key }],
     }
-    const { results } = await retryWhileFull(() => etcd.txn(txn, { signal }), signal, report)
+    const { results } = await retryWhileFull(
+      this.#lock.clock,
+      () => etcd.txn(txn, { signal }),
+      signal,
+      report,
+    )
     const stored = results.at(-1)?.[0]
     const isWritten = stored?.text === value
     if (isWritten) this.#modRevision = stored.modRevision

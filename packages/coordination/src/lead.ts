@@ -18,7 +18,7 @@ export async function lead(
   while (!signal.aborted) {
     let ticket: Ticket | undefined
     try {
-      ticket = await retryWhileFull(() => campaign(lock, options), signal, lock.report)
+      ticket = await retryWhileFull(lock.clock, () => campaign(lock, options), signal, lock.report)
       return await hold(ticket, untilStopped, signal)
     } catch (error) {
       if (ticket?.isLost) lock.report('this process no longer leads', error)

@@ -52,7 +52,7 @@ async function* observe(lock: Lock, signal: AbortSignal): AsyncGenerator<Observe
   let last: Head | undefined
   try {
     do {
-      const head = await retry(() => readHead(lock, signal), signal)
+      const head = await retry(lock.clock, () => readHead(lock, signal), signal)
       const { pair } = head
       if (last === undefined || !isSame(last.pair, pair))
         yield pair && { ...toLeader(pair), key: pair.keyText }
@@ -80,7 +80,7 @@ async function mayHaveChanged(lock: Lock, head: Head, signal: AbortSignal): Prom
   } catch (error) {
     // The history was compacted, or the cluster was restored or replaced.
     if (!hasCode(error, Code.OUT_OF_RANGE, Code.ABORTED) && !isTransient(error)) throw error
-    await pause(RETRY_MS, signal)
+    await pause(lock.clock, RETRY_MS, signal)
     return true
   }
 }

@@ -13,7 +13,7 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<Ticket> {
     for (;;) {
       const predecessor = await ticket.predecessor(signal)
       if (predecessor === null) return ticket
-      await deletion(lock.etcd, predecessor, signal).catch((error: unknown) => {
+      await deletion(lock, predecessor, signal).catch((error: unknown) => {
         // The cluster was restored or replaced, and the queue with it.
         if (!hasCode(error, Code.ABORTED)) throw error
       })

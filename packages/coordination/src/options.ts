@@ -1,6 +1,6 @@
 /** Options and arguments, checked for callers without types. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext } from '@coracle/etcd-client/carrier'
+import { captureContext, Clock } from '@coracle/etcd-client/carrier'
 
 export interface CoordinationOptions {
   /**
@@ -40,6 +40,7 @@ export interface ObserveOptions {
 /** A named lock at a cluster. */
 export interface Lock {
   readonly etcd: EtcdClient
+  readonly clock: Clock
   /** With the prefix. */
   readonly name: string
   readonly ttl: number
@@ -68,7 +69,7 @@ export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: 
       const reason = cause instanceof Error ? cause.message : String(cause)
       inContext(() => onError(new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })))
     }
-    return { etcd, name: prefix + name, ttl, report }
+    return { etcd, clock: new Clock(etcd), name: prefix + name, ttl, report }
   }
 }
 

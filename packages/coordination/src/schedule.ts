@@ -42,7 +42,7 @@ export function schedule(
     const cursor = new Cursor(lock, grant)
     for (;;) {
       grant.signal.throwIfAborted()
-      const step = nextStep(await cursor.read(), Date.now(), rules)
+      const step = nextStep(await cursor.read(), lock.clock.date(), rules)
       if (step.type === 'end') return
       if (step.type === 'move') {
         if (step.trouble) lock.report(step.trouble.consequence, step.trouble.reason)
@@ -50,7 +50,7 @@ export function schedule(
         continue
       }
       const { tick, attempt, timetable } = step
-      if (!(await pauseUntil(tick, grant.signal))) continue
+      if (!(await pauseUntil(lock, tick, grant.signal))) continue
       if (!(await cursor.move({ tick, timetable, attempts: isRepeatable ? attempt : 0 }))) continue
       const ending = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
       if (isRepeatable && ending !== 'interrupted')
@@ -85,11 +85,11 @@ function parseRules(options: ScheduleOptions): Rules {
 }
 
 /** False if the clock was set back meanwhile, so that an earlier tick may be the next. */
-async function pauseUntil(time: number, signal: AbortSignal): Promise<boolean> {
-  const began = Date.now()
-  for (let now = began; now < time; now = Date.now()) {
+async function pauseUntil({ clock }: Lock, time: number, signal: AbortSignal): Promise<boolean> {
+  const began = clock.date()
+  for (let now = began; now < time; now = clock.date()) {
     if (now < began - MAX_SKEW_MS) return false
-    await pause(Math.min(time - now, MAX_PAUSE_MS), signal)
+    await pause(clock, Math.min(time - now, MAX_PAUSE_MS), signal)
   }
   return true
 }

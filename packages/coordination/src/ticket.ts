@@ -2,7 +2,7 @@
  * One request in the queue of a lock. The keys are those of etcd's Go client: `name/<lease id>`, and the
  * one with the lowest create revision holds.
  */
-import { Code, type EtcdClient, type Lease, type Pair } from '@coracle/etcd-client'
+import { Code, type Lease, type Pair } from '@coracle/etcd-client'
 import { type Grant, LockLostError } from './grant.ts'
 import type { Lock } from './options.ts'
 import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
@@ -57,10 +57,14 @@ export class Ticket {
       failure: [{ get: key }],
     }
     try {
-      const { results, revision } = await retry(() => etcd.txn(putIfAbsent, { signal }), signal)
+      const { results, revision } = await retry(
+        this.#lock.clock,
+        () => etcd.txn(putIfAbsent, { signal }),
+        signal,
+      )
       this.#token = results[0]?.[0]?.createRevision ?? revision
       const own = { key, createRevision: this.#token, revision }
-      this.#watching = deletion(etcd, own, this.ended).then(
+      this.#watching = deletion(this.#lock, own, this.ended).then(
         () => this.#lose('its key was deleted'),
         (error: unknown) => this.#lose('its key cannot be watched', error),
       )
@@ -76,6 +80,7 @@ export class Ticket {
     const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
     const options = { ...lastTwo, maxCreateRevision: this.#token, keysOnly: true, signal }
     const { pairs, revision } = await retry(
+      this.#lock.clock,
       () => etcd.range({ prefix: `${name}/` }, options),
       signal,
     )
@@ -92,7 +97,9 @@ export class Ticket {
   async confirm(): Promise<void> {
     const signal = this.ended
     try {
-      this.#check(await retry(() => this.#lock.etcd.get(this.#key, { signal }), signal))
+      this.#check(
+        await retry(this.#lock.clock, () => this.#lock.etcd.get(this.#key, { signal }), signal),
+      )
     } catch (error) {
       this.#lose('its key cannot be read', error)
       signal.throwIfAborted()
@@ -104,7 +111,7 @@ export class Ticket {
     const released = this.#revoke()
     if (!this.isLost && !signal?.aborted) return await released
     using waiting = anyOf()
-    await Promise.race([released, pause(HURRIED_RELEASE_MS, waiting.signal)])
+    await Promise.race([released, pause(this.#lock.clock, HURRIED_RELEASE_MS, waiting.signal)])
   }
 
   async #revoke(): Promise<void> {
@@ -138,7 +145,7 @@ export interface SeenKey {
 
 /** Resolves once the key has been deleted. */
 export async function deletion(
-  etcd: EtcdClient,
+  { etcd, clock }: Lock,
   seen: SeenKey,
   signal: AbortSignal,
 ): Promise<void> {
@@ -150,8 +157,8 @@ export async function deletion(
       const isCompacted = hasCode(error, Code.OUT_OF_RANGE)
       if (!isCompacted && !isTransient(error)) throw error
     }
-    await pause(RETRY_MS, signal)
-    const now = await retry(() => etcd.range(seen.key, { signal }), signal)
+    await pause(clock, RETRY_MS, signal)
+    const now = await retry(clock, () => etcd.range(seen.key, { signal }), signal)
     if (now.pairs[0]?.createRevision !== seen.createRevision) return
     revision = now.revision
   }

@@ -1,8 +1,7 @@
 /** Waits that a signal ends. All reject with the signal's reason. */
 import { setMaxListeners } from 'node:events'
-import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
-import { onAbort } from '@coracle/etcd-client/carrier'
+import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 
 /** The client has backed off already; this keeps an immediate failure from spinning. */
 export const RETRY_MS = 250
@@ -24,6 +23,7 @@ export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
 
 /** Repeats an idempotent request through transient failures. */
 export async function retry<Result>(
+  clock: Clock,
   request: () => Promise<Result>,
   signal: AbortSignal,
 ): Promise<Result> {
@@ -34,30 +34,32 @@ export async function retry<Result>(
       signal.throwIfAborted()
       if (!isTransient(error)) throw error
     }
-    await pause(RETRY_MS, signal)
+    await pause(clock, RETRY_MS, signal)
   }
 }
 
 /** Like `retry`, but also waits until a full database has room, and reports that once. */
 export async function retryWhileFull<Result>(
+  clock: Clock,
   request: () => Promise<Result>,
   signal: AbortSignal,
   report: (consequence: string, cause: unknown) => void,
 ): Promise<Result> {
   for (let isReported = false; ; isReported = true) {
     try {
-      return await retry(request, signal)
+      return await retry(clock, request, signal)
     } catch (error) {
       if (!(error instanceof ClientError && error.message.endsWith('database space exceeded')))
         throw error
       if (!isReported) report('waiting until the database has room', error)
     }
-    await pause(FULL_RETRY_MS, signal)
+    await pause(clock, FULL_RETRY_MS, signal)
   }
 }
 
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
+export async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+  await clock.sleep(ms, signal)
+  signal.throwIfAborted()
 }
 
 /** Whether the error only says that the signal has aborted. Node's own functions wrap the reason. */
@@ -68,19 +70,20 @@ export function isAbortOf(signal: AbortSignal, error: unknown): boolean {
 
 /** A signal that aborts some time after its source. */
 export function afterGrace(
+  clock: Clock,
   source: AbortSignal,
   graceMs: number,
 ): Disposable & { readonly signal: AbortSignal } {
   const controller = new AbortController()
-  let timer: NodeJS.Timeout | undefined
+  let stopTimer = (): void => {}
   const stopListening = onAbort(source, () => {
-    timer = globalThis.setTimeout(() => controller.abort(source.reason), graceMs)
+    stopTimer = clock.after(graceMs, () => controller.abort(source.reason))
   })
   return {
     signal: controller.signal,
     [Symbol.dispose]() {
       stopListening()
-      clearTimeout(timer)
+      stopTimer()
     },
   }
 }

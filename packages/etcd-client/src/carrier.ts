@@ -1,10 +1,11 @@
 /**
- * The client over another carrier than the network, such as a server in the same process.
+ * The client over another carrier than the network, such as a server in the same process, and what
+ * the packages on top of the client share with it.
  *
  * @internal
  * @packageDocumentation
  */
-export { onAbort } from './call/abort.ts'
+export { interruptible, onAbort } from './call/abort.ts'
 export { captureContext, detached, type InContext } from './call/async-context.ts'
 export {
   type Carrier,
@@ -14,7 +15,8 @@ export {
   type PendingCall,
   type Stream,
 } from './call/carrier.ts'
+export { Clock } from './call/clock.ts'
 export type { Method } from './call/methods.ts'
-export { MISTAKEN_OPTIONS } from './call/options.ts'
+export { MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'
 export type { Environment } from './call/environment.ts'

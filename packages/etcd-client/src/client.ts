@@ -4,6 +4,7 @@ import { type Maintenance, maintenance } from './admin/maintenance.ts'
 import { type Members, members } from './admin/members.ts'
 import { Caller } from './call/caller.ts'
 import type { Carrier } from './call/carrier.ts'
+import { ENVIRONMENT } from './call/clock.ts'
 import { type Environment, systemEnvironment } from './call/environment.ts'
 import { type CallOptions, type ClientOptions, resolveClient } from './call/options.ts'
 import { type RawCalls, rawCalls } from './call/raw.ts'
@@ -67,7 +68,9 @@ export function clientOver(carrier: Carrier, options: CarriedClientOptions = {})
     resolveClient(options),
   )
   const close = (): Promise<void> => caller.close()
+  const hidden = { [ENVIRONMENT]: caller.environment }
   return {
+    ...hidden,
     ...kv(caller),
     ...maintenance(caller),
     watch: (keys, given = {}) => watchEvents(caller, keys, given),

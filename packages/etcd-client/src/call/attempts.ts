@@ -15,7 +15,7 @@ import {
   type Traits,
   traitsOf,
 } from './methods.ts'
-import { type CallOptions, checkCallOptions, type Settings } from './options.ts'
+import { type CallOptions, checkCallOptions, type Settings, type TracedOptions } from './options.ts'
 import { verdictOf } from './verdict.ts'
 
 /** What all calls of a client share. */
@@ -55,7 +55,7 @@ export class Attempts implements Disposable {
   /** Whether the deadline has passed. */
   isExpired = false
   readonly #shared: Shared
-  readonly #options: CallOptions
+  readonly #options: TracedOptions
   readonly #login: Login | null
   readonly #releases: (() => void)[] = []
   #stopDeadline = (): void => {}
@@ -152,6 +152,7 @@ export class Attempts implements Disposable {
       this.#expireAfter(this.#deadline - environment.now())
     this.#lastFailure = failure
     settings.trace({ type: 'attempt-failed', method: attempt.path, error: failure })
+    this.#options.traceRetry?.(failure)
     this.#failures += 1
     if (this.#failures === 1) return
     const backoffMs = Math.min(FIRST_BACKOFF_MS * 2 ** (this.#failures - 1), MAX_BACKOFF_MS)

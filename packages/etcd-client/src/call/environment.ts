@@ -1,7 +1,11 @@
+import { setImmediate } from 'node:timers'
+
 /** Time and randomness. An `Environment` of `@coracle/raft-core` fits. */
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
+  /** Milliseconds since 1970. Default: the system's. */
+  readonly date?: () => number
   /** Uniform in [0, 1). */
   random(): number
   /** Runs `turn` once, in a later task of the event loop. */
@@ -10,8 +14,9 @@ export interface Environment {
   every(intervalMs: number, beat: () => void): () => void
 }
 
-export const systemEnvironment: Environment = {
+export const systemEnvironment: Required<Environment> = {
   now: () => performance.now(),
+  date: () => Date.now(),
   random: () => Math.random(),
   schedule: (turn) => setImmediate(turn),
   every(intervalMs, beat) {

@@ -18,6 +18,11 @@ export interface CallOptions {
   readonly retry?: boolean | undefined
 }
 
+export interface TracedOptions extends CallOptions {
+  /** Sees the failures that the retries of this call hide. Must not throw. */
+  readonly traceRetry?: (error: ClientError) => void
+}
+
 export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
   'signal',
   'timeoutMs',
