@@ -28,7 +28,8 @@ function adviceFor({
   endpoint,
   compactRevision,
 }: ClientError): string | null {
-  if (outcome === 'unknown') return 'The request may have been applied: check before you repeat it.'
+  if (outcome === 'unknown')
+    return 'The request may have been applied, or may still be: repeat it only if it does no harm twice.'
   if (compactRevision !== undefined)
     return `The oldest revision that is left is ${compactRevision}.`
   if (message === userEmpty.message) return 'The cluster requires --user.'

@@ -3,7 +3,7 @@ import { EtcdError } from '@coracle/etcd-protocol/errors'
 
 /**
  * `not-applied`: the call changed nothing and never will. `unknown`: it may have been applied, or may
- * still be; read before you repeat it.
+ * still be, even after a read has missed it. Repeat it only under a comparison that lets it apply once.
  */
 export type Outcome = 'not-applied' | 'unknown'
 
