@@ -614,6 +614,9 @@ importers:
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
@@ -632,6 +635,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
+      '@coracle/tooling-tables':
+        specifier: workspace:*
+        version: link:../../tooling/tables
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../../packages/transport-memory
@@ -964,15 +973,18 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../etcd-api
-      '@coracle/etcd-protocol':
-        specifier: workspace:*
-        version: link:../etcd-protocol
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../linearizability
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
+      '@coracle/tooling-tables':
+        specifier: workspace:*
+        version: link:../../tooling/tables
       '@coracle/tooling-targets':
         specifier: workspace:*
         version: link:../../tooling/targets
@@ -1052,6 +1064,24 @@ importers:
       protobufjs-cli:
         specifier: 'catalog:'
         version: 2.7.1(protobufjs@8.8.1)
+
+  tooling/tables:
+    dependencies:
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../../packages/etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../../packages/etcd-client
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../../packages/etcd-protocol
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../../packages/simulator
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
 
   tooling/targets:
     dependencies:

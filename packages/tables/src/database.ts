@@ -1,7 +1,13 @@
 /** The public interface. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { OpenDatabase } from './open-database.ts'
-import type { DatabaseOptions, Definitions, ReadOptions, TransactionOptions } from './options.ts'
+import type {
+  CloseOptions,
+  DatabaseOptions,
+  Definitions,
+  ReadOptions,
+  TransactionOptions,
+} from './options.ts'
 import type {
   Delivery,
   Queue,
@@ -47,6 +53,9 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    *
    * The body may run several times, so it must have no effect but on its tables. Add a job to a queue
    * for anything else.
+   *
+   * A `transaction` or `read` that begins inside the body, as in a helper, is a part of this transaction.
+   * If a nested transaction throws, only its own writes are undone.
    */
   transaction<Result>(
     body: (tables: Transaction<Tables>) => Result | PromiseLike<Result>,
@@ -84,18 +93,22 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
   /**
    * Resolves when all declared indexes are filled, so that they answer queries and `unique` holds.
    * Rejects with `UNIQUE_VIOLATION` or `UNREADABLE` if a row is in the way; repair it and call again.
+   * Rejects with `INCOMPATIBLE` if an index has changed under its name.
    */
   ready(options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**
    * Deletes an index, named as `table.index`, if it exists. Do this when no running code declares it: a
-   * process that starts with its declaration creates it again. Safe to repeat.
+   * process with its declaration creates it again. Safe to repeat.
    */
   dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**
    * Ends live queries and workers, and waits for handlers and for the calls under way. Later calls reject
-   * with `CLOSED`. The client stays open; close it afterwards. Idempotent.
+   * with `CLOSED`, and so do those under way if the cluster is silent for three seconds. The client stays
+   * open; close it afterwards. Idempotent.
    */
   close(): Promise<void>
+  /** The same, with a limit on the wait. `onError` is told if the limit cuts something short. */
+  close(options: CloseOptions): Promise<void>
 }
 
 /**
@@ -116,7 +129,7 @@ export function database<Tables extends Definitions>(
   options: DatabaseOptions<Tables>,
 ): Database<Tables> {
   const open = new OpenDatabase(etcd, options)
-  const close = (): Promise<void> => open.close()
+  const close = open.close.bind(open)
   return {
     transaction: open.transaction.bind(open),
     read: open.read.bind(open),

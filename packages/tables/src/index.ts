@@ -6,7 +6,13 @@
 export { TablesError, type TablesErrorCode } from './base/errors.ts'
 export { type Database, database, type Transaction, type View } from './database.ts'
 export type { Key, Scalar } from './format/keys.ts'
-export type { DatabaseOptions, Definitions, ReadOptions, TransactionOptions } from './options.ts'
+export type {
+  CloseOptions,
+  DatabaseOptions,
+  Definitions,
+  ReadOptions,
+  TransactionOptions,
+} from './options.ts'
 export {
   type Delivery,
   type Job,

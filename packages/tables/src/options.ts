@@ -1,11 +1,6 @@
 /** The options of a database and of its calls. */
-import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
-import { formatError } from './base/errors.ts'
-import { Tasks } from './base/waiting.ts'
-import type { Store } from './commit/store.ts'
-import { Layout } from './format/layout.ts'
+import type { Settings } from './commit/store.ts'
 import type { QueueDefinition } from './queues/definition.ts'
 import type { TableDefinition } from './tables/definition.ts'
 
@@ -16,15 +11,19 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   /** Precedes all keys, and ends with `/`. Nothing else may be stored under it, not even another database. */
   readonly prefix: string
   readonly tables: Tables
-  /** The time for all attempts of a transaction or read, in milliseconds, or Infinity. Default 30,000. */
+  /**
+   * The time for all attempts of a transaction or read, in milliseconds, or Infinity. A commit that is under
+   * way by then gets one more second. Under overload, a transaction that could not end in this time is
+   * refused at once with `BUSY`. Default 30,000.
+   */
   readonly timeoutMs?: number
   /** For how many seconds an idempotency key is remembered, at least. Default 86,400: a day. */
   readonly idempotencyTtl?: number
   /** The server's limits, if they are not etcd's defaults: 128 operations and 1.5 MiB. At least 16 and 16 KiB. */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
-   * Receives the failures that reject no call: a handler that threw, an index that cannot be filled.
-   * Must not throw. Default: `process.emitWarning`.
+   * Receives the failures that reject no call: an outage, a handler that threw, an index that cannot be
+   * filled. Must not throw. Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }
@@ -44,14 +43,22 @@ export interface TransactionOptions extends ReadOptions {
   readonly idempotencyKey?: string | undefined
 }
 
-export const DEFAULT_TIMEOUT_MS = 30_000
+/** Limits on how long `close` waits. */
+export interface CloseOptions {
+  /**
+   * After so many milliseconds, `close` stops waiting: calls that are left reject, and the jobs of handlers
+   * that are left go to other workers. Default: no limit.
+   */
+  readonly timeoutMs?: number | undefined
+  /** Has the same effect when it aborts. */
+  readonly signal?: AbortSignal | undefined
+}
+
 /** The longest lease that etcd grants is 9,000,000,000 s. */
 const MAX_IDEMPOTENCY_TTL = 1_000_000_000
 
 /** Checks the options. Throws a TypeError or a RangeError that names a wrong one. */
-export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: AbortSignal): Store {
-  if (typeof etcd?.txn !== 'function')
-    throw new TypeError('etcd must be a client of @coracle/etcd-client')
+export function resolveOptions(options: DatabaseOptions): Settings {
   checkOptions('options', options, [
     'prefix',
     'tables',
@@ -60,13 +67,7 @@ export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: Ab
     'limits',
     'onError',
   ])
-  const {
-    prefix,
-    tables,
-    timeoutMs = DEFAULT_TIMEOUT_MS,
-    idempotencyTtl = 86_400,
-    limits = {},
-  } = options
+  const { prefix, tables, timeoutMs = 30_000, idempotencyTtl = 86_400, limits = {} } = options
   const { onError = (error) => process.emitWarning(error) } = options
   checkType('prefix', prefix, 'string')
   if (!prefix.endsWith('/')) throw new RangeError(`prefix must end with "/", and is "${prefix}"`)
@@ -82,23 +83,7 @@ export function openStore(etcd: EtcdClient, options: DatabaseOptions, closed: Ab
   checkInteger('limits.maxTxnOps', maxTxnOps, 16)
   checkInteger('limits.maxRequestBytes', maxRequestBytes, 16_384)
   checkType('onError', onError, 'function')
-  const inContext = captureContext()
-  return {
-    etcd,
-    layout: new Layout(prefix),
-    maxTxnOps,
-    maxRequestBytes,
-    idempotencyTtl,
-    closed,
-    tasks: new Tasks(),
-    // In a turn of its own, so that a listener which throws cannot leave work half done.
-    report: (consequence, cause) =>
-      inContext(() =>
-        queueMicrotask(() =>
-          onError(new Error(`${prefix}: ${consequence}: ${formatError(cause)}`, { cause })),
-        ),
-      ),
-  }
+  return { prefix, timeoutMs, idempotencyTtl, maxTxnOps, maxRequestBytes, onError }
 }
 
 function checkDefinitions(tables: Definitions): void {

@@ -162,16 +162,6 @@ test('an outcome is unknown if its evidence is gone, and the next transaction wo
   expect(await read(db, 'a')).toBe(3)
 })
 
-test('an outcome is unknown if the time runs out while the cluster cannot be asked', async () => {
-  const sent = deferred()
-  const db = openSending(() => (sent.resolve(), Promise.reject(LOST)))
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const call = increment(db, 'a')
-  await sent.promise
-  vi.advanceTimersByTime(30_000).useRealTimers()
-  await expect(call).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
-})
-
 test.for([true, false])(
   'a full database is asked whether it has applied the commit: %s',
   async (isApplied) => {

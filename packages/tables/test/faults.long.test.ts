@@ -2,7 +2,8 @@
 import { PARTITIONED_TARGETS } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { AUDIT, FILL, History, randomSteps, seeded, unreliable } from './history.ts'
+import { AUDIT, FILL, randomSteps } from '@coracle/tooling-tables'
+import { History, seeded, unreliable } from './history.ts'
 
 /** For longer runs: TABLES_SEED=7 TABLES_PER_FAULT=2000 */
 const SEED = Number(process.env['TABLES_SEED'] ?? 1)

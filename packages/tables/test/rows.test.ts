@@ -62,31 +62,6 @@ test.for<[string, unknown, string]>([
   },
 )
 
-test('old code keeps the fields that new code has stored, but takes in no others', async () => {
-  const row = {
-    buyer: 'ada',
-    gift: true,
-    lines: [
-      { count: 1, tax: 7 },
-      { count: 2, tax: 19 },
-    ],
-  }
-  await server
-    .open({ orders: table<unknown, number>() })
-    .transaction((tables) => tables.orders.put(1, row))
-  const old = server.open({ orders })
-  await old.transaction(async (tables) => {
-    const order = (await tables.orders.get(1))!
-    const request = { buyer: 'bob', isPaid: true }
-    tables.orders.put(1, { ...order, ...request, lines: order.lines.slice(1) })
-  })
-  expect(await old.read((tables) => tables.orders.get(1))).toEqual({
-    buyer: 'bob',
-    gift: true,
-    lines: [{ count: 2, tax: 19 }],
-  })
-})
-
 test('lists select by prefix and bounds, and see the writes of their transaction', async () => {
   const db = server.open({ t: table<number, string | [string, number]>(), t2: table() })
   await db.transaction(({ t, t2 }) => {
@@ -132,13 +107,19 @@ test('a unique index names the rows that are in its way, and is filled once they
   expect(server.reported).toMatchObject([{ cause: { code: 'UNIQUE_VIOLATION' } }])
 })
 
-test('an index that has changed under its name, and a later format, are refused', async () => {
+test('an index that has changed under its name fails its own table, and a later format all', async () => {
   const db = server.open({ orders })
   await db.ready()
   const changed = server.open({
     orders: table({ indexes: { byBuyer: { on: ['buyer'], unique: true } } }),
+    users: table({ indexes: { byName: { on: ['name'] } } }),
   })
-  await expect(changed.read(() => {})).rejects.toThrow('give the changed index a new name')
+  const refusal = 'give the changed index a new name'
+  await expect(changed.ready()).rejects.toThrow(refusal)
+  await expect(changed.read((tables) => tables.orders.get('a'))).rejects.toThrow(refusal)
+  await expect(changed.transaction((tables) => tables.orders.put('a', {}))).rejects.toThrow(refusal)
+  await changed.transaction(({ users }) => users.put('a', { name: 'Ada' }))
+  expect(await changed.read(({ users }) => users.byName.get('Ada'))).toMatchObject({ key: 'a' })
   await server.etcd.put('db/.catalog', '{"format":2}')
   await expect(db.transaction((tables) => tables.orders.delete(1))).rejects.toMatchObject({
     code: 'INCOMPATIBLE',
@@ -159,6 +140,7 @@ test('misuse is refused with what is wrong', async () => {
   await expect(db.transaction(({ words }) => words.put(' a', 1))).rejects.toThrow(
     'is changed by its schema',
   )
+  // @ts-expect-error It is no value.
   await expect(db.read((tables) => tables.orders.byBuyer.list(undefined))).rejects.toThrow(
     'not undefined',
   )

@@ -11,7 +11,7 @@ import {
   table,
   typed,
 } from '../src/index.ts'
-import { pretendFull } from './history.ts'
+import { pretendFull } from '@coracle/tooling-tables'
 
 type Server = Pick<Cluster, 'connect' | typeof Symbol.asyncDispose>
 
@@ -240,7 +240,9 @@ export function testTables(start: () => Promise<Server>): void {
     await old.dropIndex('seats.byBuyer')
     await sell(0, 'eve')
     expect((await connect().range({ prefix: `${prefix}seats.byBuyer/` })).count).toBe(0)
-    await expect(db.read(({ seats }) => seats.byBuyer.list('ada'))).rejects.toThrow('was dropped')
+    // It was dropped too early, since this process still declares it.
+    expect(await db.read(({ seats }) => seats.byBuyer.list('eve'))).toMatchObject([{ key: 's0' }])
+    expect(reported).toEqual([expect.stringContaining('seats.byBuyer was gone')])
   })
 
   test('a live query runs again only for what it has read, and queries share a watch', async () => {

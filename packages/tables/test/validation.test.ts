@@ -3,18 +3,8 @@ import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../src/index.ts'
-import {
-  AUDIT,
-  FILL,
-  History,
-  LOST_ANSWER,
-  newRow,
-  pretendFull,
-  randomSteps,
-  seeded,
-  type Step,
-  unreliable,
-} from './history.ts'
+import { AUDIT, FILL, newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
+import { History, LOST_ANSWER, seeded, unreliable } from './history.ts'
 
 let cluster: EmbeddedCluster
 let databases = 0

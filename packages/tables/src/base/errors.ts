@@ -5,14 +5,14 @@ import { ClientError, Code, recognizeCopies } from '@coracle/etcd-client'
  * After every code but `OUTCOME_UNKNOWN`, the transaction has written nothing and never will.
  *
  * - `UNIQUE_VIOLATION`: two rows have the same values in a unique index.
- * - `INDEX_NOT_READY`: the index is still being filled, or was dropped.
+ * - `INDEX_NOT_READY`: a new index is still being filled.
  * - `TOO_LARGE`: a row or a transaction exceeds a limit of the server.
  * - `UNREADABLE`: a stored key or row is not in the format of this package.
  * - `INCOMPATIBLE`: the database has another index under a declared name, or a later format.
  * - `JOB_LOST`: the job is no longer this handler's to finish.
- * - `BUSY`: too many transactions are waiting in this process.
+ * - `BUSY`: so many calls are waiting in this process that this one could not end in time.
  * - `TIMEOUT`: the time ran out; `cause` is the last failure, if there was one.
- * - `CLOSED`: the database was closed.
+ * - `CLOSED`: the database was closed, or gave the call up while it was closing.
  * - `OUTCOME_UNKNOWN`: a commit was sent, and it may have been applied, or may still be.
  */
 export type TablesErrorCode =
@@ -49,11 +49,20 @@ export class TablesError extends Error {
   }
 }
 
+/** Looking for its writes settles nothing: the commit may arrive after the look. */
 export function unknownOutcome(cause: unknown): TablesError {
-  const advice = 'repeat it with the same idempotencyKey, or read what it writes'
-  return new TablesError('OUTCOME_UNKNOWN', `the transaction may have been committed: ${advice}`, {
-    cause,
-  })
+  const message =
+    'the transaction may have been committed, or may still be: ' +
+    'repeat it only with the idempotencyKey that it had, or if it does no harm twice'
+  return new TablesError('OUTCOME_UNKNOWN', message, { cause })
+}
+
+export function busy(reason: string): TablesError {
+  return new TablesError('BUSY', `${reason}; nothing was written, so try again later`)
+}
+
+export function isTablesError(error: unknown, ...codes: readonly TablesErrorCode[]): boolean {
+  return error instanceof TablesError && codes.includes(error.code)
 }
 
 export function tooLarge(reason: string, cause?: unknown): TablesError {
@@ -77,14 +86,20 @@ export function isFull(error: unknown): boolean {
   return hasMessage(error, /database space exceeded$/)
 }
 
+/** Whether the cluster has failed to answer a request. */
+export function isOutage(error: unknown): boolean {
+  return (
+    hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL) ||
+    hasMessage(error, /(?:too many requests|cancell?ed)$/)
+  )
+}
+
 /** Whether another attempt may succeed. OUT_OF_RANGE is a revision that the member does not have. */
 export function isTransient(error: unknown): boolean {
-  if (error instanceof TablesError)
-    return ['TIMEOUT', 'BUSY', 'OUTCOME_UNKNOWN'].includes(error.code)
-  const { UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN, INTERNAL, OUT_OF_RANGE, ABORTED } = Code
   return (
-    hasCode(error, UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN, INTERNAL, OUT_OF_RANGE, ABORTED) ||
-    hasMessage(error, /(?:too many requests|cancell?ed)$/)
+    isOutage(error) ||
+    hasCode(error, Code.OUT_OF_RANGE, Code.ABORTED) ||
+    isTablesError(error, 'TIMEOUT', 'BUSY', 'OUTCOME_UNKNOWN')
   )
 }
 

@@ -1,12 +1,9 @@
 /** Waits, and the signals that end them. */
-import { setMaxListeners } from 'node:events'
-import { setTimeout } from 'node:timers/promises'
+import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from './errors.ts'
 
 /** The client has backed off already; this keeps an immediate failure from spinning. */
 export const RETRY_MS = 50
-/** Node runs a longer timer at once. */
-export const MAX_TIMER_MS: number = 2 ** 31 - 1
 
 export interface Deferred<Value> {
   readonly promise: Promise<Value>
@@ -22,13 +19,9 @@ export function deferred<Value = void>(): Deferred<Value> {
   return { promise, resolve, reject }
 }
 
-/** Resolves after the time, or as soon as the signal aborts. */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await Promise.allSettled([setTimeout(Math.min(ms, MAX_TIMER_MS), undefined, { signal })])
-}
-
 /** Repeats something that is safe to repeat, through outages of any length. */
 export async function persist<Result>(
+  clock: Clock,
   action: () => Promise<Result>,
   signal: AbortSignal,
 ): Promise<Result> {
@@ -38,19 +31,9 @@ export async function persist<Result>(
     } catch (error) {
       if (!isTransient(error)) throw error
     }
-    await pause(RETRY_MS, signal)
+    await clock.sleep(RETRY_MS, signal)
     signal.throwIfAborted()
   }
-}
-
-/** Calls the listener when the signal aborts, or now if it has, until the result is called. */
-export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
-  if (signal?.aborted) listener()
-  if (signal === undefined || signal.aborted) return () => {}
-  // Any number of calls may share a signal, and Node 20 warns of the eleventh.
-  setMaxListeners(0, signal)
-  signal.addEventListener('abort', listener)
-  return () => signal.removeEventListener('abort', listener)
 }
 
 /** The promise, unless the signal aborts first. */
@@ -63,13 +46,23 @@ export function unlessAborted<Value>(
   return first.finally(onAbort(signal, () => reject(signal?.reason)))
 }
 
+/** As `Promise.all`, but after a failure it waits for the others too. */
+export async function settleAll(work: readonly Promise<unknown>[]): Promise<void> {
+  for (const each of await Promise.allSettled(work))
+    if (each.status === 'rejected') throw each.reason
+}
+
+/** Resolves when the signal aborts. */
+export function whenAborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => onAbort(signal, resolve))
+}
+
 /** Aborts with any of its sources, and when disposed. `AbortSignal.any` leaks memory on Node 20. */
 export class Scope extends AbortController implements Disposable {
   readonly #releases: readonly (() => void)[]
 
   constructor(...sources: readonly (AbortSignal | undefined)[]) {
     super()
-    setMaxListeners(0, this.signal)
     this.#releases = sources.map((source) => onAbort(source, () => this.abort(source?.reason)))
   }
 

@@ -1,11 +1,13 @@
 /** One run of a body: what it has read, what it wants to write, and how it ended. */
-import { setImmediate } from 'node:timers/promises'
 import { TablesError } from '../base/errors.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import type { ScanOptions, Snapshot, Stored } from './snapshot.ts'
+import type { Store } from './store.ts'
 
 /** New values by key; undefined deletes. */
 export type Writes = ReadonlyMap<string, string | undefined>
+
+export type Found = [key: string, value: string]
 
 export interface Scan {
   /** The part of the requested range on which the result depends. */
@@ -16,11 +18,17 @@ export interface Scan {
 
 export type Body = (attempt: Attempt) => unknown
 
+/** The attempt does not count, whatever its body made of that. */
+export type Void =
+  /** A read failed. */
+  | { readonly type: 'failed'; readonly error: unknown }
+  /** It needs something that is not there yet. */
+  | { readonly type: 'postponed'; readonly until: Promise<unknown> }
+
 export type Outcome =
   | { readonly type: 'returned'; readonly value: unknown }
   | { readonly type: 'threw'; readonly error: unknown }
-  /** A read failed. Whatever the body made of that does not count. */
-  | { readonly type: 'failed'; readonly error: unknown }
+  | Void
 
 /** A scan has met a key that is not UTF-8, which no commit could compare. */
 export class BinaryKeyError extends TablesError {
@@ -34,23 +42,51 @@ export class BinaryKeyError extends TablesError {
 
 const NO_WRITES: Writes = new Map()
 
-/** A body sees its own writes, over those of the transactions before it in its batch, over the snapshot. */
+/** An attempt reads the writes of the transactions before it in its batch, over the snapshot. */
 export class Attempt {
-  /** The value that each key had before this attempt's own writes. */
-  readonly reads: Map<string, string | undefined> = new Map()
+  readonly store: Store
+  /** Its draft fills these. They are empty again if the body does not return. */
   readonly writes: Map<string, string | undefined> = new Map()
-  scans: Scan[] = []
-  snapshot: Snapshot
-  /** The writes before it in its batch, which are not committed yet. */
-  earlier: Writes
-  /** Null while the body runs. */
-  outcome: Outcome | null = null
-  #failure: Outcome | null = null
-  #openReads = 0
+  readonly #reads = new Map<string, string | undefined>()
+  #scans: Scan[] = []
+  #snapshot: Snapshot
+  #earlier: Writes
+  #outcome: Outcome | null = null
+  #void: Void | null = null
+  #refusal: Error | null = null
 
-  constructor(snapshot: Snapshot, earlier: Writes = NO_WRITES) {
-    this.snapshot = snapshot
-    this.earlier = earlier
+  constructor(store: Store, snapshot: Snapshot, earlier: Writes = NO_WRITES) {
+    this.store = store
+    this.#snapshot = snapshot
+    this.#earlier = earlier
+  }
+
+  get snapshot(): Snapshot {
+    return this.#snapshot
+  }
+
+  /** The value that each key had before this attempt's own writes. */
+  get reads(): Writes {
+    return this.#reads
+  }
+
+  get scans(): readonly Scan[] {
+    return this.#scans
+  }
+
+  /** Null while the body runs. */
+  get outcome(): Outcome | null {
+    return this.#outcome
+  }
+
+  /** Why a body that has returned must not commit. This can arise at any time after it has. */
+  get refusal(): Error | null {
+    return this.#outcome?.type === 'returned' ? this.#refusal : null
+  }
+
+  /** An attempt that writes nothing, and has seen only the snapshot, took place at its revision. */
+  get needsCommit(): boolean {
+    return this.writes.size > 0 || this.#earlier.size > 0
   }
 
   /** Never rejects. */
@@ -61,83 +97,71 @@ export class Attempt {
     } catch (error) {
       outcome = { type: 'threw', error }
     }
-    this.outcome = this.#failure ?? outcome
-    if (this.outcome.type !== 'returned') this.writes.clear()
-    return this.outcome
+    this.#outcome = this.#void ?? outcome
+    if (this.#outcome.type !== 'returned') this.writes.clear()
+    return this.#outcome
   }
 
-  get(key: string): Promise<string | undefined> {
-    return this.writes.has(key) ? Promise.resolve(this.writes.get(key)) : this.getBefore(key)
+  refuse(reason: Error): void {
+    this.#refusal ??= reason
   }
 
-  /** The value without this attempt's own writes. */
-  async getBefore(key: string): Promise<string | undefined> {
-    this.#checkRunning()
-    const isEarlier = this.earlier.has(key)
-    if (!isEarlier && this.snapshot.peek(key) === undefined)
-      await this.#read(this.snapshot.load(key))
-    const value = isEarlier ? this.earlier.get(key) : this.snapshot.peek(key)?.value
-    if (this.outcome === null) this.reads.set(key, value)
-    return value
+  /** Makes the call run again when the promise has resolved, or reject as it does. */
+  postpone(until: Promise<unknown>): void {
+    this.#void ??= { type: 'postponed', until }
+  }
+
+  async get(key: string): Promise<string | undefined> {
+    if (!this.#isAtHand(key)) await this.#read(this.#snapshot.load(key))
+    return this.#record(key)
+  }
+
+  async getAll(keys: readonly string[]): Promise<(string | undefined)[]> {
+    await this.load(keys)
+    return await this.store.pacer.map(keys, (key) => this.#record(key))
+  }
+
+  /** Resolves when `peek` knows the keys. The commit does not depend on them. */
+  async load(keys: readonly string[]): Promise<void> {
+    const missing = keys.filter((key) => !this.#isAtHand(key))
+    if (missing.length > 0) await this.#read(this.#snapshot.loadAll(missing))
   }
 
   /** The value, if it is at hand. This is not recorded as a read. */
   peek(key: string): string | undefined {
-    if (this.writes.has(key)) return this.writes.get(key)
-    return this.earlier.has(key) ? this.earlier.get(key) : this.snapshot.peek(key)?.value
+    return this.#earlier.has(key) ? this.#earlier.get(key) : this.#snapshot.peek(key)?.value
   }
 
   /**
-   * The keys of a range with their values. `own` stands for this attempt's writes. Rejects with a
+   * The keys of a range with their values, as they are after the writes `own`. Rejects with a
    * {@link BinaryKeyError} if it meets such a key.
    */
-  async scan(
-    range: Range,
-    { limit, reverse }: ScanOptions,
-    own: Writes = this.writes,
-  ): Promise<[key: string, value: string][]> {
-    this.#checkRunning()
+  async scan(range: Range, options: ScanOptions, own: Writes = NO_WRITES): Promise<Found[]> {
+    const { limit, reverse } = options
     if (limit === 0 || compareKeys(range.from, range.to) >= 0) return []
-    const written = new Map([...this.earlier, ...own].filter(([key]) => contains(range, key)))
+    const written = new Map([...this.#earlier, ...own].filter(([key]) => contains(range, key)))
     // Each write may hide a stored key.
     const stored = await this.#read(
-      this.snapshot.scan(range, { limit: limit + written.size, reverse }),
+      this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
-    const binary = stored.find(({ keyBytes }) => keyBytes !== undefined)
-    if (binary !== undefined) throw new BinaryKeyError(binary)
-    const visible = [
-      ...new Map([...stored.map(({ key, value }) => [key, value] as const), ...written]),
-    ].filter((pair): pair is [string, string] => pair[1] !== undefined)
-    if (written.size > 0)
-      visible.sort(([a], [b]) => (reverse ? compareKeys(b, a) : compareKeys(a, b)))
-    const found = visible.slice(0, limit)
+    const found = await this.#merge(stored, written, options)
     const last = found[limit - 1]?.[0]
     const seen =
       last === undefined
         ? range
         : { ...range, ...(reverse ? { from: last } : { to: successor(last) }) }
-    const within = stored.filter(({ key }) => contains(seen, key))
-    if (this.outcome === null)
-      this.scans.push({ range: seen, stored: reverse ? within.reverse() : within })
+    stored.length = stored.findLastIndex(({ key }) => contains(seen, key)) + 1
+    if (this.#outcome === null)
+      this.#scans.push({ range: seen, stored: reverse ? stored.reverse() : stored })
     return found
   }
 
-  set(key: string, value: string | undefined): void {
-    this.#checkRunning()
-    this.writes.set(key, value)
-  }
-
-  /** Resolves when the reads under way have ended, and the code that awaits them has run. */
-  async finishReads(): Promise<void> {
-    while (this.#openReads > 0) await this.snapshot.fetches.settled().then(() => setImmediate())
-  }
-
   dependsOn(key: string): boolean {
-    return this.reads.has(key) || this.hasScanned(key)
+    return this.#reads.has(key) || this.hasScanned(key)
   }
 
   hasScanned(key: string): boolean {
-    return this.scans.some(({ range }) => contains(range, key))
+    return this.#scans.some(({ range }) => contains(range, key))
   }
 
   /**
@@ -145,41 +169,69 @@ export class Attempt {
    * on that snapshot from now on, and the body need not run again.
    */
   async moveTo(snapshot: Snapshot): Promise<boolean> {
-    if ([...this.earlier.keys()].some((key) => this.hasScanned(key))) return false
+    if ([...this.#earlier.keys()].some((key) => this.hasScanned(key))) return false
     const [scans] = await Promise.all([
       Promise.all(
-        this.scans.map(async ({ range, stored }) => ({
+        this.#scans.map(async ({ range, stored }) => ({
           range,
           stored: await snapshot.scan(range, { limit: stored.length + 1, reverse: false }),
         })),
       ),
-      ...Array.from(this.reads.keys(), (key) => snapshot.load(key)),
+      snapshot.loadAll(this.#reads.keys()),
     ])
-    for (const [key, value] of this.reads) if (snapshot.peek(key)?.value !== value) return false
-    if (!scans.every(({ stored }, at) => areEqual(stored, this.scans[at]?.stored ?? [])))
+    for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
+    if (!scans.every(({ stored }, at) => areEqual(stored, this.#scans[at]?.stored ?? [])))
       return false
-    this.snapshot = snapshot
-    this.earlier = NO_WRITES
-    this.scans = scans
+    this.#snapshot = snapshot
+    this.#earlier = NO_WRITES
+    this.#scans = scans
     return true
   }
 
+  async #merge(
+    stored: readonly Stored[],
+    written: Writes,
+    { limit, reverse }: ScanOptions,
+  ): Promise<Found[]> {
+    const compare = (a: string, b: string): number => compareKeys(a, b) * (reverse ? -1 : 1)
+    // The next to come is at the end.
+    const unmerged = [...written.keys()].sort((a, b) => compare(b, a))
+    const found: Found[] = []
+    const add = (key: string, value = written.get(key)): void => {
+      if (value !== undefined && found.length < limit) found.push([key, value])
+    }
+    await this.store.pacer.each(stored, (each) => {
+      if (each.keyBytes !== undefined) throw new BinaryKeyError(each)
+      while (unmerged.length > 0 && compare(unmerged.at(-1) as string, each.key) <= 0)
+        add(unmerged.pop() as string)
+      if (!written.has(each.key)) add(each.key, each.value)
+    })
+    for (const key of unmerged.reverse()) add(key)
+    return found
+  }
+
+  #isAtHand(key: string): boolean {
+    return this.#earlier.has(key) || this.#snapshot.peek(key) !== undefined
+  }
+
+  #record(key: string): string | undefined {
+    const value = this.peek(key)
+    if (this.#outcome === null) this.#reads.set(key, value)
+    return value
+  }
+
   async #read<Result>(reading: Promise<Result>): Promise<Result> {
-    this.#openReads++
     try {
       return await reading
     } catch (error) {
-      this.#failure ??= { type: 'failed', error }
+      this.#void ??= { type: 'failed', error }
       throw error
-    } finally {
-      this.#openReads--
     }
   }
+}
 
-  #checkRunning(): void {
-    if (this.outcome !== null)
-      throw new TypeError('the transaction has ended: await everything that uses its tables')
-  }
+export function isVoid(outcome: Outcome): outcome is Void {
+  return outcome.type === 'failed' || outcome.type === 'postponed'
 }
 
 function areEqual(a: readonly Stored[], b: readonly Stored[]): boolean {

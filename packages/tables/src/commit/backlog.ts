@@ -1,21 +1,11 @@
-/**
- * The transactions of a process that wait for a round, and fairness between them.
- *
- * A slow body would lose to quick ones for ever. So once it has lost, it reserves what it has read, and
- * transactions that write there are parked until it has ended. All others go on. Reserving and
- * parked calls stand in one line, or a series of slow bodies would park a quick one for ever.
- */
-import type { Attempt } from './attempt.ts'
+/** The transactions of a process that wait for a round, and which of them come first. */
 import type { Call } from './call.ts'
 
 export class Backlog {
-  readonly #fresh: Call[] = []
-  /** These have been in a round already, and come first. */
-  #returned: Call[] = []
-  #parked: Call[] = []
-  /** The attempt that lost. It parks only calls with a later place, so none deadlocks. */
-  readonly #reservations = new Map<Call, Attempt>()
-  #places = 0
+  #fresh: Call[] = []
+  /** These have been in a round already. */
+  readonly #returned: Call[] = []
+  #prefersNewest = false
 
   get isEmpty(): boolean {
     return this.#fresh.length + this.#returned.length === 0
@@ -29,44 +19,32 @@ export class Backlog {
     this.#returned.push(call)
   }
 
-  take(count: number): Call[] {
+  /**
+   * A caller has given up. The deadline behind a signal is not known here, so under overload the oldest
+   * calls may all be about to do the same, and no round would ever commit. The next takes the newest.
+   */
+  noteAbort(): void {
+    this.#prefersNewest = true
+  }
+
+  /** Takes up to `count` calls that `isWanted` accepts. Those that it rejects are dropped. */
+  take(count: number, isWanted: (call: Call) => boolean): Call[] {
     const taken: Call[] = []
-    for (const calls of [this.#returned, this.#fresh])
-      while (taken.length < count && calls.length > 0)
-        for (const call of calls.splice(0, count - taken.length))
-          if (!call.isSettled && !this.maybePark(call)) taken.push(call)
+    const takeFrom = (calls: Call[], fromEnd: boolean): void => {
+      while (taken.length < count && calls.length > 0) {
+        const missing = count - taken.length
+        taken.push(...calls.splice(fromEnd ? -missing : 0, missing).filter(isWanted))
+      }
+    }
+    if (this.#prefersNewest) this.#fresh = this.#fresh.filter(({ isSettled }) => !isSettled)
+    takeFrom(this.#returned, false)
+    takeFrom(this.#fresh, this.#prefersNewest)
+    this.#prefersNewest = false
     return taken
   }
 
-  reserve(call: Call, lost: Attempt): void {
-    this.#lineUp(call)
-    this.#reservations.set(call, lost)
-  }
-
-  /** Parks the call if its latest attempt writes what another has reserved. */
-  maybePark(call: Call): boolean {
-    if (call.isPublished) return false
-    for (const [holder, reserved] of this.#reservations) {
-      if (holder.place >= call.place) continue
-      for (const key of call.attempt?.writes.keys() ?? []) {
-        if (!reserved.dependsOn(key)) continue
-        this.#lineUp(call)
-        this.#parked.push(call)
-        return true
-      }
-    }
-    return false
-  }
-
-  /** Ends the reservation of a call that has settled, and tells whether it had one. */
-  release(call: Call): boolean {
-    if (!this.#reservations.delete(call)) return false
-    this.#returned = [...this.#parked, ...this.#returned]
-    this.#parked = []
-    return true
-  }
-
-  #lineUp(call: Call): void {
-    call.place = Math.min(call.place, this.#places++)
+  /** Drops the newest calls, until `isWanted` accepts one. */
+  trim(isWanted: (call: Call) => boolean): void {
+    this.#fresh.length = this.#fresh.findLastIndex(isWanted) + 1
   }
 }

@@ -1,5 +1,6 @@
 /** Attempts that commit together as one `txn`, and the comparisons that validate what they read. */
 import type { Condition } from '@coracle/etcd-client'
+import { assert } from '../base/assert.ts'
 import type { Attempt } from './attempt.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
@@ -48,6 +49,7 @@ export class Batch {
 
   /** Adds the attempt and returns null, or says which limit it would exceed. */
   add(attempt: Attempt): string | null {
+    assert(attempt.snapshot === this.#snapshot, 'the attempts of a batch have one snapshot')
     const { maxTxnOps, maxRequestBytes, layout } = this.#store
     const writes = new Map(attempt.writes)
     for (const [key, value] of attempt.writes)

@@ -1,20 +1,29 @@
-/** Tells when what an attempt has read has changed. All who wait share one watch for each space. */
-import { detached } from '@coracle/etcd-client/carrier'
+/**
+ * Tells when what an attempt has read has changed. All who wait share one watch for each space.
+ *
+ * Revisions say nothing across a restore of the cluster, which a client may notice only as a lost
+ * connection. So a watch is never resumed, and an attempt that is older than its watch is compared by value.
+ */
+import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
-import { type Deferred, deferred, onAbort, pause, RETRY_MS, Scope } from '../base/waiting.ts'
+import { type Deferred, deferred, RETRY_MS, Scope } from '../base/waiting.ts'
 import type { Attempt } from './attempt.ts'
-import { Snapshot } from './snapshot.ts'
+import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 interface Feed {
   readonly scope: Scope
   readonly listeners: Set<Listener>
+  /** When the watch was known to exist; Infinity until then. */
+  since: number
   /** The listeners have been told of all changes up to here. */
   revision: number
 }
 
 interface Listener {
   readonly attempt: Attempt
+  readonly feeds: readonly Feed[]
+  /** Changes up to this revision are known to the attempt. */
   readonly revision: number
   /** Resolves with false if changes may have been missed. */
   readonly changed: Deferred<boolean>
@@ -25,10 +34,12 @@ const LINGER_MS = 1_000
 
 export class Changes {
   readonly #store: Store
+  readonly #takeSnapshot: () => Snapshot
   readonly #feeds = new Map<string, Feed>()
 
-  constructor(store: Store) {
+  constructor(store: Store, takeSnapshot: () => Snapshot) {
     this.#store = store
+    this.#takeSnapshot = takeSnapshot
   }
 
   /** Resolves when something that the attempt has read has been written since, or the signal aborts. */
@@ -39,69 +50,83 @@ export class Changes {
       } catch (error) {
         if (!isTransient(error)) throw error
       }
-      await pause(RETRY_MS, signal)
-      if (await this.#hasChanged(attempt).catch(unlessTransient)) return
+      await this.#store.clock.sleep(RETRY_MS, signal)
     }
   }
 
   async #listen(attempt: Attempt, signal: AbortSignal): Promise<boolean> {
-    const { revision } = attempt.snapshot
-    const listener = { attempt, revision, changed: deferred<boolean>() }
-    const { resolve, reject, promise } = listener.changed
+    const { begunAt, revision } = attempt.snapshot
     const keys = [...attempt.reads.keys(), ...attempt.scans.map(({ range }) => range.from)]
     const spaces = new Set(keys.map((key) => this.#store.layout.findSpace(key)))
-    const feeds = Array.from(
-      spaces,
-      (space) => this.#feeds.get(space) ?? this.#open(space, revision),
-    )
+    const feeds = Array.from(spaces, (space) => this.#feeds.get(space) ?? this.#open(space))
+    const isNewer = feeds.every(({ since }) => since < begunAt)
+    const listener = {
+      attempt,
+      feeds,
+      revision: isNewer ? revision : 0,
+      changed: deferred<boolean>(),
+    }
     for (const { listeners } of feeds) listeners.add(listener)
     // A watch that is ahead of the snapshot will not repeat what lies between.
-    if (feeds.some((feed) => feed.revision > revision))
-      this.#hasChanged(attempt).then((hasChanged) => hasChanged && resolve(true), reject)
-    const release = onAbort(signal, () => resolve(true))
+    if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
+    const release = onAbort(signal, () => listener.changed.resolve(true))
     try {
-      return await promise
+      return await listener.changed.promise
     } finally {
       release()
       for (const { listeners } of feeds) listeners.delete(listener)
     }
   }
 
-  async #hasChanged(attempt: Attempt): Promise<boolean> {
-    return !(await attempt.moveTo(new Snapshot(this.#store)))
+  /** Once all its watches exist, one look at the present covers what came before them. */
+  #maybeCompare({ attempt, feeds, changed }: Listener): void {
+    if (feeds.some(({ since }) => since === Infinity)) return
+    attempt
+      .moveTo(this.#takeSnapshot())
+      .then((isSame) => isSame || changed.resolve(true), changed.reject)
   }
 
-  #open(space: string, revision: number): Feed {
-    const feed = { scope: new Scope(this.#store.closed), listeners: new Set<Listener>(), revision }
+  #open(space: string): Feed {
+    const { closed, tasks } = this.#store
+    const feed = {
+      scope: new Scope(closed),
+      listeners: new Set<Listener>(),
+      since: Infinity,
+      revision: 0,
+    }
     this.#feeds.set(space, feed)
-    this.#store.tasks.add(detached(() => this.#follow(space, feed)))
+    tasks.add(detached(() => Promise.all([this.#follow(space, feed), this.#endWhenIdle(feed)])))
     return feed
   }
 
   async #follow(space: string, feed: Feed): Promise<void> {
+    const { link, clock } = this.#store
     using scope = feed.scope
     const { listeners } = feed
-    const sweeper = setInterval(() => listeners.size === 0 && scope.abort(), LINGER_MS)
-    const options = { startRevision: feed.revision + 1, signal: scope.signal }
     try {
-      for await (const { events } of this.#store.etcd.watchBatches({ prefix: space }, options))
+      for await (const { events } of link.watch(space, { retry: false, signal: scope.signal })) {
+        if (feed.since === Infinity) {
+          feed.since = clock.now()
+          for (const listener of listeners) this.#maybeCompare(listener)
+        }
         for (const { pair } of events) {
           const key = pair.keyText
           feed.revision = pair.modRevision
           for (const { attempt, revision, changed } of listeners)
             if (pair.modRevision > revision && attempt.dependsOn(key)) changed.resolve(true)
         }
+      }
       for (const { changed } of listeners) changed.resolve(false)
     } catch (error) {
       for (const { changed } of listeners) changed.reject(error)
     } finally {
-      clearInterval(sweeper)
       this.#feeds.delete(space)
     }
   }
-}
 
-function unlessTransient(error: unknown): false {
-  if (isTransient(error)) return false
-  throw error
+  async #endWhenIdle({ scope, listeners }: Feed): Promise<void> {
+    do await this.#store.clock.sleep(LINGER_MS, scope.signal)
+    while (listeners.size > 0 && !scope.signal.aborted)
+    scope.abort()
+  }
 }

@@ -6,6 +6,7 @@ import { ClientError } from '@coracle/etcd-client'
 import { tooLarge, unknownOutcome } from '../base/errors.ts'
 import type { Attempt } from './attempt.ts'
 import { Batch } from './batch.ts'
+import { AT_ONCE } from './link.ts'
 import type { Store } from './store.ts'
 
 export function onlyDeletes({ writes }: Attempt): boolean {
@@ -36,10 +37,12 @@ export async function commitDeletions(
     success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
     failure: [{ get: witness.key }],
   }
-  const { succeeded, results } = await store.etcd.txn(txn, { signal }).catch((error: unknown) => {
-    const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
-    throw isRefused ? error : unknownOutcome(error)
-  })
+  const { succeeded, results } = await store.link
+    .txn(txn, { ...AT_ONCE, signal })
+    .catch((error: unknown) => {
+      const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
+      throw isRefused ? error : unknownOutcome(error)
+    })
   if (succeeded) return true
   // If the witness was deleted since the snapshot, a copy of this request may have done it.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
@@ -48,10 +51,7 @@ export async function commitDeletions(
 }
 
 /** A missing marker fails each commit that relies on it, since it may stand for such deletions. */
-export async function restoreMarkers({ etcd, closed }: Store, { markers }: Batch): Promise<void> {
+export async function restoreMarkers({ link }: Store, { markers }: Batch): Promise<void> {
   for (const key of markers)
-    await etcd.txn(
-      { compare: [{ key, version: 0 }], success: [{ put: key, value: '' }] },
-      { signal: closed },
-    )
+    await link.txn({ compare: [{ key, version: 0 }], success: [{ put: key, value: '' }] })
 }

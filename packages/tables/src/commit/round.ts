@@ -1,136 +1,195 @@
 /** Runs waiting transactions on one snapshot, and gathers those that can commit together. */
-import { setImmediate } from 'node:timers/promises'
-import { isTransient, tooLarge } from '../base/errors.ts'
+import { assert } from '../base/assert.ts'
+import { tooLarge } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
-import { Attempt, type Outcome, type Writes } from './attempt.ts'
+import { type Attempt, isVoid, type Outcome, type Void, type Writes } from './attempt.ts'
 import { Batch } from './batch.ts'
 import type { Call } from './call.ts'
+import type { Reservations } from './reservations.ts'
 import { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** What a round asks of its scheduler. */
+/** Where a round sends the calls that do not join its batch. */
 export interface Host {
   /** The call needs another round. */
-  putBack(call: Call): void
-  /** Whether the call must wait for another one; if so, the host has taken it back. */
-  maybePark(call: Call, snapshot: Snapshot): boolean
-  /** What the call has read is out of date. Whether it may run again now; if not, the host has taken it back. */
-  mayRunAgain(call: Call, snapshot: Snapshot): boolean
+  requeue(call: Call): void
+  /** The same, once the promise has resolved. */
+  hold(call: Call, until: Promise<unknown>): void
+  /** The attempt of the call does not count. */
+  recover(call: Call, outcome: Void): void
 }
 
-/** For so long, a round waits for bodies that keep reading. It never waits for one that does not. */
-const PATIENCE_MS = 20
+/**
+ * A round waits for bodies that keep reading, and never for one that does not. It counts ticks and not
+ * milliseconds, or a busy event loop would make every body slow. A tick lasts a round trip at least.
+ */
+const MIN_TICK_MS = 5
+/** If all other calls are kept waiting meanwhile, and if none is. */
+const MIN_TICKS = 4
+const MAX_TICKS = 24
+/** For so long, a round runs bodies again that conflict with its batch. */
+const RERUNS_MS = 20
 
 /**
  * All bodies first run at the same time, so that their reads share requests. Then they join the batch
  * one by one. One that has read what an earlier one writes runs again, on top of those writes.
+ *
+ * A body is slow if the round has stopped waiting for it. When it ends, its call needs another round.
  */
 export class Round {
   readonly snapshot: Snapshot
   readonly batch: Batch
   /** The calls in the batch. */
   readonly members: Call[] = []
-  /** Whether a call was left out for lack of room. */
-  isFull = false
-  hasFailed = false
+  readonly #store: Store
   readonly #host: Host
+  readonly #reservations: Reservations
   /** The calls whose bodies the round is waiting for. */
   readonly #running = new Set<Call>()
+  /** The calls whose attempts are complete, and on this snapshot. */
+  readonly #ready = new Set<Call>()
+  #isFull = false
+  #tickMs = MIN_TICK_MS
   #wake = (): void => {}
 
-  constructor(store: Store, host: Host) {
+  constructor(store: Store, host: Host, reservations: Reservations) {
+    this.#store = store
     this.#host = host
+    this.#reservations = reservations
     this.snapshot = new Snapshot(store)
     this.batch = new Batch(store, this.snapshot)
   }
 
+  /** Whether a call was left out for lack of room. */
+  get isFull(): boolean {
+    return this.#isFull
+  }
+
   /** Afterwards each call is settled, a member, back with the host, or will be when its body ends. */
   async gather(calls: readonly Call[]): Promise<void> {
-    const ready = new Set<Call>()
-    const moves: Promise<void>[] = []
-    for (const call of calls)
-      if (call.attempt === null) this.#start(call, ready)
-      else moves.push(this.#move(call, call.attempt, ready))
-    await Promise.allSettled([this.snapshot.open(), ...moves])
-    await this.#awaitBodies(PATIENCE_MS)
-    const deadline = performance.now() + PATIENCE_MS
+    const { clock } = this.#store
+    await this.#runAll(calls)
+    const deadline = clock.now() + RERUNS_MS
     for (const call of calls) {
-      if (!ready.delete(call) || call.isSettled || this.#host.maybePark(call, this.snapshot))
-        continue
-      if (this.isFull) this.#host.putBack(call)
-      else if (this.batch.agreesWith(call.attempt as Attempt)) this.#admit(call)
-      else if (call.isSlow || performance.now() > deadline) this.#host.putBack(call)
+      if (!this.#takeReady(call)) continue
+      const attempt = call.attempt as Attempt
+      if (this.#isFull) this.#host.requeue(call)
+      else if (this.batch.agreesWith(attempt)) this.#admit(call)
+      else if (this.#reservations.isSlow(attempt) || clock.now() > deadline)
+        this.#host.requeue(call)
       else {
-        this.#start(call, ready, new Map(this.batch.writes))
-        await this.#awaitBodies(PATIENCE_MS)
-        if (ready.has(call) && !this.#host.maybePark(call, this.snapshot)) this.#admit(call)
+        this.#start(call, new Map(this.batch.writes))
+        await this.#awaitBodies()
+        if (this.#takeReady(call)) this.#admit(call)
       }
     }
+    assert(this.#ready.size + this.#running.size === 0, 'a round leaves no call behind')
+    // Code that a body has not awaited gets its chance to spoil the attempt before the commit.
+    if (this.members.length > 0) await clock.nextTurn()
   }
 
-  async #move(call: Call, attempt: Attempt, ready: Set<Call>): Promise<void> {
+  async #runAll(calls: readonly Call[]): Promise<void> {
+    const { clock, pacer } = this.#store
+    const moves: Promise<void>[] = []
+    await pacer.each(calls, (call) => {
+      if (call.attempt === null) this.#start(call)
+      else moves.push(this.#move(call, call.attempt))
+    })
+    const askedAt = clock.now()
+    await Promise.allSettled([this.snapshot.open()])
+    this.#tickMs = Math.max(MIN_TICK_MS, clock.now() - askedAt)
+    await Promise.all(moves)
+    await this.#awaitBodies()
+  }
+
+  /** Takes over the attempt of an earlier round, or else runs the body again. */
+  async #move(call: Call, attempt: Attempt): Promise<void> {
+    let isCurrent: boolean
     try {
-      if (await attempt.moveTo(this.snapshot)) {
-        if (!this.#maybeConclude(call, attempt)) ready.add(call)
-      } else if (this.#host.mayRunAgain(call, this.snapshot)) this.#start(call, ready)
+      isCurrent = await attempt.moveTo(this.snapshot)
     } catch (error) {
-      this.#fail(call, error)
+      return this.#host.recover(call, { type: 'failed', error })
     }
-  }
-
-  #start(call: Call, ready: Set<Call>, earlier?: Writes): void {
     if (call.isSettled) return
-    const attempt = new Attempt(this.snapshot, earlier)
-    this.#running.add(call)
-    const ran = (outcome: Outcome): void => {
-      call.isSlow = !this.#running.delete(call)
-      if (this.#running.size === 0) this.#wake()
-      call.attempt = outcome.type === 'failed' ? null : attempt
-      if (outcome.type === 'failed') this.#fail(call, outcome.error)
-      else if (this.#maybeConclude(call, attempt)) return
-      else if (call.isSlow) this.#host.putBack(call)
-      else ready.add(call)
-    }
-    attempt.run(call.body).then(ran, (error: unknown) => call.reject(error))
+    if (isCurrent) return this.#complete(call, attempt)
+    const wait = this.#reservations.noteLoss(call, this.snapshot)
+    if (wait === null) this.#start(call)
+    else this.#host.hold(call, wait)
   }
 
-  /** An attempt that writes nothing and has seen only the snapshot took place at its revision. */
-  #maybeConclude(call: Call, { writes, earlier, outcome }: Attempt): boolean {
-    if (writes.size > 0 || earlier.size > 0) return false
-    call.settle(outcome as Outcome)
-    return true
+  #start(call: Call, earlier?: Writes): void {
+    if (call.isSettled) return
+    assert(call.state === 'running' && !this.#running.has(call), 'a body runs once at a time')
+    this.#running.add(call)
+    call
+      .run(this.snapshot, earlier)
+      .then((outcome) => this.#ran(call, outcome))
+      .catch(this.#store.halt)
+  }
+
+  #ran(call: Call, outcome: Outcome): void {
+    const isSlow = !this.#running.delete(call)
+    if (this.#running.size === 0) this.#wake()
+    if (isVoid(outcome)) return this.#host.recover(call, outcome)
+    const attempt = call.attempt as Attempt
+    if (!isSlow || !attempt.needsCommit) return this.#complete(call, attempt)
+    this.#reservations.noteSlow(attempt)
+    this.#host.requeue(call)
+  }
+
+  #complete(call: Call, attempt: Attempt): void {
+    const conclude = (): void => (attempt.refusal ? call.fail(attempt.refusal) : call.conclude())
+    if (attempt.needsCommit) this.#ready.add(call)
+    else this.#store.clock.nextTurn().then(conclude).catch(this.#store.halt)
+  }
+
+  /** Whether the call has an attempt that may join the batch. If it must wait, the host gets it back. */
+  #takeReady(call: Call): boolean {
+    if (!this.#ready.delete(call) || call.isSettled) return false
+    const wait = this.#reservations.findWait(call, this.snapshot)
+    if (wait !== null) this.#host.hold(call, wait)
+    return wait === null
   }
 
   #admit(call: Call): void {
-    if (call.isSettled) return
     const excess = this.batch.add(call.attempt as Attempt)
-    if (excess === null) this.members.push(call)
-    else if (this.members.length === 0) call.reject(tooLarge(`it needs ${excess}`))
+    if (excess === null) {
+      call.enter('batched')
+      this.members.push(call)
+    } else if (this.members.length === 0) call.fail(tooLarge(`it needs ${excess}`))
     else {
-      this.isFull = true
-      this.#host.putBack(call)
+      this.#isFull = true
+      this.#host.requeue(call)
     }
   }
 
-  #fail(call: Call, error: unknown): void {
-    if (!isTransient(error)) return call.reject(error)
-    this.hasFailed = true
-    call.lastFailure = error
-    this.#host.putBack(call)
-  }
-
-  /** Waits until the bodies have ended, wait for something else than reads, or the time is up. */
-  async #awaitBodies(ms: number): Promise<void> {
+  /** Waits until the bodies have ended, wait for something else than reads, or have had their ticks. */
+  async #awaitBodies(): Promise<void> {
     if (this.#running.size === 0) return
+    const { clock, pacer } = this.#store
+    const { fetches } = this.snapshot
     const { promise, resolve } = deferred()
-    const timer = setTimeout((this.#wake = resolve), ms)
+    const stopTicking = this.#countTicks((this.#wake = resolve))
     const awaitLull = async (): Promise<void> => {
-      const { fetches } = this.snapshot
-      do await fetches.settled().then(() => setImmediate())
-      while (!fetches.isEmpty && this.#running.size > 0)
+      do await fetches.settled().then(() => clock.nextTurn())
+      while ((!fetches.isEmpty || pacer.isResting) && this.#wake === resolve)
     }
     await Promise.race([promise, awaitLull()])
-    clearTimeout(timer)
+    this.#wake = () => {}
+    stopTicking()
     this.#running.clear()
+  }
+
+  /** Calls `onLast` when the bodies have had their ticks, unless the result is called first. */
+  #countTicks(onLast: () => void): () => void {
+    let used = 0
+    const tick = (): void => {
+      const waiting = this.#ready.size + this.members.length
+      used += Math.max(waiting / (waiting + this.#running.size) / MIN_TICKS, 1 / MAX_TICKS)
+      if (used < 1) stop = this.#store.clock.after(this.#tickMs, tick)
+      else onLast()
+    }
+    let stop = this.#store.clock.after(this.#tickMs, tick)
+    return () => stop()
   }
 }

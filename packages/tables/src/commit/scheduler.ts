@@ -1,71 +1,89 @@
 /** Takes the calls of a process. Transactions go through one round and one commit at a time. */
-import { setImmediate } from 'node:timers/promises'
-import { detached } from '@coracle/etcd-client/carrier'
-import {
-  formatError,
-  hasMessage,
-  isFull,
-  isTransient,
-  TablesError,
-  tooLarge,
-} from '../base/errors.ts'
-import { pause, RETRY_MS } from '../base/waiting.ts'
-import { Attempt, type Body, type Outcome } from './attempt.ts'
+import { detached, onAbort } from '@coracle/etcd-client/carrier'
+import { InvariantError } from '../base/assert.ts'
+import { CallSite } from '../base/call-site.ts'
+import { busy, formatError, hasMessage, isTransient, tooLarge } from '../base/errors.ts'
+import { RETRY_MS } from '../base/waiting.ts'
+import { Admission } from './admission.ts'
+import { type Body, isVoid, type Void } from './attempt.ts'
 import { Backlog } from './backlog.ts'
-import { Call, type Patience } from './call.ts'
-import { commitDeletions, onlyDeletes, restoreMarkers } from './full-database.ts'
+import { Call, type Deadline, type Ending } from './call.ts'
+import { Committer } from './committer.ts'
+import { Holds } from './holds.ts'
 import { Reservations } from './reservations.ts'
 import { type Host, Round } from './round.ts'
-import { Session } from './session.ts'
 import { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 import { Turns } from './turns.ts'
 
 const MAX_CALLS = 100_000
 const MAX_WIDTH = 1_024
-/** How often a call looks whether a reservation has ended, and how long the others get to see a new one. */
-const RESERVATION_MS = 20
+const TOO_LATE = 'more transactions are waiting than this process can commit within timeoutMs'
+
+export interface CallOptions extends Deadline {
+  /** The body runs once this has resolved. The time counts from now. */
+  readonly after?: Promise<unknown> | null
+  /** It ends work that has begun, so overload is no reason to refuse it. */
+  readonly isAdmitted?: boolean
+  /** Where the user has made the call. Default: here. */
+  readonly site?: CallSite
+}
 
 export class Scheduler implements Host {
   readonly #store: Store
-  readonly #session: Session
-  readonly #turns: Turns
   readonly #backlog = new Backlog()
+  readonly #holds: Holds
+  readonly #admission: Admission
   readonly #reservations: Reservations
+  readonly #turns: Turns
+  readonly #committer: Committer
   /** The calls that have not settled. */
-  #calls = 0
+  readonly #transactions = new Set<Call>()
+  readonly #queries = new Set<Call>()
+  readonly #admitted = new WeakSet<Call>()
   /** How many calls a round takes. It follows what fits into a commit. */
   #width: number
   #isRunning = false
-  /** The commit under way, which is given up when none of its members waits any more. */
-  #commit: { readonly stop: AbortController; waiting: number } | null = null
+  /** Whether a request has failed since the latest round began. */
+  #hasFailed = false
   #snapshot: Snapshot
 
   constructor(store: Store) {
     this.#store = store
-    this.#session = new Session(store)
-    this.#turns = new Turns(store)
+    this.#holds = new Holds(store.halt)
+    this.#admission = new Admission(store.clock)
     this.#reservations = new Reservations(store)
-    this.#width = store.maxTxnOps
+    this.#turns = new Turns(store)
+    this.#committer = new Committer(store, this.#turns)
+    this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
     this.#snapshot = new Snapshot(store)
+    onAbort(store.closed, () => {
+      for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
+    })
   }
 
-  /** The body runs once `after` has resolved; the time counts from now. */
-  transact(body: Body, patience: Patience, after?: Promise<unknown>): Promise<unknown> {
-    const call = this.#accept(body, patience)
+  /** Throws BUSY if the transaction could not end in time. */
+  transact(body: Body, options: CallOptions): Promise<unknown> {
+    const { timeoutMs, after, isAdmitted = false } = options
+    const budget = { timeoutMs, remainingMs: timeoutMs }
+    if (!isAdmitted && !this.#admission.admits(this.#transactions.size + 1, budget))
+      throw busy(TOO_LATE)
+    const call = this.#accept(this.#transactions, body, options)
     const enqueue = (): void => {
-      this.#backlog.add(call)
+      if (call.enter('queued')) this.#backlog.add(call)
       this.#wake()
     }
-    if (after === undefined) enqueue()
-    else after.then(enqueue, (error: unknown) => call.reject(error))
+    if (isAdmitted) this.#admitted.add(call)
+    if (after) this.#holdThen(call, after, enqueue)
+    else enqueue()
     return call.promise
   }
 
   /** Runs a body that writes nothing, beside the rounds. */
-  read(body: Body, patience: Patience, after?: Promise<unknown>): Promise<unknown> {
-    const call = this.#accept(body, patience)
-    this.#read(call, after).catch((error: unknown) => call.reject(error))
+  read(body: Body, options: CallOptions): Promise<unknown> {
+    const call = this.#accept(this.#queries, body, options)
+    if (options.after) this.#holdThen(call, options.after, () => this.#query(call))
+    else this.#query(call)
     return call.promise
   }
 
@@ -77,151 +95,137 @@ export class Scheduler implements Host {
 
   /** Call this when all calls have settled. */
   close(): Promise<void> {
-    return this.#session.close()
+    return this.#committer.close()
   }
 
-  putBack(call: Call): void {
-    this.#backlog.putBack(call)
+  requeue(call: Call, cause?: unknown): void {
+    if (call.enter('queued', cause)) this.#backlog.putBack(call)
     this.#wake()
   }
 
-  maybePark(call: Call, snapshot: Snapshot): boolean {
-    if (this.#backlog.maybePark(call)) return true
-    if (!this.#reservations.holdsUp(call, snapshot)) return false
-    this.#store.tasks.add(this.#putBackLater(call))
-    return true
+  hold(call: Call, until: Promise<unknown>): void {
+    this.#holdThen(call, until, () => this.requeue(call))
   }
 
-  mayRunAgain(call: Call, snapshot: Snapshot): boolean {
-    if (!call.isSlow || call.isSettled) return true
-    const lost = call.attempt as Attempt
-    this.#backlog.reserve(call, lost)
-    if (this.maybePark(call, snapshot)) return false
-    if (!call.hasRunReserved) return (call.hasRunReserved = true)
-    // The backlog holds back only this process, so the call has probably lost to another.
-    call.hasRunReserved = false
-    const published = this.#reservations.publish(call, lost)
-    this.#store.tasks.add(published.then(() => this.#putBackLater(call)))
-    return false
+  recover(call: Call, outcome: Void): void {
+    if (outcome.type === 'postponed') {
+      // What it waits for may have to write where it has read.
+      this.#reservations.release(call, { isServed: false })
+      this.hold(call, outcome.until)
+    } else if (isTransient(outcome.error)) {
+      this.#hasFailed = true
+      this.requeue(call, outcome.error)
+    } else call.fail(outcome.error)
   }
 
-  async #putBackLater(call: Call): Promise<void> {
-    await pause(RESERVATION_MS, this.#store.closed)
-    this.putBack(call)
+  #accept(calls: Set<Call>, body: Body, options: CallOptions): Call {
+    const store = this.#store
+    const { signal, timeoutMs } = options
+    signal?.throwIfAborted()
+    store.closed.throwIfAborted()
+    if (this.#transactions.size + this.#queries.size >= MAX_CALLS)
+      throw busy(`${MAX_CALLS} calls are waiting already`)
+    const site = options.site ?? new CallSite()
+    const call = new Call(body, { store, signal, timeoutMs, site, onSettled: this.#forget })
+    calls.add(call)
+    return call
   }
 
-  #accept(body: Body, patience: Patience): Call {
-    patience.signal?.throwIfAborted()
-    if (this.#calls === MAX_CALLS)
-      throw new TablesError('BUSY', `${MAX_CALLS} calls are waiting already; nothing was written`)
-    this.#calls++
-    return new Call(body, patience, this.#forget)
+  readonly #forget = (call: Call, ending: Ending): void => {
+    this.#holds.delete(call)
+    if (this.#queries.delete(call)) return
+    this.#transactions.delete(call)
+    this.#committer.forget(call)
+    this.#reservations.release(call, { isServed: ending === 'served' })
+    if (ending === 'served') this.#admission.noteServed()
+    if (ending === 'aborted') this.#backlog.noteAbort()
   }
 
-  readonly #forget = (call: Call): void => {
-    if (call.isInDoubt && this.#commit !== null && --this.#commit.waiting === 0)
-      this.#commit.stop.abort()
-    this.#reservations.release(call)
-    if (this.#backlog.release(call)) this.#wake()
-    this.#calls--
+  #holdThen(call: Call, until: Promise<unknown>, resume: () => void, cause?: unknown): void {
+    call.enter('held', cause)
+    this.#holds.add(call, until, resume)
   }
 
-  async #read(call: Call, after: Promise<unknown> | undefined): Promise<void> {
-    if (after !== undefined) await after
-    while (!call.isSettled) {
-      const outcome = await new Attempt(this.takeSnapshot()).run(call.body)
-      if (outcome.type !== 'failed' || !isTransient(outcome.error)) return call.settle(outcome)
-      call.lastFailure = outcome.error
-      await pause(RETRY_MS, this.#store.closed)
+  #query(call: Call): void {
+    if (!call.enter('running')) return
+    const { clock, closed, halt } = this.#store
+    const again = (): void => this.#query(call)
+    const run = async (): Promise<void> => {
+      const outcome = await call.run(this.takeSnapshot())
+      if (!isVoid(outcome)) call.conclude()
+      else if (outcome.type === 'postponed') this.#holdThen(call, outcome.until, again)
+      else if (!isTransient(outcome.error)) call.fail(outcome.error)
+      else this.#holdThen(call, clock.sleep(RETRY_MS, closed), again, outcome.error)
     }
+    run().catch(halt)
   }
 
   #wake(): void {
-    if (this.#isRunning) return
+    if (this.#isRunning || this.#backlog.isEmpty) return
     this.#isRunning = true
-    this.#store.tasks.add(detached(() => this.#runRounds()))
+    this.#store.tasks.add(detached(() => this.#runRounds().catch(this.#store.halt)))
   }
 
   async #runRounds(): Promise<void> {
+    const { clock, closed } = this.#store
     for (;;) {
       // The callers that were just answered may send their next transactions.
-      await setImmediate()
+      await clock.nextTurn()
       const { isEmpty } = this.#backlog
       if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
       if (isEmpty) break
       await this.#turns.maybeTake()
-      const calls = this.#backlog.take(this.#width)
+      const calls = this.#takeCalls()
+      this.#hasFailed = false
       if (calls.length > 0) await this.#runRound(calls)
+      if (!this.#hasFailed) continue
+      this.#admission.forget()
+      await clock.sleep(RETRY_MS, closed)
     }
+    this.#admission.forget()
     this.#isRunning = false
   }
 
+  /** The calls for a round. Those that could not end in time are refused, at both ends of the backlog. */
+  #takeCalls(): Call[] {
+    const keep = (call: Call, ahead: number): boolean => {
+      if (!this.#admitted.has(call) && !this.#admission.admits(ahead, call))
+        call.fail(busy(TOO_LATE))
+      return !call.isSettled
+    }
+    const width = this.#width
+    const calls = this.#backlog.take(width, (call) => keep(call, width) && call.enter('running'))
+    if (this.#backlog.isEmpty) this.#admission.forget()
+    else this.#admission.noteSaturated()
+    this.#backlog.trim((call) => keep(call, this.#transactions.size))
+    return calls
+  }
+
   async #runRound(calls: readonly Call[]): Promise<void> {
-    const round = new Round(this.#store, this)
+    const round = new Round(this.#store, this, this.#reservations)
     await round.gather(calls)
-    const { members, snapshot } = round
+    const { batch, members, snapshot } = round
     if (round.isFull) this.#width = members.length + 1
     else if (calls.length === this.#width)
       this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
     try {
-      const mayCommit = members.length > 0 && !this.#turns.mustYield(snapshot)
-      const isCommitted = mayCommit && (await this.#commitBatch(round))
-      for (const call of members)
-        if (isCommitted) call.settle(call.attempt?.outcome as Outcome)
-        else this.putBack(call)
+      if (members.length > 0 && !this.#turns.mustYield(snapshot))
+        await this.#committer.commit(batch, members)
+      for (const call of members) this.requeue(call)
     } catch (error) {
-      this.#handleFailure(round, error)
-    }
-    if (round.hasFailed) await pause(RETRY_MS, this.#store.closed)
-  }
-
-  /** Resolves with whether the batch was committed. */
-  async #commitBatch({ batch, members }: Round): Promise<boolean> {
-    try {
-      await this.#session.prepare(batch)
-      const isContended = batch.latestRead > this.#session.revision
-      const isCommitted = await this.#send(members, (signal) => this.#session.commit(batch, signal))
-      this.#turns.count(isCommitted, isContended)
-      if (!isCommitted) await restoreMarkers(this.#store, batch)
-      return isCommitted
-    } catch (error) {
-      const alone = members.length === 1 ? members[0]?.attempt : null
-      if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
-      return await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
+      this.#handleFailure(members, error)
     }
   }
 
-  async #send(
-    members: readonly Call[],
-    commit: (signal: AbortSignal) => Promise<boolean>,
-  ): Promise<boolean> {
-    // A caller that has given up was told that nothing is written.
-    if (members.some(({ isSettled }) => isSettled)) return false
-    const stop = new AbortController()
-    this.#commit = { stop, waiting: members.length }
-    for (const call of members) call.isInDoubt = true
-    try {
-      return await commit(stop.signal)
-    } finally {
-      this.#commit = null
-      for (const call of members) call.isInDoubt = false
-    }
-  }
-
-  #handleFailure(round: Round, error: unknown): void {
-    const { members } = round
-    if (error instanceof TablesError) for (const call of members) call.reject(error)
-    else if (isTransient(error) || members.length > 1) {
-      // A refusal may be the fault of one member. Narrower rounds single it out.
-      if (isTransient(error)) round.hasFailed = true
-      else this.#width = Math.ceil(members.length / 2)
-      for (const call of members) {
-        call.lastFailure = error
-        this.putBack(call)
-      }
-    } else {
+  #handleFailure(members: readonly Call[], error: unknown): void {
+    if (error instanceof InvariantError) throw error
+    if (isTransient(error)) this.#hasFailed = true
+    // A refusal may be the fault of one member. Narrower rounds single it out.
+    else if (members.length > 1) this.#width = Math.ceil(members.length / 2)
+    else {
       const isTooLarge = hasMessage(error, /too many operations|too large|larger than max/)
-      members[0]?.reject(isTooLarge ? tooLarge(formatError(error), error) : error)
+      members[0]?.fail(isTooLarge ? tooLarge(formatError(error), error) : error)
     }
+    for (const call of members) this.requeue(call, error)
   }
 }

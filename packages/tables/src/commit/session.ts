@@ -1,8 +1,16 @@
 /** Sends commits, and finds out what became of one whose answer was lost. */
-import { ClientError, Code, type Operation, type Pair } from '@coracle/etcd-client'
+import {
+  ClientError,
+  Code,
+  type GrantedLease,
+  type Operation,
+  type Pair,
+} from '@coracle/etcd-client'
+import { assert } from '../base/assert.ts'
 import { hasCode, isFull, unknownOutcome } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
 import type { Batch } from './batch.ts'
+import { AT_ONCE, CLEAN_UP } from './link.ts'
 import type { Store } from './store.ts'
 
 /** In seconds. A key is used for the first half of its life, and is evidence for the second. */
@@ -37,17 +45,17 @@ export class Session {
 
   /** Gets the leases that a commit of the batch needs. */
   async prepare(batch: Batch): Promise<void> {
-    const { etcd, layout, idempotencyTtl, closed: signal } = this.#store
-    const now = performance.now()
+    const { layout, idempotencyTtl, clock } = this.#store
+    const now = clock.now()
     if (this.#own === null || now > this.#own.usableUntil) {
-      const { id } = await etcd.leases.grant(SESSION_TTL, { signal })
+      const { id } = await this.#grant(SESSION_TTL)
       const [key, usableUntil] = [layout.sessions + id.toString(16), now + SESSION_TTL * 500]
       this.#own = { key, lease: id, usableUntil, modRevision: 0, commits: 0 }
     }
     const results = this.#results
     if (results !== null && now < results.usableUntil && results.count < RESULTS_PER_LEASE) return
     if (![...batch.writes.keys()].some((key) => key.startsWith(layout.results))) return
-    const { id } = await etcd.leases.grant(idempotencyTtl + RESULT_LEASE_SECONDS, { signal })
+    const { id } = await this.#grant(idempotencyTtl + RESULT_LEASE_SECONDS)
     this.#results = { lease: id, usableUntil: now + RESULT_LEASE_SECONDS * 1_000, count: 0 }
   }
 
@@ -57,7 +65,8 @@ export class Session {
    * batch was not applied.
    */
   async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const own = this.#own as SessionKey
+    const own = this.#own
+    assert(own !== null, 'a batch is prepared before its commit')
     const { key, lease, modRevision } = own
     const value = String(++own.commits)
     const txn = {
@@ -69,7 +78,10 @@ export class Session {
       failure: [{ get: key }],
     }
     try {
-      const { succeeded, revision, results } = await this.#store.etcd.txn(txn, { signal })
+      const { succeeded, revision, results } = await this.#store.link.txn(txn, {
+        ...AT_ONCE,
+        signal,
+      })
       if (succeeded) this.revision = own.modRevision = revision
       // A proxy may have sent the request twice.
       return succeeded || this.#adopt(own, results[0]?.[0])
@@ -87,13 +99,15 @@ export class Session {
   /** Removes the key. If that fails, it expires. */
   async close(): Promise<void> {
     if (this.#own === null) return
-    await Promise.allSettled([
-      this.#store.etcd.leases.revoke(this.#own.lease, { timeoutMs: 1_000 }),
-    ])
+    await Promise.allSettled([this.#store.etcd.leases.revoke(this.#own.lease, CLEAN_UP)])
+  }
+
+  #grant(ttl: number): Promise<GrantedLease> {
+    return this.#store.link.ask((etcd, options) => etcd.leases.grant(ttl, options), AT_ONCE)
   }
 
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
-    const { etcd } = this.#store
+    const { link, clock } = this.#store
     const { key, lease, modRevision } = own
     // A full database takes no fence. It needs none, since it has answered.
     const wasFull = isFull(failure)
@@ -106,7 +120,8 @@ export class Session {
     let pair: Pair | undefined
     try {
       const { results } = await persist(
-        () => etcd.txn(wasFull ? { success: [get] } : fence, { signal }),
+        clock,
+        () => link.txn(wasFull ? { success: [get] } : fence, { signal }),
         signal,
       )
       pair = results.at(-1)?.[0]

@@ -3,16 +3,18 @@ import { isUtf8 } from 'node:buffer'
 import type { Operation, Pair } from '@coracle/etcd-client'
 import { hasMessage, TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
-import { toText } from '../format/bytes.ts'
+import { toKeyText, toText } from '../format/bytes.ts'
 import type { Range } from '../format/keys.ts'
 import { TURN_LOCK } from '../format/layout.ts'
 import type { Store } from './store.ts'
 
 export interface Stored {
   readonly key: string
-  /** Undefined if the key is missing; its `modRevision` is then 0. */
+  /** Undefined if the key is missing; its `modRevision` and `version` are then 0. */
   readonly value: string | undefined
   readonly modRevision: number
+  /** How often the key was put since it was created. */
+  readonly version: number
   readonly hasLease: boolean
   /** Only of a key that is not UTF-8. Its `key` is for messages: the server knows it by these bytes. */
   readonly keyBytes?: Uint8Array
@@ -23,8 +25,18 @@ export interface ScanOptions {
   readonly reverse: boolean
 }
 
-const PAGE_SIZE = 1_000
+interface Request extends Deferred<void> {
+  readonly keys: string[]
+  bytes: number
+}
+
+/** An answer is decoded in one go, so a page must be short. The first tells how large the rows are. */
+const FIRST_PAGE_ROWS = 250
+const MAX_PAGE_ROWS = 1_000
+const PAGE_BYTES = 1 << 20
 const MAX_RESERVATIONS = 100
+/** The first request also asks for the catalog, the reservations and the queue of the turn. */
+const OWN_GETS = 3
 
 /**
  * The first request is linearizable and fixes the revision. So a snapshot includes every commit that
@@ -35,6 +47,8 @@ const MAX_RESERVATIONS = 100
 export class Snapshot {
   /** 0 until the first request is answered. */
   revision = 0
+  /** When the first request was sent. */
+  begunAt: number = Infinity
   /** Whether a process held the turn, or waited for it. */
   hasTurnQueue = false
   reservations: readonly Pair[] = []
@@ -42,8 +56,8 @@ export class Snapshot {
   readonly #store: Store
   readonly #known = new Map<string, Stored>()
   readonly #requested = new Map<string, Promise<void>>()
-  /** The request that is still collecting keys. */
-  #next: (Deferred<void> & { readonly keys: string[]; bytes: number }) | null = null
+  /** The requests that are not sent yet. The last still collects keys. */
+  readonly #unsent: Request[] = []
   #first: Promise<void> | null = null
 
   constructor(store: Store) {
@@ -74,24 +88,30 @@ export class Snapshot {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // The first request also asks for the catalog, the queue of the turn and the reservations.
-    const maxKeys = this.#store.maxTxnOps - 3
+    const maxKeys = Math.min(this.#store.maxTxnOps - OWN_GETS, FIRST_PAGE_ROWS)
+    let request = this.#unsent.at(-1)
     if (
-      this.#next === null ||
-      this.#next.keys.length === maxKeys ||
-      this.#next.bytes + bytes > maxBytes
+      request === undefined ||
+      request.keys.length === maxKeys ||
+      request.bytes + bytes > maxBytes
     ) {
-      const next = (this.#next = { ...deferred(), keys: [], bytes: 0 })
-      this.fetches.add(next.promise)
-      process.nextTick(() => {
-        if (this.#next === next) this.#next = null
-        this.#fetch(next.keys).then(next.resolve, next.reject)
-      })
+      request = { ...deferred(), keys: [], bytes: 0 }
+      this.fetches.add(request.promise)
+      if (this.#unsent.push(request) === 1) this.#store.tasks.add(this.#sendRequests())
     }
-    this.#next.keys.push(key)
-    this.#next.bytes += bytes
-    this.#requested.set(key, this.#next.promise)
-    return this.#next.promise
+    request.keys.push(key)
+    request.bytes += bytes
+    this.#requested.set(key, request.promise)
+    return request.promise
+  }
+
+  /** Resolves when `peek` knows the keys, which may be many. */
+  async loadAll(keys: Iterable<string>): Promise<void> {
+    const requests = new Set<Promise<void>>()
+    await this.#store.pacer.each(keys, (key) => {
+      if (!this.#known.has(key)) requests.add(this.load(key))
+    })
+    await Promise.all(requests)
   }
 
   scan(range: Range, options: ScanOptions): Promise<Stored[]> {
@@ -102,43 +122,60 @@ export class Snapshot {
 
   async #scan(range: Range, { limit, reverse }: ScanOptions): Promise<Stored[]> {
     await this.open()
-    const { etcd, closed: signal } = this.#store
-    const pairs = await this.#atRevision(async (at) => {
-      if (limit !== Infinity) {
-        const order = reverse ? 'descending' : 'ascending'
-        return (await etcd.range(range, { ...at, limit, order, signal })).pairs
-      }
-      const all: Pair[] = []
-      for await (const page of etcd.pages(range, { ...at, pageSize: PAGE_SIZE, signal }))
-        all.push(...page.pairs)
-      return reverse ? all.reverse() : all
-    })
-    return pairs.map((pair) =>
-      isUtf8(pair.key)
-        ? this.#remember(Buffer.from(pair.key).toString(), pair)
-        : { ...toStored(toText(pair.key), pair), keyBytes: pair.key },
-    )
+    const { link, pacer } = this.#store
+    // etcd reads the whole range for every page in descending order, so there is only one such page.
+    const isDescending = reverse && limit !== Infinity
+    const order = isDescending ? 'descending' : 'ascending'
+    const found: Stored[] = []
+    let rest: { from: string | Uint8Array; to: string } = range
+    for (let rows = isDescending ? limit : FIRST_PAGE_ROWS; ;) {
+      const page = { order, limit: Math.min(rows, limit - found.length) } as const
+      const { pairs, more } = await this.#atRevision((at) =>
+        link.ask((etcd, options) => etcd.range(rest, { ...options, ...at, ...page })),
+      )
+      let bytes = 0
+      await pacer.each(pairs, (pair) => {
+        bytes += pair.key.length + pair.value.length
+        found.push(this.#rememberFound(pair))
+      })
+      const last = pairs.at(-1)
+      if (!more || last === undefined || found.length === limit) break
+      rest = { from: Buffer.concat([last.key, Buffer.of(0)]), to: range.to }
+      rows = Math.min(Math.ceil((pairs.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
+      await pacer.rest()
+    }
+    return reverse && !isDescending ? found.reverse() : found
+  }
+
+  /** One request in each turn of the event loop, since a member in this process answers in that turn. */
+  async #sendRequests(): Promise<void> {
+    do {
+      await Promise.allSettled([this.#first])
+      await this.#store.clock.nextTurn()
+      const { keys, resolve, reject } = this.#unsent.shift() as Request
+      this.#fetch(keys).then(resolve, reject)
+    } while (this.#unsent.length > 0)
   }
 
   async #fetch(keys: readonly string[]): Promise<void> {
     if (this.#first === null) return await (this.#first = this.#fetchFirst(keys))
     await this.#first
-    const { etcd, closed: signal } = this.#store
     const { results } = await this.#atRevision((at) =>
-      etcd.txn({ success: keys.map((get) => ({ get, ...at })) }, { signal }),
+      this.#store.link.txn({ success: keys.map((get) => ({ get, ...at })) }),
     )
     keys.forEach((key, at) => this.#remember(key, results[at]?.[0]))
   }
 
   async #fetchFirst(wanted: readonly string[]): Promise<void> {
-    const { etcd, layout, closed: signal } = this.#store
+    const { link, layout, clock } = this.#store
+    this.begunAt = clock.now()
     const keys = wanted.includes(layout.catalog) ? wanted : [...wanted, layout.catalog]
     const success: Operation[] = keys.map((get) => ({ get }))
     success.push(
       { get: { prefix: layout.reservations }, limit: MAX_RESERVATIONS },
       { get: { prefix: `${layout.locks}${TURN_LOCK}/` }, limit: 1, keysOnly: true },
     )
-    const { results, revision } = await etcd.txn({ success }, { signal })
+    const { results, revision } = await link.txn({ success })
     this.revision = revision
     this.reservations = results.at(-2) ?? []
     this.hasTurnQueue = results.at(-1)?.length === 1
@@ -158,6 +195,11 @@ export class Snapshot {
     }
   }
 
+  #rememberFound(pair: Pair): Stored {
+    if (isUtf8(pair.key)) return this.#remember(toKeyText(pair.key), pair)
+    return { ...toStored(toText(pair.key), pair), keyBytes: pair.key }
+  }
+
   #remember(key: string, pair: Pair | undefined): Stored {
     const stored = toStored(key, pair)
     this.#known.set(key, stored)
@@ -170,6 +212,7 @@ function toStored(key: string, pair: Pair | undefined): Stored {
     key,
     value: pair && toText(pair.value),
     modRevision: pair?.modRevision ?? 0,
+    version: pair?.version ?? 0,
     hasLease: pair !== undefined && pair.lease !== 0n,
   }
 }

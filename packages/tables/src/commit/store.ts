@@ -1,17 +1,68 @@
-import type { EtcdClient } from '@coracle/etcd-client'
-import type { Tasks } from '../base/waiting.ts'
-import type { Layout } from '../format/layout.ts'
-
 /** What all parts of one database share. */
-export interface Store {
-  readonly etcd: EtcdClient
-  readonly layout: Layout
+import type { EtcdClient } from '@coracle/etcd-client'
+import { captureContext, Clock } from '@coracle/etcd-client/carrier'
+import { formatError, isTablesError } from '../base/errors.ts'
+import { Pacer } from '../base/pacer.ts'
+import { Tasks } from '../base/waiting.ts'
+import { Layout } from '../format/layout.ts'
+import { Link } from './link.ts'
+
+/** The options of a database, checked and with their defaults. */
+export interface Settings {
+  readonly prefix: string
+  readonly timeoutMs: number
+  readonly idempotencyTtl: number
   readonly maxTxnOps: number
   readonly maxRequestBytes: number
-  readonly idempotencyTtl: number
-  /** Aborts when the database is closed and its calls have ended. */
-  readonly closed: AbortSignal
+  readonly onError: (error: Error) => void
+}
+
+export interface Store extends Omit<Settings, 'onError'> {
+  /** For locks, and for cleaning up. Whatever a call waits for goes through `link`. */
+  readonly etcd: EtcdClient
+  readonly link: Link
+  readonly clock: Clock
+  readonly pacer: Pacer
+  readonly layout: Layout
   readonly tasks: Tasks
-  /** Passes a failure that rejects no call to `onError`, with what follows from it. */
-  readonly report: (consequence: string, cause: unknown) => void
+  /** Aborts when the database makes no more requests. Calls that are left end with its reason. */
+  readonly closed: AbortSignal
+  /** Aborts `closed`. Any other reason than the code CLOSED is a bug, and is reported. */
+  readonly halt: (reason: unknown) => void
+  /** Tells `onError` what has happened, and the failure that has led to it. */
+  readonly report: (what: string, cause?: unknown) => void
+  /** The same for a mistake in the program, which is reported the first time only. */
+  readonly warn: (what: string) => void
+}
+
+export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings): Store {
+  const clock = new Clock(etcd)
+  const closed = new AbortController()
+  const inContext = captureContext()
+  const warnings = new Set<string>()
+  const report: Store['report'] = (what, ...causes) => {
+    const message = [settings.prefix, what, ...causes.map(formatError)].join(': ')
+    const error = new Error(message, causes.length === 0 ? {} : { cause: causes[0] })
+    // In a task of its own, so that a listener which throws cannot leave work half done.
+    inContext(() => queueMicrotask(() => onError(error)))
+  }
+  return {
+    ...settings,
+    etcd,
+    link: new Link({ etcd, clock, closed: closed.signal, report }),
+    clock,
+    pacer: new Pacer(clock),
+    layout: new Layout(settings.prefix),
+    tasks: new Tasks(),
+    closed: closed.signal,
+    halt(reason) {
+      if (!isTablesError(reason, 'CLOSED')) report('the database has stopped', reason)
+      closed.abort(reason)
+    },
+    report,
+    warn(what) {
+      if (!warnings.has(what)) report(what)
+      warnings.add(what)
+    },
+  }
 }

@@ -5,7 +5,7 @@
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
 import { isTransient } from '../base/errors.ts'
-import { deferred, pause, Scope } from '../base/waiting.ts'
+import { deferred, Scope } from '../base/waiting.ts'
 import { TURN_LOCK } from '../format/layout.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
@@ -44,7 +44,11 @@ export class Turns {
 
   /** Whether a commit on this snapshot would jump the queue. If so, a turn is due. */
   mustYield(snapshot: Snapshot): boolean {
-    if (!snapshot.hasTurnQueue || this.#turn !== null || performance.now() < this.#abstainUntil)
+    if (
+      !snapshot.hasTurnQueue ||
+      this.#turn !== null ||
+      this.#store.clock.now() < this.#abstainUntil
+    )
       return false
     this.#pressure = MAX_PRESSURE
     return true
@@ -76,20 +80,24 @@ export class Turns {
       using scope = new Scope(this.#store.closed)
       const turn = (this.#turn = { scope, commits: 0, isContended: false })
       granted.resolve()
-      await pause(MAX_TURN_MS, scope.signal)
+      await this.#store.clock.sleep(MAX_TURN_MS, scope.signal)
       if (this.#turn === turn) this.end()
     }).catch((error: unknown) => {
       if (!waiting.signal.aborted && !isTransient(error) && !(error instanceof LockLostError))
         this.#store.report('transactions go on without taking turns', error)
     })
     this.#store.tasks.add(held)
-    await Promise.race([granted.promise, held, pause(MAX_TURN_MS, waiting.signal)])
-    if (this.#turn === null) this.#abstainUntil = performance.now() + TTL * 1_000
+    await Promise.race([
+      granted.promise,
+      held,
+      this.#store.clock.sleep(MAX_TURN_MS, waiting.signal),
+    ])
+    if (this.#turn === null) this.#abstainUntil = this.#store.clock.now() + TTL * 1_000
   }
 
   end(): void {
     if (this.#turn === null) return
-    this.#abstainUntil = this.#turn.isContended ? 0 : performance.now() + ABSTAIN_MS
+    this.#abstainUntil = this.#turn.isContended ? 0 : this.#store.clock.now() + ABSTAIN_MS
     this.#turn.scope.abort()
     this.#turn = null
   }

@@ -13,3 +13,8 @@ export function toText(bytes: Uint8Array): string {
     .toString('latin1')
     .replace(/[\\\x80-\xff]/g, (char) => `\\x${char.charCodeAt(0).toString(16)}`)
 }
+
+/** For a key that is UTF-8. Unlike a value, it keeps a byte order mark, by which the server knows it. */
+export function toKeyText(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
+}

@@ -62,7 +62,7 @@ export interface Delivery<Tables> {
 export interface WorkOptions {
   /** How many handlers run at a time in this worker. Default 1. */
   readonly concurrency?: number
-  /** After this many attempts, a job is dead. One whose worker died counts too. Default 10. */
+  /** After this many attempts, a job is dead. One whose worker died or lost its claim counts too. Default 10. */
   readonly maxAttempts?: number
   /** The pause after the first failure, in milliseconds. It doubles each time, up to an hour. Default 1,000. */
   readonly backoffMs?: number

@@ -1,10 +1,12 @@
 /** A queue, as one attempt sees it. */
 import { checkOptions, checkType } from '../base/checks.ts'
+import type { Draft } from '../commit/draft.ts'
 import { prefixRange } from '../format/keys.ts'
-import { type Context, formatValue, write } from '../tables/context.ts'
+import type { Context } from '../tables/context.ts'
 import type { ListOptions } from '../tables/definition.ts'
 import { planListing } from '../tables/listing.ts'
 import { validate } from '../tables/schema.ts'
+import { formatValue } from '../tables/values.ts'
 import type { Job, Queue, QueueDefinition } from './definition.ts'
 import { nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
@@ -35,46 +37,50 @@ export class QueueHandle implements Queue {
     return id
   }
 
-  async list(options: { readonly limit?: number } = {}): Promise<Job[]> {
-    checkOptions('the options of list', options, ['limit'])
-    return await this.#list(this.#layout.jobs, options)
+  list(options: { readonly limit?: number } = {}): Promise<Job[]> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of list', options, ['limit'])
+      return this.#list(draft, this.#layout.jobs, options)
+    })
   }
 
-  async listDead(
-    options: { readonly limit?: number; readonly after?: string } = {},
-  ): Promise<Job[]> {
-    checkOptions('the options of listDead', options, ['limit', 'after'])
-    return await this.#list(this.#layout.dead, options)
+  listDead(options: { readonly limit?: number; readonly after?: string } = {}): Promise<Job[]> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of listDead', options, ['limit', 'after'])
+      return this.#list(draft, this.#layout.dead, options)
+    })
   }
 
-  async retry(id: string): Promise<boolean> {
-    const job = await this.#takeDead(id)
-    if (job !== undefined) this.#enqueue({ id, payload: job.payload, attempts: 0 }, 0)
-    return job !== undefined
+  retry(id: string): Promise<boolean> {
+    return this.#takeDead(id, ({ payload }) => this.#enqueue({ id, payload, attempts: 0 }, 0))
   }
 
-  async discard(id: string): Promise<boolean> {
-    return (await this.#takeDead(id)) !== undefined
+  discard(id: string): Promise<boolean> {
+    return this.#takeDead(id, () => {})
   }
 
   #enqueue(job: Job, delayMs: number): void {
-    const key = this.#layout.job(Math.ceil(Date.now() + delayMs), job.id)
-    write(this.#context, key, formatValue(this.#context.store, this.#name, job, SPARE_BYTES))
+    const { store } = this.#context
+    const key = this.#layout.job(Math.ceil(store.clock.date() + delayMs), job.id)
+    this.#context.write(key, formatValue(store, this.#name, job, SPARE_BYTES))
   }
 
-  async #takeDead(id: string): Promise<Job | undefined> {
-    checkType('id', id, 'string')
-    const key = this.#layout.deadJob(id)
-    const text = await this.#context.attempt.get(key)
-    if (text === undefined) return undefined
-    write(this.#context, key, undefined)
-    return parseJob(key, text)
+  #takeDead(id: string, use: (job: Job) => void): Promise<boolean> {
+    return this.#context.read(async (draft) => {
+      checkType('id', id, 'string')
+      const key = this.#layout.deadJob(id)
+      const text = await draft.get(key)
+      if (text === undefined) return false
+      this.#context.write(key, undefined)
+      use(parseJob(key, text))
+      return true
+    })
   }
 
-  async #list(space: string, options: ListOptions<string, string>): Promise<Job[]> {
+  async #list(draft: Draft, space: string, options: ListOptions<string, string>): Promise<Job[]> {
     const locate = (id: string): string => this.#layout.deadJob(id)
     const listing = planListing(prefixRange(space), options, { bound: locate, cursor: locate })
-    const found = await this.#context.attempt.scan(listing.range, listing)
-    return found.map(([key, text]) => parseJob(key, text))
+    const found = await draft.scan(listing.range, listing)
+    return await draft.store.pacer.map(found, ([key, text]) => parseJob(key, text))
   }
 }

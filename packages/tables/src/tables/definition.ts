@@ -1,6 +1,7 @@
 /** How a table is declared, and what a transaction can do with it. */
 import { checkName, checkOptions, checkType } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
+import type { AnyValues, IfMayBe, IndexFields, NextKind, Possible, Values } from './index-types.ts'
 import { checkSchema, type Schema } from './schema.ts'
 
 /** The fields of a row that an index can be on. Any name, if the type of the row is not known. */
@@ -19,6 +20,15 @@ export interface IndexOptions<Row = unknown> {
   readonly unique?: boolean
 }
 
+/** Indexes as they are written down. `on` keeps the order of its fields, and still fits where an array does. */
+type Declared<Indexes> = {
+  -readonly [Name in keyof Indexes]: {
+    -readonly [Option in keyof Indexes[Name]]: Writable<Indexes[Name][Option]>
+  }
+}
+
+type Writable<Value> = { -readonly [At in keyof Value]: Value[At] }
+
 /** The types of a table, as {@link table} infers them. */
 export interface TableTypes {
   readonly key: Key
@@ -34,6 +44,7 @@ export interface TableDefinition<Types extends TableTypes = TableTypes> {
   readonly key: Schema<unknown, Types['key']> | undefined
   readonly schema: Schema<Types['input'], Types['row']> | undefined
   readonly indexes: Types['indexes']
+  readonly removedFields?: readonly string[]
 }
 
 /** A row with its key. */
@@ -55,6 +66,10 @@ export interface ListOptions<Bound, Cursor> {
   readonly reverse?: boolean | undefined
 }
 
+/**
+ * A bound is a whole key, or the first parts of one. Beside an array as the prefix, a string or a number
+ * bounds the next part, as it does on an index.
+ */
 export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<Key, RowKey> {
   /** A string selects the keys that begin with it; an array, the tuples whose first parts equal it. */
   readonly prefix?: string | readonly (string | number)[] | undefined
@@ -91,9 +106,50 @@ export interface Index<Types extends TableTypes = TableTypes> {
   ): Promise<Entry<Types>[]>
 }
 
+/** An {@link Index} on fields of these types. A value or a bound that no row can have does not compile. */
+type IndexOn<Types extends TableTypes, Fields extends readonly unknown[]> = {
+  /** The first row with these values in all fields of the index: for a unique index, the only one. */
+  get<Given extends AnyValues>(
+    ...args: [values: Values<Fields>] | [values: Possible<Given, Fields>]
+  ): Promise<Entry<Types> | undefined>
+  /**
+   * The rows whose first fields equal the values, in the order of the index and then of their keys.
+   * `from` and `to` bound the next field.
+   */
+  list<Given extends AnyValues | undefined, Bound extends Scalar = Scalar>(
+    ...args:
+      | []
+      | ListArguments<Fields, Entry<Types>>
+      | [
+          values: Possible<Given, Fields>,
+          options?:
+            | (ListOptions<Bound, Entry<Types>> & IfMayBe<Bound, NextKind<Given, Fields>>)
+            | undefined,
+        ]
+  ): Promise<Entry<Types>[]>
+}
+
+/** For each number of values, the bounds are of the kind of the next field. */
+type ListArguments<
+  Fields extends readonly unknown[],
+  Cursor,
+  Given = Values<Fields>,
+> = Given extends unknown
+  ? [values: Given, options?: ListOptions<NextKind<Given, Fields>, Cursor> | undefined]
+  : never
+
+/** An index whose fields are known gets their types. */
+type IndexOf<
+  Types extends TableTypes,
+  Fields extends readonly unknown[],
+> = number extends Fields['length'] ? Index<Types> : IndexOn<Types, Fields>
+
 /** A table in a query. Each index is a property. */
 export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<Types> & {
-  readonly [Name in keyof Types['indexes']]: Index<Types>
+  readonly [Name in keyof Types['indexes']]: IndexOf<
+    Types,
+    IndexFields<Types['row'], Types['indexes'][Name]>
+  >
 }
 
 /** A table in a transaction. Its reads see the transaction's own writes. */
@@ -106,6 +162,10 @@ const RESERVED = ['get', 'list', 'put', 'delete', 'then', 'constructor']
  * are not checked when they are read. `key` checks the keys that are put and must not change them; its
  * default type is string. Both must validate synchronously.
  *
+ * A field that the schema drops is kept if the row had it when the transaction read it, so that old code
+ * erases nothing that new code has added. To get rid of a field, name it in `removedFields`, as `note` or
+ * `lines.note`: every put then leaves it out.
+ *
  * @example
  * table({ schema: z.object({ buyer: z.string() }), indexes: { byBuyer: { on: ['buyer'] } } })
  * table<{ count: number }, [string, number]>()
@@ -114,26 +174,32 @@ export function table<
   Row = unknown,
   RowKey extends Key = string,
   Input = Row,
-  Indexes extends Readonly<Record<string, IndexOptions<Row>>> = {},
+  const Indexes extends Readonly<Record<string, IndexOptions<Row>>> = {},
 >(
   options: {
     readonly key?: Schema<unknown, RowKey>
     readonly schema?: Schema<Input, Row>
     readonly indexes?: Indexes
+    readonly removedFields?: readonly string[]
   } = {},
 ): TableDefinition<{
   key: NoInfer<RowKey>
   row: NoInfer<Row>
   input: NoInfer<Input>
-  indexes: NoInfer<Indexes>
+  indexes: NoInfer<Declared<Indexes>>
 }> {
-  checkOptions('the options of a table', options, ['key', 'schema', 'indexes'])
-  const { key, schema, indexes = {} as Indexes } = options
+  checkOptions('the options of a table', options, ['key', 'schema', 'indexes', 'removedFields'])
+  const { key, schema, indexes = {} as Indexes, removedFields } = options
   checkSchema('key', key)
   checkSchema('schema', schema)
   checkOptions('indexes', indexes)
   for (const [name, index] of Object.entries(indexes)) checkIndex(name, index)
-  return { kind: 'table', key, schema, indexes: structuredClone(indexes) }
+  const copy = structuredClone(indexes) as Declared<Indexes>
+  const definition = { kind: 'table', key, schema, indexes: copy } as const
+  if (removedFields === undefined) return definition
+  if (!Array.isArray(removedFields) || removedFields.some((field) => typeof field !== 'string'))
+    throw new TypeError('removedFields must be an array of names of fields')
+  return { ...definition, removedFields: [...removedFields] }
 }
 
 function checkIndex<Row>(name: string, index: IndexOptions<Row>): void {

@@ -1,6 +1,5 @@
 /** Schemas, as far as the Standard Schema interface (standardschema.dev) describes them. */
-import { isDeepStrictEqual } from 'node:util'
-import { formatPath, isPlainObject } from '../format/json.ts'
+import { formatPath } from '../format/json.ts'
 
 /** A schema of zod, valibot, ArkType or another library that implements Standard Schema. */
 export interface Schema<Input = unknown, Output = Input> {
@@ -49,46 +48,4 @@ export function validate(subject: string, schema: Schema | undefined, input: unk
   throw new TypeError(`${subject}${formatPath(steps)} is invalid: ${message}`, {
     cause: verdict.issues,
   })
-}
-
-/**
- * Most schemas drop the fields that they do not know. During a rollout, old code that reads a row and
- * puts it back would so erase what new code has added. This restores each dropped field that the stored
- * row has with the same value. Any other stays dropped, since it may come from a request.
- */
-export function restoreDropped(
-  input: unknown,
-  output: unknown,
-  readStored: () => unknown,
-): unknown {
-  if (input === output) return output
-  if (Array.isArray(input) && Array.isArray(output) && input.length === output.length)
-    return output.map((item, at) => restoreItem(input[at], item, at, readStored))
-  if (!isPlainObject(input) || !isPlainObject(output)) return output
-  let restored = output
-  for (const [field, given] of Object.entries(input)) {
-    const readField = (): unknown => (readStored() as Record<string, unknown> | undefined)?.[field]
-    if (Object.hasOwn(output, field)) {
-      const value = restoreDropped(given, output[field], readField)
-      if (value !== output[field]) restored = { ...restored, [field]: value }
-    } else if (isSame(given, readField())) restored = { ...restored, [field]: given }
-  }
-  return restored
-}
-
-/** An item that is unchanged may have moved. One that has changed is looked for at its place. */
-function restoreItem(
-  input: unknown,
-  output: unknown,
-  at: number,
-  readStored: () => unknown,
-): unknown {
-  let found: { readonly item: unknown } | undefined
-  const find = (stored: unknown): unknown =>
-    Array.isArray(stored) ? (stored.find((item) => isSame(input, item)) ?? stored[at]) : undefined
-  return restoreDropped(input, output, () => (found ??= { item: find(readStored()) }).item)
-}
-
-function isSame(given: unknown, stored: unknown): boolean {
-  return stored !== undefined && isDeepStrictEqual(given, stored)
 }

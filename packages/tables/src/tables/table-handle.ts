@@ -2,6 +2,7 @@
 import { checkOptions } from '../base/checks.ts'
 import { parseJson } from '../format/json.ts'
 import {
+  contains,
   encodeBeginning,
   encodeKey,
   encodeParts,
@@ -10,7 +11,8 @@ import {
   type Range,
   tupleRange,
 } from '../format/keys.ts'
-import { type Context, formatValue, write } from './context.ts'
+import type { Context } from './context.ts'
+import type { Declarations } from './declarations.ts'
 import type {
   Entry,
   TableDefinition,
@@ -20,8 +22,10 @@ import type {
 } from './definition.ts'
 import { parseRowKey } from './entries.ts'
 import { IndexHandle } from './index-handle.ts'
-import { LIST_OPTIONS, planListing } from './listing.ts'
-import { restoreDropped, validate } from './schema.ts'
+import { LIST_OPTIONS, type Listing, planListing } from './listing.ts'
+import { validate } from './schema.ts'
+import { keepUnknown, removeFields } from './unknown-fields.ts'
+import { formatValue } from './values.ts'
 
 export class TableHandle implements TableReader, TableWriter {
   readonly #context: Context
@@ -29,35 +33,42 @@ export class TableHandle implements TableReader, TableWriter {
   readonly #definition: TableDefinition
   readonly #space: string
 
-  constructor(context: Context, name: string, definition: TableDefinition) {
+  constructor(
+    context: Context,
+    declarations: Declarations,
+    name: string,
+    definition: TableDefinition,
+  ) {
     this.#context = context
     this.#name = name
     this.#definition = definition
     this.#space = context.store.layout.space(name)
     for (const index in definition.indexes)
-      Reflect.set(this, index, new IndexHandle(context, `${name}.${index}`))
+      Reflect.set(this, index, new IndexHandle(context, declarations, `${name}.${index}`))
   }
 
-  async get(key: Key): Promise<unknown> {
-    const stored = this.#locate(key)
-    const text = await this.#context.attempt.get(stored)
-    return text === undefined ? undefined : parseJson(stored, text)
-  }
-
-  async list(options: TableListOptions = {}): Promise<Entry[]> {
-    checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
-    const listing = planListing(this.#select(options.prefix), options, {
-      bound: (bound) => this.#space + encodeParts([bound].flat()),
-      cursor: (key) => this.#locate(key),
+  get(key: Key): Promise<unknown> {
+    return this.#context.read(async (draft) => {
+      const stored = this.#locate(key)
+      const text = await draft.get(stored)
+      return text === undefined ? undefined : parseJson(stored, text)
     })
-    const found = await this.#context.attempt.scan(listing.range, listing)
-    return found.map(([stored, text]) => ({
-      key: parseRowKey(this.#space, stored),
-      value: parseJson(stored, text),
-    }))
   }
 
-  put(key: Key, input: unknown): void {
+  list(options: TableListOptions = {}): Promise<Entry[]> {
+    return this.#context.read(async (draft) => {
+      const listing = this.#plan(options)
+      return await draft.store.pacer.map(
+        await draft.scan(listing.range, listing),
+        ([stored, text]) => ({
+          key: parseRowKey(this.#space, stored),
+          value: parseJson(stored, text),
+        }),
+      )
+    })
+  }
+
+  put(key: Key, given: unknown): void {
     const stored = this.#locate(key)
     const subject = `${this.#name}[${JSON.stringify(key)}]`
     const checked = validate(`the key of ${subject}`, this.#definition.key, key) as Key
@@ -65,18 +76,44 @@ export class TableHandle implements TableReader, TableWriter {
       throw new TypeError(
         `the key of ${subject} is changed by its schema, so get would not find the row`,
       )
+    const input = removeFields(given, this.#definition.removedFields)
     const output = validate(subject, this.#definition.schema, input)
-    let before: { readonly row: unknown } | undefined
-    const row = restoreDropped(input, output, () => (before ??= { row: this.#peek(stored) }).row)
-    write(this.#context, stored, formatValue(this.#context.store, subject, row))
+    const row = keepUnknown(input, output, () => this.#recall(stored))
+    this.#context.write(stored, formatValue(this.#context.store, subject, row))
   }
 
   delete(key: Key): void {
-    write(this.#context, this.#locate(key), undefined)
+    this.#context.write(this.#locate(key), undefined)
   }
 
   #locate(key: Key): string {
+    this.#context.tables.add(this.#name)
     return this.#space + encodeKey(key)
+  }
+
+  #plan(options: TableListOptions): Listing {
+    checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
+    const { prefix } = options
+    const { store, tables } = this.#context
+    const whole = this.#select(prefix)
+    const fixed = Array.isArray(prefix) ? prefix : []
+    const check = (stored: string): string => {
+      if (fixed.length > 0 && !contains(whole, stored))
+        store.warn(
+          `${this.#name}.list has a whole key as from, to or after that does not begin with its prefix, and so lists all rows there or none`,
+        )
+      return stored
+    }
+    tables.add(this.#name)
+    if (prefix === undefined && 'prefix' in options)
+      store.warn(
+        `${this.#name}.list has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
+      )
+    return planListing(whole, options, {
+      bound: (bound) =>
+        check(this.#space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
+      cursor: (key) => check(this.#locate(key)),
+    })
   }
 
   #select(prefix: TableListOptions['prefix'] = ''): Range {
@@ -88,10 +125,10 @@ export class TableHandle implements TableReader, TableWriter {
       : tupleRange(this.#space + encodeParts(prefix))
   }
 
-  /** A damaged row has no fields to keep. */
-  #peek(stored: string): unknown {
+  /** The row as the transaction has read it. A damaged one has no fields to keep. */
+  #recall(stored: string): unknown {
     try {
-      return JSON.parse(this.#context.attempt.peek(stored) ?? 'null')
+      return JSON.parse(this.#context.current.draft.recall(stored) ?? 'null')
     } catch {
       return null
     }

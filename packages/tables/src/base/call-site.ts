@@ -1,0 +1,32 @@
+/** Where a call was made. An error that arises in a shared loop has that loop's stack, which helps nobody. */
+import { ClientError } from '@coracle/etcd-client'
+import { TablesError } from './errors.ts'
+
+export class CallSite {
+  declare readonly stack: string
+
+  constructor() {
+    Error.captureStackTrace(this, CallSite)
+  }
+
+  /** A copy of the error with this stack, since one failure of a request may end many calls. */
+  claim(error: unknown): unknown {
+    if (!(error instanceof TablesError || error instanceof ClientError)) return error
+    const copy =
+      error instanceof TablesError
+        ? new TablesError(error.code, error.message, error)
+        : new ClientError(error, error)
+    copy.stack = `${copy.name}: ${copy.message}${this.#frames}`
+    return copy
+  }
+
+  /** Continues the stack of an error that this package has thrown inside a body. */
+  extend(error: unknown): unknown {
+    if (error instanceof TablesError) error.stack += this.#frames
+    return error
+  }
+
+  get #frames(): string {
+    return this.stack.replace(/^.*/, '')
+  }
+}

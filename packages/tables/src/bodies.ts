@@ -1,0 +1,101 @@
+/** What happens around a user's function: it gets its tables, and its rows get their entries. */
+import { checkType } from './base/checks.ts'
+import { TablesError } from './base/errors.ts'
+import { settleAll } from './base/waiting.ts'
+import { isPlainObject, parseJson } from './format/json.ts'
+import { encodeKey } from './format/keys.ts'
+import type { Definitions } from './options.ts'
+import { QueueHandle } from './queues/queue-handle.ts'
+import type { Context } from './tables/context.ts'
+import type { Declarations } from './tables/declarations.ts'
+import { applyMoves, checkOwnRows, listMoves } from './tables/moves.ts'
+import type { Run } from './tables/nesting.ts'
+import { TableHandle } from './tables/table-handle.ts'
+import { formatValue, peekCatalog, readCatalog } from './tables/values.ts'
+
+export type Handles = Record<string, TableHandle | QueueHandle>
+export type UserBody = (tables: Handles) => unknown
+
+export class Bodies {
+  readonly #definitions: readonly (readonly [string, Definitions[string]])[]
+  readonly #declarations: Declarations
+
+  constructor(tables: Definitions, declarations: Declarations) {
+    this.#definitions = Object.entries(tables)
+    this.#declarations = declarations
+  }
+
+  async runQuery(context: Context, query: UserBody): Promise<unknown> {
+    try {
+      const result = await context.run(() => query(this.#createHandles(context)))
+      await context.finish()
+      return result
+    } finally {
+      this.#checkCatalog(context)
+    }
+  }
+
+  async runTransaction(context: Context, body: UserBody): Promise<unknown> {
+    const result = await this.runQuery(context, body)
+    if (context.draft.ownWrites.size > 0) await this.#followIndexes(context)
+    // A helper that was between two reads a moment ago is seen now.
+    await context.finish()
+    return result
+  }
+
+  /** A nested transaction is told of its duplicates. The entries of all rows are written by the outermost. */
+  async #followIndexes(context: Context): Promise<void> {
+    const { draft, tables, isNested } = context
+    const catalog = await readCatalog(draft)
+    const indexes = catalog.filter(({ table }) => tables.has(table))
+    this.#declarations.checkUse(catalog, tables)
+    if (this.#declarations.maybePostponePuts(draft, catalog) || indexes.length === 0) return
+    await settleAll(
+      indexes.map(async (index) => {
+        if (!isNested) await applyMoves(draft, index, await listMoves(draft, index))
+        else if (index.unique) await checkOwnRows(draft, index)
+      }),
+    )
+  }
+
+  /** Whatever a function has made of rows in a later format, or past a changed index, must not count. */
+  #checkCatalog({ draft, tables }: Context): void {
+    const catalog = peekCatalog(draft.attempt)
+    if (catalog !== null) this.#declarations.checkUse(catalog, tables)
+  }
+
+  #createHandles(context: Context): Handles {
+    const handles: Handles = {}
+    for (const [name, definition] of this.#definitions)
+      handles[name] =
+        definition.kind === 'table'
+          ? new TableHandle(context, this.#declarations, name, definition)
+          : new QueueHandle(context, name, definition)
+    return handles
+  }
+}
+
+/** Runs the body once for the key. The result is a row like any other, so two transactions with one key conflict. */
+export function once(idempotencyKey: string, run: Run): Run {
+  checkType('idempotencyKey', idempotencyKey, 'string')
+  if (idempotencyKey === '') throw new RangeError('idempotencyKey must not be empty')
+  const name = encodeKey(idempotencyKey)
+  return async (context) => {
+    const { draft, store } = context
+    const key = store.layout.results + name
+    const known = await draft.get(key)
+    if (known !== undefined) return parseResult(key, known)
+    const result = await run(context)
+    draft.set(key, formatValue(store, 'transaction', { result }))
+    return result
+  }
+}
+
+function parseResult(key: string, text: string): unknown {
+  const stored = parseJson(key, text)
+  if (isPlainObject(stored)) return stored['result']
+  throw new TablesError(
+    'UNREADABLE',
+    `the value of the key ${key} is not the result of a transaction`,
+  )
+}

@@ -1,0 +1,96 @@
+/** The database as a body sees it: with its own writes. A nested call has a draft on top of its parent's. */
+import { assert } from '../base/assert.ts'
+import type { Range } from '../format/keys.ts'
+import type { Attempt, Found, Writes } from './attempt.ts'
+import type { ScanOptions } from './snapshot.ts'
+import type { Store } from './store.ts'
+
+/** What a nested draft has seen of its parent, which may be written meanwhile. */
+interface Nesting {
+  readonly parent: Draft
+  /** The length of the parent's log at the beginning. */
+  readonly since: number
+  readonly keys: Set<string>
+  hasSeenAll: boolean
+}
+
+export class Draft {
+  readonly attempt: Attempt
+  readonly store: Store
+  readonly #own: Map<string, string | undefined>
+  /** The keys of `set`, in order. */
+  readonly #log: string[] = []
+  readonly #nesting: Nesting | null
+
+  constructor(attempt: Attempt, parent?: Draft) {
+    this.attempt = attempt
+    this.store = attempt.store
+    this.#own = parent ? new Map() : attempt.writes
+    this.#nesting = parent
+      ? { parent, since: parent.#log.length, keys: new Set(), hasSeenAll: false }
+      : null
+  }
+
+  /** Without those of its parent. */
+  get ownWrites(): Writes {
+    return this.#own
+  }
+
+  /** Whether the parent has changed what this draft has seen of it. */
+  get isStale(): boolean {
+    if (this.#nesting === null) return false
+    const { parent, since, keys, hasSeenAll } = this.#nesting
+    return parent.#log.slice(since).some((key) => hasSeenAll || keys.has(key))
+  }
+
+  listWrites(): Writes {
+    if (this.#nesting === null) return this.#own
+    this.#nesting.hasSeenAll = true
+    return new Map([...this.#nesting.parent.listWrites(), ...this.#own])
+  }
+
+  get(key: string): Promise<string | undefined> {
+    const writer = this.#findWriter(key)
+    return writer ? Promise.resolve(writer.get(key)) : this.attempt.get(key)
+  }
+
+  async getAll(keys: readonly string[]): Promise<(string | undefined)[]> {
+    const writes = new Map(this.listWrites())
+    const stored = await this.attempt.getAll(keys.filter((key) => !writes.has(key)))
+    let next = 0
+    return keys.map((key) => (writes.has(key) ? writes.get(key) : stored[next++]))
+  }
+
+  /** The value that this attempt has written or read; undefined if it has done neither. */
+  recall(key: string): string | undefined {
+    const writer = this.#findWriter(key)
+    if (writer) return writer.get(key)
+    return this.attempt.dependsOn(key) ? this.attempt.peek(key) : undefined
+  }
+
+  scan(range: Range, options: ScanOptions): Promise<Found[]> {
+    return this.attempt.scan(range, options, this.listWrites())
+  }
+
+  set(key: string, value: string | undefined): void {
+    assert(
+      this.#nesting !== null || this.attempt.outcome === null,
+      'an attempt writes only while it runs',
+    )
+    this.#own.set(key, value)
+    this.#log.push(key)
+  }
+
+  /** Hands the writes of a nested draft to its parent. */
+  merge(): void {
+    assert(this.#nesting !== null && !this.isStale, 'a draft is merged as its parent is now')
+    for (const [key, value] of this.#own) this.#nesting.parent.set(key, value)
+  }
+
+  #findWriter(key: string): Writes | null {
+    if (this.#own.has(key)) return this.#own
+    if (this.#nesting === null) return null
+    this.#nesting.keys.add(key)
+    return this.#nesting.parent.#findWriter(key)
+  }
+}

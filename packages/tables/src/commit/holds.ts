@@ -1,0 +1,43 @@
+/** The calls that wait for something. A promise keeps its listeners, so one that takes long has only one. */
+import type { Call } from './call.ts'
+
+type Waiters = Map<Call, () => void>
+
+export class Holds {
+  readonly #byPromise = new WeakMap<Promise<unknown>, Waiters>()
+  readonly #byCall = new WeakMap<Call, Waiters>()
+  readonly #halt: (reason: unknown) => void
+
+  constructor(halt: (reason: unknown) => void) {
+    this.#halt = halt
+  }
+
+  /** Calls `resume` when the promise resolves. If it rejects, so does the call. */
+  add(call: Call, until: Promise<unknown>, resume: () => void): void {
+    const waiters = this.#byPromise.get(until) ?? this.#listen(until)
+    if (call.isSettled) return
+    waiters.set(call, resume)
+    this.#byCall.set(call, waiters)
+  }
+
+  /** The call has settled. */
+  delete(call: Call): void {
+    this.#byCall.get(call)?.delete(call)
+  }
+
+  #listen(until: Promise<unknown>): Waiters {
+    const waiters: Waiters = new Map()
+    const end = (act: (resume: () => void, call: Call) => void): void => {
+      this.#byPromise.delete(until)
+      waiters.forEach(act)
+    }
+    this.#byPromise.set(until, waiters)
+    until
+      .then(
+        () => end((resume) => resume()),
+        (error: unknown) => end((_, call) => call.fail(error)),
+      )
+      .catch(this.#halt)
+    return waiters
+  }
+}

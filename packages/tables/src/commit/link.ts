@@ -1,0 +1,122 @@
+/** Sends the requests of a database, and so knows whether the cluster answers. No outage stays silent. */
+import {
+  type CallOptions,
+  ClientError,
+  type EtcdClient,
+  type Txn,
+  type TxnOutcome,
+  type WatchBatch,
+  type WatchOptions,
+} from '@coracle/etcd-client'
+import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
+import { isOutage } from '../base/errors.ts'
+
+/**
+ * For what follows the reads of a round. If the client repeated it through an outage, the calls would be in
+ * doubt meanwhile, and it might reach a restored cluster, where the revisions that it compares mean nothing.
+ */
+export const AT_ONCE: CallOptions = { retry: false, waitForReady: false }
+/** For a revocation that nobody needs to wait for, since the lease also expires. */
+export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
+
+/** An election is shorter, and is not worth a report. */
+const OUTAGE_MS = 3_000
+const CHECK_MS = 250
+
+export interface LinkParts {
+  readonly etcd: EtcdClient
+  readonly clock: Clock
+  readonly closed: AbortSignal
+  readonly report: (what: string, cause: unknown) => void
+}
+
+interface Outage {
+  readonly since: number
+  failure: unknown
+  isReported: boolean
+}
+
+export class Link {
+  readonly #parts: LinkParts
+  /** Null if the cluster has answered since the latest failure. */
+  #outage: Outage | null = null
+  #answers = 0
+  #failures = 0
+  #unanswered = 0
+
+  constructor(parts: LinkParts) {
+    this.#parts = parts
+  }
+
+  /** Why the cluster does not answer; undefined if nothing is known against it. */
+  get failure(): unknown {
+    return this.#outage?.failure
+  }
+
+  /** Makes a request, which ends when the database is closed unless it has a signal of its own. */
+  async ask<Answer>(
+    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
+    options?: CallOptions,
+  ): Promise<Answer> {
+    const { etcd, closed } = this.#parts
+    this.#unanswered++
+    try {
+      const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
+      this.#noteAnswer()
+      return answer
+    } catch (error) {
+      this.#note(error)
+      throw error
+    } finally {
+      this.#unanswered--
+    }
+  }
+
+  txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome> {
+    return this.ask((etcd, all) => etcd.txn(txn, all), options)
+  }
+
+  async *watch(prefix: string, options: WatchOptions): AsyncGenerator<WatchBatch, void> {
+    const traced = { ...options, traceRetry: this.#note }
+    try {
+      for await (const batch of this.#parts.etcd.watchBatches({ prefix }, traced)) {
+        this.#noteAnswer()
+        yield batch
+      }
+    } catch (error) {
+      this.#note(error)
+      throw error
+    }
+  }
+
+  /** Resolves when requests have gone without any answer for the time of an outage, or the signal aborts. */
+  async untilSilent(signal: AbortSignal): Promise<void> {
+    for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
+      const [answers, failures] = [this.#answers, this.#failures]
+      await this.#parts.clock.sleep(CHECK_MS, signal)
+      if (this.#answers > answers) silentMs = 0
+      else if (this.#unanswered > 0 || this.#failures > failures) silentMs += CHECK_MS
+    }
+  }
+
+  readonly #note = (error: unknown): void => {
+    if (isOutage(error)) this.#noteFailure(error)
+    else if (error instanceof ClientError) this.#noteAnswer()
+  }
+
+  #noteAnswer(): void {
+    this.#answers++
+    this.#outage = null
+  }
+
+  #noteFailure(failure: unknown): void {
+    const now = this.#parts.clock.now()
+    const outage = (this.#outage ??= { since: now, failure, isReported: false })
+    outage.failure = failure
+    this.#failures++
+    // A cluster that has never answered probably has another address.
+    if (outage.isReported || (this.#answers > 0 && now - outage.since < OUTAGE_MS)) return
+    outage.isReported = true
+    this.#parts.report('the cluster does not answer, and calls wait for it', failure)
+  }
+}

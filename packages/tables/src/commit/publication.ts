@@ -1,0 +1,84 @@
+/** Reservations as other processes see them: a key under a lease, with the ranges that a slow body has read. */
+import type { Pair } from '@coracle/etcd-client'
+import { isTransient } from '../base/errors.ts'
+import { deferred, Scope, whenAborted } from '../base/waiting.ts'
+import { contains, type Range, successor } from '../format/keys.ts'
+import type { Attempt } from './attempt.ts'
+import type { Snapshot } from './snapshot.ts'
+import type { Store } from './store.ts'
+
+/** In seconds: for so long, the reservation of a dead process stays. */
+const TTL = 3
+
+export class Publication {
+  /** Resolves when the others can see it, or that has failed. */
+  readonly isVisible: Promise<void>
+  readonly #scope: Scope
+  #revision = Infinity
+
+  constructor(store: Store, { reads, scans }: Attempt) {
+    const { promise, resolve } = deferred()
+    const ranges = [
+      ...Array.from(reads.keys(), (key) => ({ from: key, to: successor(key) })),
+      ...scans.map(({ range }) => range),
+    ]
+    this.isVisible = promise
+    this.#scope = new Scope(store.closed)
+    store.tasks.add(this.#keep(store, ranges, resolve).finally(resolve))
+  }
+
+  /** Of its key. Only an earlier reservation holds up a later one, so none deadlocks. */
+  get revision(): number {
+    return this.#revision
+  }
+
+  end(): void {
+    this.#scope[Symbol.dispose]()
+  }
+
+  async #keep(store: Store, ranges: readonly Range[], onVisible: () => void): Promise<void> {
+    const { etcd, layout, report } = store
+    const { signal } = this.#scope
+    try {
+      await using lease = await etcd.lease(TTL, { signal })
+      const key = layout.reservations + lease.id.toString(16)
+      this.#revision = (await etcd.put(key, JSON.stringify(ranges), { lease, signal })).revision
+      onVisible()
+      await whenAborted(signal)
+    } catch (error) {
+      if (!signal.aborted && !isTransient(error))
+        report('a slow transaction goes on without a reservation', error)
+    }
+  }
+}
+
+export class PublishedReservations {
+  readonly #parsed = new WeakMap<Pair, readonly Range[]>()
+
+  /** Whether one that was published before the revision has one of the keys. */
+  cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
+    return reservations.some(
+      (pair) =>
+        pair.createRevision < before &&
+        this.#parse(pair).some((range) => keys.some((key) => contains(range, key))),
+    )
+  }
+
+  #parse(pair: Pair): readonly Range[] {
+    const ranges = this.#parsed.get(pair) ?? parseRanges(pair)
+    this.#parsed.set(pair, ranges)
+    return ranges
+  }
+}
+
+/** A key that another tool has written or copied reserves nothing. Without a lease it would never end. */
+function parseRanges(pair: Pair): readonly Range[] {
+  if (pair.lease === 0n) return []
+  try {
+    return (pair.json() as Range[]).filter(
+      ({ from, to }) => typeof from === 'string' && typeof to === 'string',
+    )
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,106 @@
+/** How a database closes: what it waits for, and when it stops waiting. */
+import { onAbort } from '@coracle/etcd-client/carrier'
+import { checkLimit } from './base/checks.ts'
+import { TablesError } from './base/errors.ts'
+import { Scope, Tasks, whenAborted } from './base/waiting.ts'
+import type { Scheduler } from './commit/scheduler.ts'
+import type { Store } from './commit/store.ts'
+import type { CloseOptions } from './options.ts'
+
+/** After so long, `onError` is told what `close` is waiting for. */
+const REPORT_MS = 10_000
+/** Leases and locks are given back within this time, or are left to expire. */
+const CLEAN_UP_MS = 1_000
+
+export class Shutdown {
+  readonly #store: Store
+  readonly #scheduler: Scheduler
+  readonly #closing: Scope
+  /** Aborts when a limit of `close` is reached, or the shutdown is over. */
+  readonly #over = new AbortController()
+  readonly #workers = new Tasks()
+  readonly #calls = new Tasks()
+  #isAccepting = true
+  #closed: Promise<void> | undefined
+
+  constructor(store: Store, scheduler: Scheduler) {
+    this.#store = store
+    this.#scheduler = scheduler
+    this.#closing = new Scope(store.closed)
+  }
+
+  /** Ends workers, live queries and the filling of indexes. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  checkOpen(): void {
+    if (!this.#isAccepting) throw closedError()
+    if (this.#store.closed.aborted) throw this.#store.closed.reason
+  }
+
+  /** Settles as the worker does, or resolves when the shutdown has stopped waiting for its handlers. */
+  async follow(worker: Promise<void>): Promise<void> {
+    using over = new Scope(this.#over.signal)
+    this.#workers.add(worker)
+    await Promise.race([worker, whenAborted(over.signal)])
+  }
+
+  track(call: Promise<unknown>): void {
+    this.#calls.add(call)
+  }
+
+  /** `close` is often passed on as a listener, so an argument that is no options is ignored. */
+  async close(options: CloseOptions | undefined): Promise<void> {
+    const { timeoutMs = Infinity, signal } = options ?? {}
+    checkLimit('timeoutMs', timeoutMs, 0)
+    const giveUp = (): void => this.#over.abort()
+    const closed = (this.#closed ??= this.#close())
+    const stopTimer = timeoutMs === Infinity ? null : this.#store.clock.after(timeoutMs, giveUp)
+    const stopListening =
+      typeof signal?.addEventListener === 'function' ? onAbort(signal, giveUp) : null
+    await closed
+    stopTimer?.()
+    stopListening?.()
+  }
+
+  async #close(): Promise<void> {
+    const { clock, link, halt, report, tasks } = this.#store
+    const { signal } = this.#over
+    this.#closing.abort(closedError())
+    const stopTimer = clock.after(REPORT_MS, () =>
+      report(`close waits for ${this.#describeWait()}; close({ timeoutMs }) would set a limit`),
+    )
+    const giveUpInSilence = async (): Promise<void> => {
+      await link.untilSilent(signal)
+      if (!signal.aborted) halt(closedError(' while the cluster did not answer', link.failure))
+    }
+    tasks.add(giveUpInSilence())
+    await Promise.race([this.#drain(), whenAborted(signal)])
+    stopTimer()
+    if (!this.#workers.isEmpty || !this.#calls.isEmpty)
+      report(`close has stopped waiting for ${this.#describeWait()}`)
+    this.#over.abort()
+    this.#isAccepting = false
+    halt(closedError())
+    using cleaning = new Scope()
+    const cleaned = Promise.all([tasks.settled(), this.#scheduler.close()])
+    await Promise.race([cleaned, clock.sleep(CLEAN_UP_MS, cleaning.signal)])
+  }
+
+  async #drain(): Promise<void> {
+    // Handlers may need transactions to end.
+    if (!this.#workers.isEmpty) await this.#workers.settled()
+    this.#isAccepting = false
+    await this.#calls.settled()
+  }
+
+  #describeWait(): string {
+    return this.#workers.isEmpty ? 'calls that are under way' : 'the handlers of a worker'
+  }
+}
+
+function closedError(circumstance = '', cause?: unknown): TablesError {
+  const verb = circumstance === '' ? 'is' : 'was'
+  return new TablesError('CLOSED', `the database ${verb} closed${circumstance}`, { cause })
+}

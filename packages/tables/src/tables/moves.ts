@@ -1,0 +1,135 @@
+/** How the rows that a transaction writes move in an index, and which entries that writes. */
+import { TablesError } from '../base/errors.ts'
+import type { Writes } from '../commit/attempt.ts'
+import type { Draft } from '../commit/draft.ts'
+import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
+import { encodeKey, type Key } from '../format/keys.ts'
+import { findOldEntry, parseOwner, parseRowKey, toEntryKey } from './entries.ts'
+
+/** A row leaves one entry and takes another. Undefined stands for none. */
+export interface Move {
+  readonly key: Key
+  readonly from: string | undefined
+  readonly to: string | undefined
+}
+
+/** A row whose entry in a unique index another row has. That is no violation until the transaction ends. */
+export interface Duplicate {
+  readonly key: Key
+  readonly entry: string
+  /** The key, as JSON, of the row that has had the entry for longer. */
+  readonly holder: string
+}
+
+export interface EntryPlan {
+  readonly writes: Writes
+  readonly duplicates: readonly Duplicate[]
+}
+
+/** The moves of all rows that the draft and its parents have written. */
+export async function listMoves(draft: Draft, index: StoredIndex): Promise<Move[]> {
+  const { attempt, store } = draft
+  const space = store.layout.space(index.table)
+  const rows = [...draft.listWrites()].filter(([stored]) => stored.startsWith(space))
+  if (rows.length === 0) return []
+  const before = await attempt.getAll(rows.map(([stored]) => stored))
+  const moves = await store.pacer.map(rows, ([stored, text], at): Move => {
+    const key = parseRowKey(space, stored)
+    const from = findOldEntry(store.layout, index, key, before[at])
+    return { key, from, to: toEntryKey(store.layout, index, key, text && JSON.parse(text)) }
+  })
+  // A row that stays where it is may lack its entry, if another tool has written it. A put repairs that.
+  const isKept = ({ from, to }: Move): boolean => index.ready && to !== undefined && from === to
+  await attempt.load(moves.filter(isKept).map(({ to }) => to as string))
+  return moves.flatMap((move) => {
+    if (move.from !== move.to) return move
+    const isMissing = isKept(move) && attempt.peek(move.to as string) !== JSON.stringify(move.key)
+    return isMissing ? { ...move, from: undefined } : []
+  })
+}
+
+export async function planEntries(
+  draft: Draft,
+  index: StoredIndex,
+  moves: readonly Move[],
+): Promise<EntryPlan> {
+  const writes = new Map<string, string | undefined>()
+  const duplicates: Duplicate[] = []
+  const [left, holders] = await Promise.all([
+    listLeftEntries(draft, index, moves),
+    index.unique ? findHolders(draft, index, moves) : null,
+  ])
+  for (const entry of left) writes.set(entry, undefined)
+  for (const { key, to: entry } of moves) {
+    if (entry === undefined) continue
+    const own = JSON.stringify(key)
+    const holder = writes.get(entry) ?? holders?.get(entry) ?? own
+    if (holder === own) writes.set(entry, own)
+    else duplicates.push({ key, entry, holder })
+  }
+  return { writes, duplicates }
+}
+
+/** Writes the entries of the moves. Throws UNIQUE_VIOLATION. */
+export async function applyMoves(
+  draft: Draft,
+  index: StoredIndex,
+  moves: readonly Move[],
+): Promise<void> {
+  if (moves.length === 0) return
+  const { writes, duplicates } = await planEntries(draft, index, moves)
+  if (duplicates[0] !== undefined) throw violation(index, duplicates[0])
+  for (const [entry, owner] of writes) draft.set(entry, owner)
+}
+
+/** Throws UNIQUE_VIOLATION if a row that this draft itself has written is a duplicate, or has one. */
+export async function checkOwnRows(draft: Draft, index: StoredIndex): Promise<void> {
+  const space = draft.store.layout.space(index.table)
+  const isOwn = (key: Key): boolean => draft.ownWrites.has(space + encodeKey(key))
+  const { duplicates } = await planEntries(draft, index, await listMoves(draft, index))
+  const own = duplicates.find(({ key, holder }) => isOwn(key) || isOwn(JSON.parse(holder) as Key))
+  if (own !== undefined) throw violation(index, own)
+}
+
+async function listLeftEntries(
+  { attempt }: Draft,
+  index: StoredIndex,
+  moves: readonly Move[],
+): Promise<string[]> {
+  const leaving = moves.filter(({ from }) => from !== undefined)
+  const entries = leaving.map(({ from }) => from as string)
+  if (index.ready || !index.unique) return entries
+  // Until a unique index is filled, the entry may be that of another row with the same values.
+  const owners = await attempt.getAll(entries)
+  return entries.filter((_, at) => owners[at] === JSON.stringify(leaving[at]?.key))
+}
+
+/** For each entry that is taken: the key, as JSON, of the row that it names, if that still has its values. */
+async function findHolders(
+  draft: Draft,
+  index: StoredIndex,
+  moves: readonly Move[],
+): Promise<Map<string, string>> {
+  const { layout } = draft.store
+  const entries = moves.flatMap(({ to }) => to ?? [])
+  const owners = await draft.attempt.getAll(entries)
+  const taken = entries.flatMap((entry, at) => {
+    const owner = owners[at]
+    return owner === undefined ? [] : { entry, owner, key: parseOwner(entry, owner) }
+  })
+  if (taken.length === 0) return new Map()
+  const rows = await draft.getAll(
+    taken.map(({ key }) => layout.space(index.table) + encodeKey(key)),
+  )
+  return new Map(
+    taken
+      .filter(({ entry, key }, at) => findOldEntry(layout, index, key, rows[at]) === entry)
+      .map(({ entry, owner }) => [entry, owner]),
+  )
+}
+
+function violation(index: StoredIndex, { key, holder }: Duplicate): TablesError {
+  const name = formatIndexName(index)
+  const message = `the rows ${holder} and ${JSON.stringify(key)} have the same ${index.on.join(' and ')}, and ${name} is unique`
+  return new TablesError('UNIQUE_VIOLATION', message, { index: name })
+}

@@ -1,0 +1,69 @@
+/**
+ * A call of `transaction` or `read` inside a body, as a helper makes it. On its own it would read past the
+ * validation of the body, and would commit once for each attempt. So it runs as a part of that attempt.
+ *
+ * Its writes reach the parent all at once, when it returns. Helpers that run side by side are isolated as
+ * transactions are: one that has read what was written meanwhile runs again.
+ */
+import { TablesError } from '../base/errors.ts'
+import { Scope, unlessAborted } from '../base/waiting.ts'
+import type { Deadline } from '../commit/call.ts'
+import { Context, type Kind } from './context.ts'
+
+export type Run = (context: Context) => Promise<unknown>
+
+const STALE = Symbol('stale')
+
+/** By parent: the end of the line of calls that run again. Side by side, only one would win each time. */
+const reruns = new WeakMap<Context, Promise<unknown>>()
+
+export function runNested(
+  parent: Context,
+  kind: Kind,
+  run: Run,
+  { signal, timeoutMs }: Deadline,
+): Promise<unknown> {
+  return parent.track(async () => {
+    using scope = new Scope(signal)
+    const stopTimer = startTimer(parent, timeoutMs, scope)
+    const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, scope.signal)
+    try {
+      let result = await once()
+      while (result === STALE) {
+        const again = Promise.allSettled([reruns.get(parent)]).then(once)
+        reruns.set(parent, again)
+        result = await unlessAborted(again, scope.signal)
+      }
+      return result
+    } catch (error) {
+      // The parent has not awaited it, and so cannot have known that its writes are missing.
+      if (kind === 'transaction' && !parent.isRunning) parent.refuse(notAwaited(error))
+      throw error
+    } finally {
+      stopTimer()
+    }
+  })
+}
+
+async function runOnce(context: Context, run: Run, signal: AbortSignal): Promise<unknown> {
+  signal.throwIfAborted()
+  const [outcome] = await Promise.allSettled([unlessAborted(run(context), signal)])
+  const { draft } = context
+  if (draft.attempt.outcome !== null && draft.ownWrites.size > 0) throw notAwaited()
+  if (draft.isStale) return STALE
+  if (outcome.status === 'rejected') throw outcome.reason
+  context.merge()
+  return outcome.value
+}
+
+function startTimer({ store }: Context, timeoutMs: number, scope: Scope): () => void {
+  if (timeoutMs === Infinity) return () => {}
+  const message = `the nested call did not end within ${timeoutMs} ms, and has written nothing`
+  return store.clock.after(timeoutMs, () => scope.abort(new TablesError('TIMEOUT', message)))
+}
+
+function notAwaited(cause?: unknown): TypeError {
+  const message =
+    'a nested transaction has outlasted the body that began it: await all that it starts'
+  return new TypeError(message, cause === undefined ? {} : { cause })
+}

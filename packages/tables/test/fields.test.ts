@@ -1,0 +1,87 @@
+/** Old code keeps the fields that new code has added, and new code can remove one. */
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { table, typed } from '../src/index.ts'
+import { keepUnknown } from '../src/tables/unknown-fields.ts'
+import { useServer } from './support.ts'
+import { range } from './virtual.ts'
+
+const server = useServer()
+const Line = z.object({ id: z.number(), count: z.number() })
+const Order = z.object({ lines: z.array(Line) })
+type Order = z.infer<typeof Order>
+
+const newOrder = (length: number) => ({
+  gift: true,
+  lines: range(length).map((id) => ({ id, count: 1, tax: 10 + id })),
+})
+
+async function edit(
+  orders: ReturnType<typeof table<Order>>,
+  change: (order: Order) => unknown,
+): Promise<unknown> {
+  const next = server.open({ orders: table() })
+  await next.transaction((tables) => tables.orders.put('a', newOrder(3)))
+  await server.open({ orders }).transaction(async (tables) => {
+    tables.orders.put('a', change((await tables.orders.get('a'))!) as Order)
+  })
+  return await next.read((tables) => tables.orders.get('a'))
+}
+
+test.for<[string, (lines: Order['lines']) => Order['lines']]>([
+  ['changes a line in its place', (lines) => (lines[1]!.count++, lines)],
+  [
+    'removes a line and changes another',
+    ([, first, ...rest]) => [{ ...first!, count: 2 }, ...rest],
+  ],
+  [
+    'changes and sorts',
+    (lines) => lines.map((line) => ({ ...line, count: 9 - line.id })).reverse(),
+  ],
+  ['copies the row', (lines) => structuredClone(lines)],
+])('old code that %s keeps the new fields', async ([, change]) => {
+  const edited = await edit(table({ schema: Order }), (order) => ({
+    ...order,
+    lines: change(order.lines),
+  }))
+  expect(edited).toEqual({ gift: true, lines: change(newOrder(3).lines) })
+})
+
+test('a field or a value that the stored row does not have stays dropped', async () => {
+  const request = { gift: false, isPaid: 1n, lines: [{ id: 0, count: 1, tax: 0, gift: true }] }
+  expect(await edit(table({ schema: Order }), (order) => ({ ...order, ...request }))).toEqual({
+    lines: [{ id: 0, count: 1 }],
+  })
+})
+
+test('a put that has not read the row keeps nothing, whatever its neighbours have read', async () => {
+  const db = server.open({ orders: table({ schema: Order }), other: table() })
+  await server.etcd.put('db/orders/a', JSON.stringify(newOrder(0)))
+  await Promise.all([
+    db.transaction(({ orders }) => orders.get('a')),
+    db.transaction(
+      async ({ orders, other }) => (await other.get('a'), orders.put('a', newOrder(0))),
+    ),
+  ])
+  expect(await db.read(({ orders }) => orders.get('a'))).toEqual({ lines: [] })
+})
+
+test.for([
+  ['drops', Order],
+  ['refuses', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
+  ['passes', typed<Order>()],
+] as const)('removedFields removes a field if the schema %s unknown ones', async ([, schema]) => {
+  const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })
+  expect(await edit(orders, (order) => order)).toEqual(Order.parse(newOrder(3)))
+})
+
+test('each stored value is looked at once, however long an array is', () => {
+  const order = newOrder(1_000)
+  let looks = 0
+  const lines = order.lines.map(
+    (line) => new Proxy(line, { get: (...args) => (looks++, Reflect.get(...args)) }),
+  )
+  const input = { lines: order.lines.toReversed() }
+  expect(keepUnknown(input, Order.parse(input), () => ({ lines }))).toEqual(input)
+  expect(looks).toBe(1_000)
+})

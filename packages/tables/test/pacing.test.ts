@@ -1,0 +1,42 @@
+/** A long call leaves turns of the event loop to others, such as a member in the same process. */
+import { startServer } from '@coracle/etcd-api'
+import { expect, test, vi } from 'vitest'
+import { database, table, type View } from '../src/index.ts'
+import { range } from './virtual.ts'
+
+const TABLES = { rows: table({ indexes: { byGroup: { on: ['group'] } } }) }
+const ROWS = 3_000
+
+test.for<[string, (tables: View<typeof TABLES>) => Promise<unknown[]>]>([
+  ['a list', ({ rows }) => rows.list()],
+  ['a list in reverse', ({ rows }) => rows.list({ reverse: true, limit: ROWS })],
+  ['the list of an index', ({ rows }) => rows.byGroup.list()],
+  ['many gets at once', ({ rows }) => Promise.all(range(ROWS).map((at) => rows.get(`r${at}`)))],
+])('%s parses only some of its rows in one turn', async ([, query]) => {
+  // Time passes only while rows are parsed, so the outcome is the same on any machine.
+  let [parsed, inTurn, most] = [0, 0, 0]
+  const { parse } = JSON
+  const environment = {
+    now: () => parsed * 0.05,
+    random: Math.random,
+    schedule: (turn: () => void) => setImmediate(() => ((inTurn = 0), turn())),
+    every(intervalMs: number, beat: () => void) {
+      const timer = setInterval(beat, intervalMs)
+      return () => clearInterval(timer)
+    },
+  }
+  await using server = await startServer({ environment, limits: { maxTxnOps: 3 * ROWS } })
+  await using db = database(server.client, {
+    prefix: 'db/',
+    tables: TABLES,
+    limits: { maxTxnOps: 3 * ROWS },
+  })
+  await db.transaction(({ rows }) => range(ROWS).forEach((at) => rows.put(`r${at}`, { group: 1 })))
+  using _ = vi.spyOn(JSON, 'parse').mockImplementation((text) => {
+    parsed++
+    most = Math.max(most, ++inTurn)
+    return parse(text)
+  })
+  expect(await db.read(query)).toHaveLength(ROWS)
+  expect(most).toBeLessThan(ROWS / 10)
+})

@@ -1,0 +1,70 @@
+/** What a transaction does if it runs alone. */
+import { keysRead, type Row, rowsWritten, type Step } from './steps.ts'
+
+export type Rows = ReadonlyMap<number, Row>
+/** What each step has read, or that the unique index has refused. */
+export type Output = readonly unknown[] | 'duplicate'
+
+interface State {
+  readonly rows: Rows
+  /** The keys that were written, in order. */
+  readonly written: readonly number[]
+}
+
+export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
+  const { state, output } = run(before, { rows: before, written: [] }, steps)
+  return { rows: state.rows, output }
+}
+
+/** If the steps throw, or leave a row of their own as a duplicate, the state stays as it was. */
+function run(
+  committed: Rows,
+  start: State,
+  steps: readonly Step[],
+): { state: State; output: Output } {
+  let rows = new Map(start.rows)
+  let written = [...start.written]
+  const output: unknown[] = []
+  const sorted = (): { key: number; value: Row }[] =>
+    [...rows].sort(([a], [b]) => a - b).map(([key, value]) => ({ key, value }))
+  const write = (key: number, row: Row | undefined): void => {
+    if (row) rows.set(key, row)
+    else rows.delete(key)
+    written.push(key)
+  }
+  for (const step of steps) {
+    if (step.type === 'throw') return { state: start, output }
+    if (step.type === 'list') {
+      const all = sorted().filter(({ key }) => key >= step.from)
+      output.push((step.reverse ? all.reverse() : all).slice(0, step.limit))
+    } else if (step.type === 'by-color') {
+      output.push(sorted().filter(({ value }) => value.color === step.color))
+    } else if (step.type === 'by-badge') {
+      // Of duplicates, the one that has had the badge for longer.
+      const rank = (key: number): number =>
+        committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
+      const holders = sorted().filter(({ value }) => value.badge === step.badge)
+      output.push(holders.sort((a, b) => rank(a.key) - rank(b.key))[0] ?? null)
+    } else if (step.type === 'nested') {
+      const nested = run(committed, { rows, written }, step.steps)
+      ;[rows, written] = [new Map(nested.state.rows), [...nested.state.written]]
+      output.push(nested.output)
+    } else if (step.type === 'side-by-side') {
+      for (const key of step.keys) {
+        const row = rows.get(key)
+        if (row) write(key, { ...row, balance: row.balance - 1 })
+      }
+    } else {
+      const read = keysRead(step).map((key) => rows.get(key))
+      output.push(read.map((row) => row ?? null))
+      for (const [key, row] of rowsWritten(step, read)) write(key, row)
+    }
+  }
+  const isDuplicate = (key: number): boolean => {
+    const badge = rows.get(key)?.badge ?? null
+    return badge !== null && [...rows].some(([other, row]) => other !== key && row.badge === badge)
+  }
+  if (written.slice(start.written.length).some(isDuplicate))
+    return { state: start, output: 'duplicate' }
+  return { state: { rows, written }, output }
+}

@@ -1,0 +1,82 @@
+/** The steps as the body of a transaction. */
+import {
+  type Database,
+  table,
+  type TableDefinition,
+  TablesError,
+  type Transaction,
+  typed,
+} from '@coracle/tables'
+import type { Output } from './model.ts'
+import { keysRead, mayWrite, type Row, rowsWritten, type Step } from './steps.ts'
+
+export const ROWS: TableDefinition<{
+  key: number
+  row: Row
+  input: Row
+  indexes: { byColor: { on: ['color'] }; byBadge: { on: ['badge']; unique: true } }
+}> = table({
+  key: typed<number>(),
+  schema: typed<Row>(),
+  indexes: { byColor: { on: ['color'] }, byBadge: { on: ['badge'], unique: true } },
+})
+
+type Tables = { readonly rows: typeof ROWS }
+
+export interface Surroundings {
+  readonly db: Pick<Database<Tables>, 'transaction' | 'read'>
+  /** What a step of that type waits for. */
+  readonly pause: () => Promise<void>
+}
+
+class Thrown extends Error {
+  output: readonly unknown[] = []
+}
+
+export async function runSteps(
+  { rows }: Transaction<Tables>,
+  steps: readonly Step[],
+  around: Surroundings,
+): Promise<Output> {
+  const output: unknown[] = []
+  for (const step of steps) {
+    if (step.type === 'throw') throw Object.assign(new Thrown(), { output })
+    if (step.type === 'pause') await around.pause()
+    if (step.type === 'list') {
+      const { from, limit, reverse } = step
+      output.push(await rows.list({ from, limit, reverse }))
+    } else if (step.type === 'by-color') output.push(await rows.byColor.list(step.color))
+    else if (step.type === 'by-badge') output.push((await rows.byBadge.get(step.badge)) ?? null)
+    else if (step.type === 'nested') output.push(await runHelper(step.steps, around))
+    else if (step.type === 'side-by-side')
+      await Promise.all(step.keys.map((key) => debit(key, around)))
+    else {
+      const read = await Promise.all(keysRead(step).map((key) => rows.get(key)))
+      output.push(read.map((row) => row ?? null))
+      for (const [key, row] of rowsWritten(step, read))
+        if (row) rows.put(key, row)
+        else rows.delete(key)
+    }
+  }
+  return output
+}
+
+/** The output of a transaction that its steps have made to fail. Throws any other error. */
+export function toOutput(error: unknown): Output {
+  if (error instanceof Thrown) return error.output
+  if (error instanceof TablesError && error.code === 'UNIQUE_VIOLATION') return 'duplicate'
+  throw error
+}
+
+function runHelper(steps: readonly Step[], around: Surroundings): Promise<Output> {
+  const body = (tables: object): Promise<Output> =>
+    runSteps(tables as Transaction<Tables>, steps, around)
+  return (mayWrite(steps) ? around.db.transaction(body) : around.db.read(body)).catch(toOutput)
+}
+
+function debit(key: number, { db }: Surroundings): Promise<void> {
+  return db.transaction(async ({ rows }) => {
+    const row = await rows.get(key)
+    if (row) rows.put(key, { ...row, balance: row.balance - 1 })
+  })
+}

@@ -1,0 +1,109 @@
+/** Transactions as data, so that they can run on tables and on a model. */
+
+export interface Row {
+  readonly balance: number
+  readonly log: readonly number[]
+  readonly color: string
+  /** Unique among the rows. */
+  readonly badge: number | null
+}
+
+export type Step =
+  | { readonly type: 'get' | 'delete'; readonly key: number }
+  | { readonly type: 'put'; readonly key: number; readonly row: Row }
+  | { readonly type: 'append'; readonly key: number; readonly item: number }
+  | { readonly type: 'transfer'; readonly key: number; readonly to: number }
+  | {
+      readonly type: 'list'
+      readonly from: number
+      readonly limit: number
+      readonly reverse: boolean
+    }
+  | { readonly type: 'by-color'; readonly color: string }
+  | { readonly type: 'by-badge'; readonly badge: number }
+  /** A helper that calls the database itself. The body catches what it throws. */
+  | { readonly type: 'nested'; readonly steps: readonly Step[] }
+  /** Helpers that run at the same time. Each takes 1 from the balance of its row. */
+  | { readonly type: 'side-by-side'; readonly keys: readonly number[] }
+  | { readonly type: 'pause' | 'throw' }
+
+/** More than a range validates key by key. */
+export const KEYS = 24
+const COLORS = ['red', 'green', 'blue']
+
+export function newRow(balance: number, color = 'red', badge: number | null = null): Row {
+  return { balance, log: [], color, badge }
+}
+
+export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
+  type: 'put',
+  key,
+  row: newRow(100),
+}))
+
+/** Shows every lost write, and every entry of an index that is missing. */
+export const AUDIT: readonly Step[] = [
+  { type: 'list', from: 0, limit: KEYS, reverse: false },
+  ...COLORS.map((color) => ({ type: 'by-color', color }) as const),
+]
+
+export function mayWrite(steps: readonly Step[]): boolean {
+  return steps.some((step) =>
+    step.type === 'nested'
+      ? mayWrite(step.steps)
+      : ['put', 'delete', 'append', 'transfer', 'side-by-side'].includes(step.type),
+  )
+}
+
+/** The rows that a step reads by their keys. */
+export function keysRead(step: Step): number[] {
+  if (step.type === 'transfer') return [step.key, step.to]
+  return step.type === 'get' || step.type === 'append' ? [step.key] : []
+}
+
+/** What it writes after that. Undefined deletes. */
+export function rowsWritten(
+  step: Step,
+  [a, b]: readonly (Row | undefined)[],
+): [number, Row | undefined][] {
+  if (step.type === 'put') return [[step.key, step.row]]
+  if (step.type === 'delete') return [[step.key, undefined]]
+  if (step.type === 'append' && a)
+    return [[step.key, { ...a, log: [...a.log.slice(-3), step.item] }]]
+  if (step.type !== 'transfer' || !a || !b) return []
+  return [
+    [step.key, { ...a, balance: a.balance - 1 }],
+    [step.to, { ...b, balance: b.balance + 1 }],
+  ]
+}
+
+/** `below` gives a random whole number below its argument. */
+export function randomSteps(below: (bound: number) => number): Step[] {
+  const steps = Array.from({ length: 1 + below(4) }, () => randomStep(below))
+  // Last, since the order of its writes is open, and decides between duplicates.
+  if (below(12) === 0) steps.push({ type: 'side-by-side', keys: [below(3), below(3), below(KEYS)] })
+  return steps
+}
+
+function randomStep(below: (bound: number) => number): Step {
+  if (below(8) === 0)
+    return { type: 'nested', steps: Array.from({ length: 1 + below(2) }, () => randomStep(below)) }
+  // Half of the steps meet on three keys.
+  const key = below(below(2) === 0 ? 3 : KEYS)
+  const color = COLORS[below(COLORS.length)] as string
+  const row = newRow(below(1_000), color, below(3) === 0 ? below(4) : null)
+  const limit = below(2) === 0 ? KEYS : 1 + below(3)
+  const steps: Step[] = [
+    { type: 'put', key, row },
+    { type: 'put', key, row },
+    { type: 'put', key, row },
+    { type: 'get', key },
+    { type: 'delete', key },
+    { type: 'append', key, item: below(1_000) },
+    { type: 'transfer', key, to: (key + 1 + below(3)) % KEYS },
+    { type: 'list', from: key, limit, reverse: below(2) === 0 },
+    below(2) === 0 ? { type: 'by-color', color } : { type: 'by-badge', badge: below(4) },
+    { type: below(2) === 0 ? 'pause' : 'throw' },
+  ]
+  return steps[below(steps.length)] as Step
+}

@@ -1,0 +1,142 @@
+/** Real members on virtual time, which can be backed up and restored under their clients. */
+import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
+import type { Operation, WatchedEvent } from '@coracle/etcd-client'
+import type { Environment } from '@coracle/etcd-client/carrier'
+import { fromBigInt } from '@coracle/etcd-protocol'
+import type { Random, VirtualClock } from '@coracle/simulator/world'
+
+/** The events of one revision. */
+export type Revision = readonly WatchedEvent[]
+
+export interface Backup {
+  readonly history: readonly Revision[]
+  /** The TTL of each lease, by its id. */
+  readonly leases: ReadonlyMap<bigint, number>
+}
+
+export interface World {
+  readonly clock: VirtualClock
+  readonly random: Random
+}
+
+/** Long enough for any test. The leases that a backup no longer has end with its replay. */
+const REPLAY_TTL = 3_600
+
+export class VirtualCluster {
+  readonly #world: World
+  readonly #size: number
+  #running: EmbeddedCluster | null = null
+  #history: Revision[] = []
+
+  private constructor(world: World, size: number) {
+    this.#world = world
+    this.#size = size
+  }
+
+  static async start(world: World, size = 1): Promise<VirtualCluster> {
+    const cluster = new VirtualCluster(world, size)
+    await cluster.restore({ history: [], leases: new Map() })
+    return cluster
+  }
+
+  /** Null while it is being restored. */
+  get running(): EmbeddedCluster | null {
+    return this.#running
+  }
+
+  /** The members, which must be running. Their `client` meets no faults of the network. */
+  get admin(): EmbeddedCluster {
+    if (this.#running === null) throw new Error('the cluster is being restored')
+    return this.#running
+  }
+
+  /** Every revision that is committed now. */
+  async readHistory(): Promise<readonly Revision[]> {
+    const { revision } = await this.admin.client.range('any')
+    while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
+    return [...this.#history]
+  }
+
+  async backUp(): Promise<Backup> {
+    const { leases } = this.admin.client
+    const history = await this.readHistory()
+    const infos = await Promise.all((await leases.list()).map((id) => leases.get(id)))
+    return {
+      history,
+      leases: new Map(infos.flatMap((info) => (info ? [[info.id, info.ttl]] : []))),
+    }
+  }
+
+  /** Ends the members, and returns all that they have committed. */
+  async stop(): Promise<readonly Revision[]> {
+    const lost = this.admin
+    this.#running = null
+    // What is on its way to the log gets there.
+    await this.#world.clock.sleep(100)
+    const { revision } = await lost.client.range('any')
+    while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
+    await lost.close()
+    return this.#history
+  }
+
+  /** Starts new members, which have the keys, revisions and leases of the backup. */
+  async restore({ history, leases }: Backup): Promise<void> {
+    const environment = exactEnvironment(this.#world, () => true)
+    const cluster = await startCluster({
+      members: this.#size,
+      environment,
+      limits: { maxTxnOps: 1_024 },
+    })
+    const { client } = cluster
+    const used = new Set([...history.flat().map(({ pair }) => pair.lease), ...leases.keys()])
+    used.delete(0n)
+    for (const id of used) {
+      const request = { ID: fromBigInt(id), TTL: leases.get(id) ?? REPLAY_TTL }
+      await client.raw.call('etcdserverpb.Lease/LeaseGrant', request)
+    }
+    for (const events of history) await client.txn({ success: events.map(toOperation) })
+    this.#history = [...history]
+    this.#follow(cluster, this.#history).catch((error: unknown) => {
+      if (this.#running === cluster) throw error
+    })
+    for (const id of used) if (!leases.has(id)) await client.leases.revoke(id)
+    this.#running = cluster
+  }
+
+  async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
+    // An empty store has the revision 1.
+    const options = { startRevision: history.length + 2, timeoutMs: Infinity }
+    for await (const { events } of client.watchBatches({ prefix: '' }, options))
+      for (const event of events) {
+        const at = event.pair.modRevision - 2
+        history[at] = [...(history[at] ?? []), event]
+      }
+  }
+}
+
+/** Timers that are never early. They end with their process. */
+export function exactEnvironment({ clock, random }: World, isAlive: () => boolean): Environment {
+  return {
+    now: () => clock.now,
+    date: () => Math.floor(clock.now),
+    random: () => random.next(),
+    schedule: (turn) => clock.after(0, () => isAlive() && turn()),
+    every(intervalMs, beat) {
+      let isOver = false
+      const next = (): void =>
+        clock.after(intervalMs, () => {
+          if (isOver || !isAlive()) return
+          next()
+          beat()
+        })
+      next()
+      return () => (isOver = true)
+    },
+  }
+}
+
+function toOperation({ type, pair: { key, value, lease } }: WatchedEvent): Operation {
+  return type === 'delete'
+    ? { delete: key }
+    : { put: key, value, ...(lease === 0n ? {} : { lease }) }
+}

@@ -1,0 +1,160 @@
+/** The way of one process to a virtual cluster. It takes time, and loses, delays and repeats requests. */
+import type { ClusterMember } from '@coracle/etcd-api'
+import { type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
+import {
+  type Carrier,
+  clientOver,
+  type Connection,
+  type Metadata,
+  type Method,
+  NotSentError,
+  type PendingCall,
+  type Stream,
+} from '@coracle/etcd-client/carrier'
+import { EtcdError } from '@coracle/etcd-protocol/errors'
+import type { Methods } from '@coracle/etcd-protocol/wire'
+import { exactEnvironment, type VirtualCluster, type World } from './virtual-cluster.ts'
+
+/** `refused`: connections break, and none is accepted. `silent`: nothing is answered. */
+type Reach = 'open' | 'refused' | 'silent'
+
+const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
+/** After so long, a client gives a silent connection up. */
+const KEEPALIVE_MS = 20_000
+const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
+
+export class VirtualLink implements Carrier, Connection {
+  readonly endpoint = 'virtual'
+  readonly client: EtcdClient
+  /** Each way takes this long, and up to a fifth more. */
+  readonly delayMs: number
+  /** The share of requests that meet a fault. */
+  faults = 0
+  /** After its death, a process gets no answer and runs no timer. */
+  isAlive = true
+  onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
+  /** The next commit is held up on its way until this has resolved. */
+  beforeCommit: (() => Promise<unknown>) | null = null
+  readonly #world: World
+  readonly #cluster: VirtualCluster
+  readonly #streams = new Set<() => void>()
+  #reach: Reach = 'open'
+  #turn: number
+
+  constructor(world: World, cluster: VirtualCluster, delayMs: number) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#turn = world.random.whole(0, 8)
+    this.delayMs = delayMs
+    this.client = clientOver(this, { environment: exactEnvironment(world, () => this.isAlive) })
+  }
+
+  set reach(reach: Reach) {
+    this.#reach = reach
+    if (reach === 'refused') for (const cancel of this.#streams) cancel()
+  }
+
+  ready(): Connection | null {
+    return this.#findMember() === undefined ? null : this
+  }
+
+  connect(): Promise<void> {
+    return Promise.reject(new NotSentError('cannot connect to virtual (refused)'))
+  }
+
+  abandon(): void {
+    this.#turn++
+  }
+
+  async close(): Promise<void> {}
+
+  call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
+    return { response: this.#exchange(method, request, metadata), cancel() {} }
+  }
+
+  open(method: Method, metadata: Metadata): Stream {
+    const { client } = this.#findMember() as ClusterMember
+    const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
+    // Whatever goes wrong with the stream, `next` tells.
+    const use = (action: (stream: Awaited<typeof opened>) => void): void => {
+      opened.then(action).catch(() => {})
+    }
+    const cancel = (): void => {
+      this.#streams.delete(cancel)
+      use((stream) => stream.close())
+    }
+    this.#streams.add(cancel)
+    return {
+      send: (request) => use((stream) => stream.send(method.requests.decode(request))),
+      next: async () => {
+        try {
+          return await (await opened).next()
+        } finally {
+          await this.#travel()
+        }
+      },
+      cancel,
+    }
+  }
+
+  async #exchange(method: Method, request: Uint8Array, metadata: Metadata): Promise<object> {
+    const { clock, random } = this.#world
+    const { client } = this.#findMember() as ClusterMember
+    const { running } = this.#cluster
+    const deliver = async (): Promise<object> => {
+      if (this.#cluster.running !== running) throw LOST
+      const [path, message] = [toPath(method), method.requests.decode(request)]
+      if (method.kind === 'unary') return await client.raw.call(path, message, once(metadata))
+      using stream = await client.raw.open(path, once(metadata))
+      stream.send(message)
+      return (await stream.next()) ?? Promise.reject(LOST)
+    }
+    const fault = random.chance(this.faults) ? random.pick(FAULTS) : null
+    this.onRequest(fault)
+    const { beforeCommit } = this
+    if (beforeCommit !== null && isCommit(method, request)) {
+      this.beforeCommit = null
+      await beforeCommit()
+    }
+    await this.#travel()
+    try {
+      if (fault === null) return await deliver()
+      if (fault === 'request late')
+        clock.after(random.exponential(20 * this.delayMs), () => {
+          deliver().catch(() => {})
+        })
+      else if (fault !== 'request lost') await Promise.allSettled([deliver()])
+      if (fault !== 'request repeated') throw LOST
+      // A proxy that repeats a request says nothing of the first try, so a refusal proves nothing.
+      return await deliver().catch(() => Promise.reject(LOST))
+    } finally {
+      await this.#travel()
+    }
+  }
+
+  async #travel(): Promise<void> {
+    const { clock, random } = this.#world
+    await clock.sleep(this.delayMs * (1 + random.next() / 5))
+    for (const since = clock.now; this.#reach === 'silent' && clock.now < since + KEEPALIVE_MS;)
+      await clock.sleep(100)
+    if (!this.isAlive) await new Promise(() => {})
+    if (this.#reach !== 'open') throw LOST
+  }
+
+  #findMember(): ClusterMember | undefined {
+    const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
+    return this.#reach === 'refused' ? undefined : members[this.#turn % members.length]
+  }
+}
+
+function isCommit({ route }: Method, request: Uint8Array): boolean {
+  return route.endsWith('/Txn') && Buffer.from(request).includes('/.sessions/')
+}
+
+function toPath({ route }: Method): keyof Methods {
+  return route.slice(1) as keyof Methods
+}
+
+function once(metadata: Metadata): CallOptions {
+  return { metadata, retry: false, waitForReady: false }
+}
