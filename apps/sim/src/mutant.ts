@@ -21,6 +21,7 @@ const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   R: 'replica',
   O: 'operator',
   M: 'mistakes',
+  V: 'tables',
 }
 
 export interface Mutation {
@@ -30,7 +31,7 @@ export interface Mutation {
   readonly description: string
   /** The project that had this bug. */
   readonly origin: string
-  /** What the simulation runs: replicas if the id begins with R, the operator with O, mistakes with M. */
+  /** What the simulation runs: replicas if the id begins with R, the operator with O, mistakes with M, tables with V. */
   readonly machine: Machine
 }
 
@@ -74,7 +75,13 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       target: 'node20.19',
       conditions: ['@coracle/source'],
       // The copy has only the packages of the workspace.
-      nodePaths: ['cluster', 'replica'].map((name) => join(root, 'packages', name, 'node_modules')),
+      nodePaths: ['cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
+        join(root, 'packages', name, 'node_modules'),
+      ),
+      // Some of those are CommonJS.
+      banner: {
+        js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url)",
+      },
       logLevel: 'silent',
     })
     return { worker: new URL(`file://${worker}`), [Symbol.asyncDispose]: dispose }
@@ -92,7 +99,9 @@ async function applyPatch({ name }: Mutation, folder: string): Promise<void> {
 async function copySources(folder: string): Promise<void> {
   await mkdir(join(folder, 'node_modules/@coracle'), { recursive: true })
   const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`)
-  await Promise.all([...packages, 'apps/sim'].map((path) => copyOne(folder, path)))
+  await Promise.all(
+    [...packages, 'apps/sim', 'tooling/tables'].map((path) => copyOne(folder, path)),
+  )
 }
 
 async function copyOne(folder: string, path: string): Promise<void> {

@@ -5,7 +5,7 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type MutationResult, simulateMutant } from './simulate-mutant.ts'
-import { buildMutant, mutations } from './mutant.ts'
+import { buildMutant, type Mutation, mutations } from './mutant.ts'
 import { withRows } from './mutation-table.ts'
 
 const USAGE = `Mutation testing: brings known bugs back, one at a time, until the simulation fails.
@@ -39,6 +39,7 @@ async function main(): Promise<number> {
     console.error(`no mutation has a name with ${args.names.join(' or ')}`)
     return 2
   }
+  if (!(await passesUnchanged(chosen))) return 1
   const results: MutationResult[] = []
   for (const mutation of chosen) {
     try {
@@ -57,6 +58,18 @@ async function main(): Promise<number> {
   const found = results.filter((each) => each.found !== null).length
   console.log(`${found} of ${chosen.length} mutants killed`)
   return found === chosen.length ? 0 : 1
+}
+
+/** A copy that cannot run at all would kill every mutant. */
+async function passesUnchanged(chosen: readonly Mutation[]): Promise<boolean> {
+  await using unchanged = await buildMutant(null)
+  for (const mutation of new Map(chosen.map((each) => [each.machine, each])).values()) {
+    const { found } = await simulateMutant(mutation, unchanged, { seeds: 1, workers: 1 })
+    if (found === null) continue
+    console.error(`the machine ${mutation.machine} fails without any mutation: ${found.rule}`)
+    return false
+  }
+  return true
 }
 
 function parse(): {

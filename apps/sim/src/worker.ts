@@ -8,6 +8,7 @@ import { simulateOperator } from './operator/simulate.ts'
 import { simulateMistakes } from './replicas/mistakes.ts'
 import { simulateReplicas } from './replicas/simulate.ts'
 import type { Report } from './report.ts'
+import { simulateTables } from './tables/simulate.ts'
 import type { Setting } from './threads.ts'
 
 // Thousands of nodes fail as intended, and their stack traces are never read.
@@ -23,6 +24,7 @@ const how = {
 
 function run(seed: number): Promise<Report> {
   if (machine === 'operator') return simulateOperator({ seed, traceLines })
+  if (machine === 'tables') return simulateTables({ seed, traceLines })
   if (machine === 'mistakes') return simulateMistakes({ seed, traceLines })
   if (machine === 'replica') return simulateReplicas({ seed, traceLines })
   return simulate(machine === 'kv' ? { seed, ...how, workload: kvWorkload() } : { seed, ...how })

@@ -44,9 +44,9 @@ export class RecordedWorld {
   }
 
   /** Waits for a condition that must come true. */
-  async eventually(what: string, isTrue: () => boolean): Promise<void> {
+  async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
-    while (!isTrue()) {
+    while (!(await isTrue())) {
       if (this.clock.now >= deadline) this.violated('liveness', `it never happened that ${what}`)
       await this.clock.sleep(this.#timing.tickMs)
     }

@@ -1,0 +1,97 @@
+/** The processes of a service with their cluster, and what happens to them. */
+import {
+  type Backup,
+  FILL,
+  newRow,
+  randomSteps,
+  type Revision,
+  type Step,
+  VirtualCluster,
+} from '@coracle/tooling-tables'
+import { Ledger, PREFIX } from './ledger.ts'
+import { type Parts, Service } from './service.ts'
+import type { World } from './world.ts'
+
+export class Deployment implements Parts {
+  readonly world: World
+  readonly cluster: VirtualCluster
+  readonly ledger: Ledger
+  readonly services: Service[] = []
+  /** Backups, each with the revisions before the database was last emptied. */
+  readonly #backups: { readonly backup: Backup; readonly emptiedAt: number }[] = []
+  #emptiedAt = 0
+  #hasCallers = true
+
+  constructor(world: World, cluster: VirtualCluster) {
+    this.world = world
+    this.cluster = cluster
+    this.ledger = new Ledger(world)
+  }
+
+  /** The rows, and the first backup, are older than the indexes. */
+  static async start(world: World): Promise<Deployment> {
+    const deployment = new Deployment(world, await VirtualCluster.start(world, world.plan.members))
+    const earlier = new Service(deployment, 1, { hasIndexes: false })
+    await earlier.call([...FILL, { type: 'put', key: 23, row: newRow(100, 'blue', 3) }])
+    await deployment.backUp()
+    await earlier.db.close()
+    await Promise.all(world.plan.delaysMs.map((_, at) => deployment.startService(at)))
+    return deployment
+  }
+
+  async startService(at: number): Promise<void> {
+    const { plan } = this.world
+    const service = new Service(this, plan.delaysMs[at] as number)
+    await service.start()
+    service.link.faults = plan.faults
+    this.services[at] = service
+    for (let count = 0; count < plan.callers; count++) this.world.spawn(this.#keepCalling(service))
+  }
+
+  stopCallers(): void {
+    this.#hasCallers = false
+  }
+
+  /** The history of the present timeline. */
+  async readHistory(): Promise<readonly Revision[]> {
+    return (await this.cluster.readHistory()).slice(this.#emptiedAt)
+  }
+
+  async backUp(): Promise<void> {
+    this.#backups.push({ backup: await this.cluster.backUp(), emptiedAt: this.#emptiedAt })
+  }
+
+  async restore(): Promise<void> {
+    const { backup, emptiedAt } = this.world.random.pick(this.#backups)
+    const lostAt = this.ledger.mark()
+    this.ledger.check((await this.cluster.stop()).slice(this.#emptiedAt), lostAt)
+    await this.cluster.restore(backup)
+    this.#emptiedAt = emptiedAt
+    this.ledger.beginTimeline(backup.history.slice(emptiedAt))
+  }
+
+  /** As a test does between its cases. */
+  async empty(): Promise<void> {
+    const askedAt = this.ledger.mark()
+    const { revision } = await this.cluster.admin.client.delete({ prefix: PREFIX })
+    this.ledger.check(
+      (await this.cluster.readHistory()).slice(this.#emptiedAt, revision - 1),
+      askedAt,
+    )
+    this.#emptiedAt = revision - 1
+    this.ledger.beginTimeline([])
+  }
+
+  async #keepCalling(service: Service): Promise<void> {
+    const { clock, random, below, plan } = this.world
+    while (this.#hasCallers && service.link.isAlive) {
+      const steps: Step[] = randomSteps(below)
+      const waitMs = random.whole(1, 100)
+      await service.call(
+        steps,
+        random.pick([{}, {}, {}, {}, {}, {}, { timeoutMs: waitMs }, { abortMs: waitMs }]),
+      )
+      await clock.sleep(random.exponential(5 * plan.callers))
+    }
+  }
+}

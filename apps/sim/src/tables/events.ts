@@ -1,0 +1,64 @@
+/** What happens to a deployment while its callers call. Each event leaves it whole again. */
+import { newRow, pretendFull, type Step } from '@coracle/tooling-tables'
+import type { Deployment } from './deployment.ts'
+import { Service } from './service.ts'
+
+export type Event = (deployment: Deployment) => Promise<void>
+
+export const EVENTS: Readonly<Record<string, Event>> = {
+  'a backup': (deployment) => deployment.backUp(),
+  'a restore': (deployment) => deployment.restore(),
+  'the database is emptied': (deployment) => deployment.empty(),
+
+  async 'an index is dropped too early'(deployment) {
+    const { db } = new Service(deployment, 1, { hasIndexes: false })
+    await db.dropIndex(deployment.world.random.pick(['rows.byBadge', 'rows.byColor']))
+    await db.close()
+  },
+
+  async 'a compaction'({ cluster }) {
+    // One that comes right after another is refused.
+    await Promise.allSettled([cluster.admin.client.compact((await cluster.readHistory()).length)])
+  },
+
+  async 'the database is full'({ cluster, world }) {
+    await using _ = await pretendFull(cluster.admin.client)
+    await world.clock.sleep(world.random.whole(10, 100))
+  },
+
+  async 'the leader restarts'({ cluster }) {
+    await (await cluster.admin.leader()).restart()
+  },
+
+  async 'a member is cut off'({ cluster: { admin }, world }) {
+    await admin.partition([world.random.pick(admin.members)])
+    await world.clock.sleep(world.random.whole(10, 100))
+    await admin.heal()
+  },
+
+  async 'a process is cut off'({ services, world }) {
+    const { random } = world
+    await random.pick(services).cutOff(random.pick(['refused', 'silent']), random.whole(10, 200))
+  },
+
+  async 'a process crashes'(deployment) {
+    const at = deployment.world.below(deployment.services.length)
+    deployment.services[at]?.crash()
+    await deployment.startService(at)
+  },
+
+  /** Ten times what the process can commit, since each of these transactions fills a batch. */
+  async overload({ services, world }) {
+    const { clock, below } = world
+    const service = world.random.pick(services)
+    const roundMs = 5 * service.link.delayMs
+    const steps = (): Step[] => [{ type: 'put', key: below(24), row: newRow(below(9)) }]
+    const options = { timeoutMs: 10 * roundMs, isLarge: true }
+    const calls: Promise<unknown>[] = []
+    for (let count = 0; count < 60; count++) {
+      calls.push(service.call(steps(), options))
+      await clock.sleep(roundMs / 10)
+    }
+    await Promise.all(calls)
+  },
+}

@@ -1,0 +1,53 @@
+/**
+ * One thing happens between the reads of a transaction and its commit. Among many callers, some other
+ * conflict would nearly always hide a comparison that is missing.
+ */
+import { newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
+import type { Event } from './events.ts'
+import { Service } from './service.ts'
+import type { World } from './world.ts'
+
+export const RACES: Readonly<Record<string, Event>> = {
+  async 'a transaction overtakes another'({ services: [a, b], world }) {
+    await race(a, readThenWrite(world), async () => await b?.call(randomSteps(world.below)))
+  },
+
+  async 'a deletion overtakes a transaction'({ services: [a, b], world, cluster }) {
+    const key = world.below(24)
+    await race(a, readThenWrite(world), async () => {
+      if (world.random.chance(0.5)) await b?.call([{ type: 'delete', key }])
+      else await b?.deleteOnly(key, () => pretendFull(cluster.admin.client))
+    })
+  },
+
+  async 'a new index overtakes old code'(deployment) {
+    const { services, world } = deployment
+    const old = new Service(deployment, 1, { hasIndexes: false })
+    await old.db.dropIndex('rows.byColor')
+    await race(old, [put(world)], async () => await services[0]?.db.ready())
+    await old.db.close()
+  },
+}
+
+async function race(
+  service: Service | undefined,
+  steps: readonly Step[],
+  meanwhile: () => Promise<unknown>,
+): Promise<void> {
+  if (service === undefined) return
+  let overtaking: Promise<unknown> | undefined
+  service.link.beforeCommit = () => (overtaking = meanwhile())
+  await service.call(steps)
+  service.link.beforeCommit = null
+  await overtaking
+}
+
+function readThenWrite(world: World): Step[] {
+  const { random, below } = world
+  const list: Step = { type: 'list', from: random.pick([0, below(24)]), limit: 24, reverse: false }
+  return [...random.pick([[list], randomSteps(below).slice(0, 1)]), put(world)]
+}
+
+function put({ below }: World): Step {
+  return { type: 'put', key: below(24), row: newRow(below(1_000), 'green') }
+}

@@ -1,0 +1,238 @@
+/** One process of a service: its database, its callers, a worker and a live query. */
+import { ClientError } from '@coracle/etcd-client'
+import {
+  type Database,
+  database,
+  queue,
+  type QueueDefinition,
+  table,
+  type TableDefinition,
+  TablesError,
+  type Transaction,
+} from '@coracle/tables'
+import {
+  mayWrite,
+  type Output,
+  ROWS,
+  runSteps,
+  type Step,
+  toOutput,
+  type VirtualCluster,
+  VirtualLink,
+} from '@coracle/tooling-tables'
+import { DELETED, type Ledger, type Logged, type Operation, PREFIX } from './ledger.ts'
+import type { World } from './world.ts'
+
+type ByNumber<Row> = TableDefinition<{ key: number; row: Row; input: Row; indexes: {} }>
+
+const TABLES: {
+  readonly rows: typeof ROWS
+  readonly log: ByNumber<Logged>
+  readonly done: ByNumber<number>
+  readonly tokens: TableDefinition<{ key: string; row: number; input: number; indexes: {} }>
+  readonly padding: ByNumber<string>
+  readonly jobs: QueueDefinition<number>
+} = {
+  rows: ROWS,
+  log: table<Logged, number>(),
+  done: table<number, number>(),
+  tokens: table<number>(),
+  padding: table<string, number>(),
+  jobs: queue<number>(),
+}
+
+/** The release before the indexes. */
+const EARLIER_TABLES = { ...TABLES, rows: table() } as unknown as typeof TABLES
+
+const MAX_REQUEST_BYTES = 16_384
+/** A call ends this much after its timeout at the latest. */
+const GRACE_MS = 1_002
+
+export interface Parts {
+  readonly world: World
+  readonly cluster: VirtualCluster
+  readonly ledger: Ledger
+}
+
+export interface CallOptions {
+  readonly timeoutMs?: number
+  /** The caller gives up after so long. */
+  readonly abortMs?: number
+  /** It also writes a row that takes more than half of a commit. */
+  readonly isLarge?: boolean
+}
+
+export class Service {
+  readonly link: VirtualLink
+  readonly db: Database<typeof TABLES>
+  /** The latest result of its live query. */
+  shown: unknown
+  readonly #world: World
+  readonly #cluster: VirtualCluster
+  readonly #ledger: Ledger
+  readonly #calls = new Set<Operation>()
+
+  constructor(
+    { world, cluster, ledger }: Parts,
+    delayMs: number,
+    { hasIndexes = true }: { readonly hasIndexes?: boolean } = {},
+  ) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#ledger = ledger
+    this.link = new VirtualLink(world, cluster, delayMs)
+    this.link.onRequest = (fault) => {
+      world.tally.messages++
+      if (fault !== null) world.record(`fault: ${fault}`, '')
+    }
+    this.db = database(this.link.client, {
+      prefix: PREFIX,
+      tables: hasIndexes ? TABLES : EARLIER_TABLES,
+      limits: { maxTxnOps: world.plan.maxTxnOps, maxRequestBytes: MAX_REQUEST_BYTES },
+      onError: (error) => this.#noteReport(error),
+    })
+    world.tally.lives++
+  }
+
+  /** Resolves when its indexes are ready. From then on it may work, and follow the rows. */
+  async start(): Promise<void> {
+    await this.db.ready()
+    if (!this.#world.plan.hasFollowers) return
+    this.#world.spawn(this.#work())
+    this.#world.spawn(this.#follow())
+  }
+
+  crash(): void {
+    this.link.isAlive = false
+    for (const operation of this.#calls) this.#ledger.end(operation, 'unknown')
+  }
+
+  async cutOff(reach: 'refused' | 'silent', ms: number): Promise<void> {
+    this.link.reach = reach
+    await this.#world.clock.sleep(ms)
+    this.link.reach = 'open'
+  }
+
+  /**
+   * Deletes a row as a full database allows: without a put. `meanwhile` fills the database. In place of a
+   * row in the log, the call deletes one that was put there for it.
+   */
+  async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
+    const operation = this.#ledger.begin([{ type: 'delete', key }])
+    const { id } = operation
+    await this.#cluster.admin.client.put(`${PREFIX}tokens/${id}`, `${id}`)
+    await using _ = await meanwhile()
+    const deleted = this.db.transaction(
+      ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
+    )
+    this.#ledger.end(operation, (await toOutcome(deleted))[0])
+  }
+
+  /** Makes a call, and repeats it under its idempotency key if it has one. Returns the code of a failure. */
+  async call(
+    steps: readonly Step[],
+    { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},
+  ): Promise<string | null> {
+    const { clock, random } = this.#world
+    const operation = this.#ledger.begin(steps)
+    const idempotencyKey = mayWrite(steps) && random.chance(0.2) ? `${operation.id}` : undefined
+    const stop = new AbortController()
+    const options = { timeoutMs, signal: stop.signal }
+    if (abortMs !== undefined) clock.after(abortMs, () => stop.abort(new Error('ABORTED')))
+    const body = this.#toBody(operation, isLarge)
+    const send = (): Promise<Output> =>
+      this.#inTime(
+        operation,
+        timeoutMs,
+        mayWrite(steps) || random.chance(0.5)
+          ? this.db.transaction(body, { ...options, idempotencyKey })
+          : this.db.read((tables) => body(tables as Transaction<typeof TABLES>), options),
+      )
+    this.#calls.add(operation)
+    const [first, code] = await toOutcome(send(), stop.signal)
+    let outcome = first
+    if (code === 'OUTCOME_UNKNOWN' && idempotencyKey !== undefined) {
+      const [again] = await toOutcome(send(), stop.signal)
+      if (typeof again === 'object' && !again.hasThrown) outcome = again
+    }
+    if (!this.link.isAlive) return null
+    this.#calls.delete(operation)
+    this.#ledger.end(operation, outcome)
+    if (code !== null) this.#world.coverage.add(`error: ${code}`)
+    return code
+  }
+
+  #toBody(
+    { id, steps }: Operation,
+    isLarge: boolean,
+  ): (tables: Transaction<typeof TABLES>) => Promise<Output> {
+    const hasJob = this.#world.plan.hasFollowers && this.#world.random.chance(0.2)
+    return async (tables) => {
+      const output = await runSteps(tables, steps, { db: this.db, pause: () => this.#pause() })
+      if (!mayWrite(steps)) return output
+      tables.log.put(id, { id, output, hasJob })
+      if (isLarge) tables.padding.put(id, 'x'.repeat(MAX_REQUEST_BYTES / 2))
+      if (hasJob) tables.jobs.add(id)
+      return output
+    }
+  }
+
+  #inTime({ id }: Operation, timeoutMs: number, call: Promise<Output>): Promise<Output> {
+    let hasEnded = false
+    this.#world.clock.after(timeoutMs + GRACE_MS, () => {
+      if (!hasEnded && this.link.isAlive)
+        this.#world.violated('termination', `call ${id} has outlasted its timeout`)
+    })
+    return call.finally(() => (hasEnded = true))
+  }
+
+  #work(): Promise<void> {
+    const { random } = this.#world
+    return this.db.work(
+      'jobs',
+      async (id, { finish }) => {
+        if (random.chance(0.5)) await this.#pause()
+        if (random.chance(0.05)) await this.cutOff('refused', 1_500)
+        if (random.chance(0.1)) throw new Error('the handler has failed')
+        await finish(({ done }) => done.put(id, id))
+      },
+      { concurrency: 2, maxAttempts: Infinity, backoffMs: 1, ttl: 1 },
+    )
+  }
+
+  async #follow(): Promise<void> {
+    for await (const red of this.db.watch(({ rows }) => rows.byColor.list('red'))) {
+      this.shown = red
+      await this.#world.clock.sleep(100)
+    }
+  }
+
+  async #pause(): Promise<void> {
+    const { clock, random, plan } = this.#world
+    await clock.sleep(random.exponential(plan.pauseMs))
+    if (!this.link.isAlive) await new Promise(() => {})
+  }
+
+  #noteReport({ message }: Error): void {
+    this.#world.trace.add(`onError: ${message}`)
+    if (/has stopped:|are not ready(?!.*space exceeded)/.test(message))
+      this.#world.violated('no unexpected error', message)
+  }
+}
+
+async function toOutcome(
+  call: Promise<Output>,
+  signal?: AbortSignal,
+): Promise<[Operation['outcome'], string | null]> {
+  try {
+    return [{ output: await call, hasThrown: false }, null]
+  } catch (error) {
+    if (signal?.aborted && error === signal.reason) return ['unknown', 'ABORTED']
+    if (error instanceof ClientError && error.message.endsWith('space exceeded'))
+      return ['failed', 'FULL']
+    const code = error instanceof TablesError ? error.code : null
+    if (code === 'OUTCOME_UNKNOWN') return ['unknown', code]
+    if (code === 'BUSY' || code === 'TIMEOUT' || code === 'TOO_LARGE') return ['failed', code]
+    return [{ output: toOutput(error), hasThrown: true }, null]
+  }
+}

@@ -1,0 +1,71 @@
+import { AUDIT, type Rows } from '@coracle/tooling-tables'
+import type { Report } from '../report.ts'
+import { Deployment } from './deployment.ts'
+import { EVENTS } from './events.ts'
+import { isSame, readLog, readPuts } from './ledger.ts'
+import { RACES } from './races.ts'
+import { World } from './world.ts'
+
+/** Runs the processes of a service on real tables and real members, through faults, overload and restores. */
+export function simulateTables(options: {
+  readonly seed: number
+  readonly traceLines: number
+}): Promise<Report> {
+  const { seed, traceLines } = options
+  const world = new World(seed, traceLines)
+  return world.run(serve(world), { seed, plan: world.plan })
+}
+
+async function serve(world: World): Promise<void> {
+  const { clock, random } = world
+  const deployment = await Deployment.start(world)
+  // Seeds are short, so that there can be many.
+  for (let count = random.whole(1, 3); count > 0; count--) {
+    await clock.sleep(random.whole(10, 100))
+    const [name, event] = random.pick(Object.entries(world.plan.callers === 0 ? RACES : EVENTS))
+    world.record(`event: ${name}`, '')
+    await event(deployment)
+  }
+  await clock.sleep(100)
+  await settle(deployment)
+  await close(deployment)
+}
+
+/** Without faults every call ends, and the history of all calls is serializable. */
+async function settle(deployment: Deployment): Promise<void> {
+  const { world, ledger, services } = deployment
+  deployment.stopCallers()
+  for (const { link } of services) link.faults = 0
+  await world.eventually('every call has ended', () => ledger.open.length === 0)
+  // A request that is late arrives.
+  await world.clock.sleep(200)
+  const code = await world.random.pick(services).call(AUDIT)
+  if (code !== null) world.violated('liveness', `the last call has failed with ${code}`)
+  const rows = ledger.check(await deployment.readHistory(), Infinity)
+  if (world.plan.hasFollowers) await awaitFollowers(deployment, rows)
+}
+
+/** Every live query shows the last state, and every job is finished once. */
+async function awaitFollowers(deployment: Deployment, rows: Rows): Promise<void> {
+  const { world, ledger, services } = deployment
+  let history = await deployment.readHistory()
+  const red = [...rows]
+    .sort(([a], [b]) => a - b)
+    .flatMap(([key, value]) => (value.color === 'red' ? { key, value } : []))
+  await world.eventually('the live queries show the last state', () =>
+    services.every(({ shown }) => isSame(shown, red)),
+  )
+  const jobs = readLog(history).filter(({ hasJob }) => hasJob)
+  await world.eventually('every job is finished', async () => {
+    history = await deployment.readHistory()
+    return readPuts(history, 'done').length >= jobs.length
+  })
+  ledger.check(history, Infinity)
+}
+
+async function close({ world, services, cluster }: Deployment): Promise<void> {
+  let open = services.length
+  for (const { db } of services) world.spawn(db.close().then(() => open--))
+  await world.eventually('every process has closed', () => open === 0)
+  await cluster.stop()
+}
