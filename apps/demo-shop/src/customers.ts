@@ -4,11 +4,26 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const AT_A_TIME = 6
 /** Few enough that two processes often meet the same new customer at once. */
 const PEOPLE = 40
+/** A request costs about as much as an order, so during the rush each has many. */
+const LINES = 50
+const RUSH_MS = 3_000
+
+interface Line {
+  readonly id?: string
+  readonly code?: string
+}
+
+/** Rates are in orders a second. */
+interface Rush {
+  readonly capacity: number
+  readonly rate: number
+  readonly refused: number
+}
 
 /** Customers who order at random processes, and remember what they were told. */
 export class Customers {
-  /** The ids of the orders that were accepted. */
-  readonly orders: string[] = []
+  /** Who has placed each order that was accepted, by its id. */
+  readonly orders = new Map<string, string>()
   retries = 0
   readonly #urls: readonly string[]
   readonly #items: readonly string[]
@@ -26,35 +41,78 @@ export class Customers {
     await this.#shopping
   }
 
+  /**
+   * Measures how many orders a second one process takes, and then offers it ten times as many. Nobody
+   * repeats an order that is refused.
+   */
+  async rush(url: string, item: string): Promise<Rush> {
+    const order = (): Promise<readonly Line[]> => this.#orderList(url, item)
+    const countAccepted = (lines: readonly Line[]): number => lines.filter(({ id }) => id).length
+    const quiet: Line[] = []
+    const keepOrdering = async (end: number): Promise<void> => {
+      while (performance.now() < end) quiet.push(...(await order()))
+    }
+    const began = performance.now()
+    await Promise.all([keepOrdering(began + 1_000), keepOrdering(began + 1_000)])
+    const rushed = performance.now()
+    const capacity = (1_000 * countAccepted(quiet)) / (rushed - began)
+    const lists: Promise<readonly Line[]>[] = []
+    for (let ms = 0; ms < RUSH_MS; ms = performance.now() - rushed) {
+      while (lists.length * LINES < (10 * capacity * ms) / 1_000) lists.push(order())
+      await sleep(10)
+    }
+    const lines = (await Promise.all(lists)).flat()
+    const accepted = countAccepted(lines)
+    const rate = (1_000 * accepted) / (performance.now() - rushed)
+    return { capacity, rate, refused: lines.length - accepted }
+  }
+
   async #shop(): Promise<void> {
     while (this.#isOpen) {
-      await this.#order({
-        email: `c${randomInt(PEOPLE)}@example.com`,
-        item: pick(this.#items),
-        count: randomInt(1, 5),
-      })
+      await this.#order({ item: pick(this.#items), count: randomInt(1, 5) })
       await sleep(randomInt(200))
     }
   }
 
   /** Repeats the request, with one idempotency key, until a process answers. */
   async #order(purchase: object): Promise<void> {
-    const headers = { 'content-type': 'application/json', 'idempotency-key': randomUUID() }
+    const request = toRequest(purchase)
     for (;;) {
-      const { status, text } = await fetch(`${pick(this.#urls)}/orders`, {
-        method: 'POST',
-        headers,
-        body: JSON.stringify(purchase),
-      })
+      const { status, text } = await fetch(`${pick(this.#urls)}/orders`, request)
         .then(async (response) => ({ status: response.status, text: await response.text() }))
         .catch(() => ({ status: 503, text: '' }))
-      if (status === 200) this.orders.push((JSON.parse(text) as { id: string }).id)
+      if (status === 200)
+        this.orders.set((JSON.parse(text) as { id: string }).id, request.headers['x-user'])
       if (status === 200 || status === 409) return
       if (status !== 503) throw new Error(`an order was answered with ${status} ${text}`)
       this.retries += 1
       await sleep(50)
     }
   }
+
+  /** Repeats the list only while the outcome of a line is unknown. Lines that were taken keep their ids. */
+  async #orderList(url: string, item: string): Promise<readonly Line[]> {
+    const request = toRequest(Array.from({ length: LINES }, () => ({ item, count: 1 })))
+    const lines: Line[] = []
+    do {
+      const response = await fetch(`${url}/order-lists`, request)
+      if (!response.ok)
+        throw new Error(`a list of orders was answered with ${await response.text()}`)
+      for (const [at, line] of ((await response.json()) as Line[]).entries())
+        if (line.id !== undefined || lines[at] === undefined) lines[at] = line
+    } while (lines.some(({ code }) => code === 'OUTCOME_UNKNOWN'))
+    for (const { id } of lines) if (id !== undefined) this.orders.set(id, request.headers['x-user'])
+    return lines
+  }
+}
+
+function toRequest(body: object) {
+  const headers = {
+    'content-type': 'application/json',
+    'idempotency-key': randomUUID(),
+    'x-user': `c${randomInt(PEOPLE)}@example.com`,
+  }
+  return { method: 'POST', headers, body: JSON.stringify(body) }
 }
 
 function pick(choices: readonly string[]): string {

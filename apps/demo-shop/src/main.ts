@@ -1,4 +1,4 @@
-/** Runs the shop under load, through kills and a deployment. Then it checks the books. */
+/** Runs the shop under load, through kills, a deployment and an overload. Then it checks the books. */
 import { deepEqual, equal } from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -61,9 +61,9 @@ console.log(
 
 /** Says what has happened, once the shop has taken some orders after it. */
 async function report(step: string): Promise<void> {
-  const goal = customers.orders.length + 20
-  await until('orders are accepted', () => customers.orders.length >= goal)
-  console.log(`${`${customers.orders.length}`.padStart(5)} orders  ${step}`)
+  const goal = customers.orders.size + 20
+  await until('orders are accepted', () => customers.orders.size >= goal)
+  console.log(`${`${customers.orders.size}`.padStart(5)} orders  ${step}`)
 }
 
 async function isLeader(instance: Instance): Promise<boolean> {
@@ -87,6 +87,10 @@ for (const instance of instances) {
   await instance.start(2)
   await report(`${instance.url} has restarted with version 2`)
 }
+const { capacity, rate, refused } = await customers.rush(first.url, 'rope')
+await report(
+  `a process that takes ${Math.round(capacity)} orders a second was offered ten times that: it took ${Math.round(rate)} a second, and refused ${refused}`,
+)
 if (values.stay) {
   console.log('\nThe customers go on. Press Enter to check the books.')
   await new Promise((resolve) => process.stdin.once('data', resolve))
@@ -94,15 +98,16 @@ if (values.stay) {
 }
 
 await customers.stop()
-const books = await until('all mails are sent', async () => {
-  const now = await first.call<Books>('/books')
-  return now.unsentMails === 0 && now
-})
+await until('all mails are sent', async () => !(await first.call<boolean>('/unsent')))
+const books = await first.call<Books>('/books')
 await Promise.all(instances.map((instance) => instance.stop('SIGTERM')))
 
 // Version 2 lists the orders through its new index, so this also checks that none is missing there.
-const accepted = customers.orders.toSorted()
+const accepted = [...customers.orders.keys()].sort()
 deepEqual(books.orders.map(({ key }) => key).sort(), accepted)
+const emails = new Map(books.customers.map(({ key, value }) => [key, value.email]))
+for (const { key, value } of books.orders)
+  equal(emails.get(value.customer), customers.orders.get(key))
 for (const { key, value } of books.stock) {
   const sold = books.orders.reduce(
     (sum, order) => sum + (order.value.item === key ? order.value.count : 0),
@@ -110,10 +115,10 @@ for (const { key, value } of books.stock) {
   )
   equal(value.count + sold, STOCK[key as keyof typeof STOCK].count)
 }
-equal(new Set(books.customers.map(({ value }) => value.email)).size, books.customers.length)
+equal(new Set(emails.values()).size, emails.size)
 deepEqual([...mail.sent.values()].sort(), accepted)
 deepEqual([books.deadMails, books.orders.filter(({ value }) => !value.isConfirmed)], [0, []])
 console.log(
   `\nStock and orders add up: ${accepted.length} orders of ${books.customers.length} customers, after ${customers.retries} repeated requests.\n` +
-    `Every order got one mail; the mail service dropped ${mail.repetitions} repetitions.`,
+    `Every order is under its own customer, and got one mail; the mail service dropped ${mail.repetitions} repetitions.`,
 )

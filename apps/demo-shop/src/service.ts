@@ -6,7 +6,7 @@ import { TablesError } from '@coracle/tables'
 import { fastify } from 'fastify'
 import { z } from 'zod'
 import { PAGE } from './page.ts'
-import { Item, openShop, Purchase, SoldOut } from './shop.ts'
+import { Item, openShop, Purchase, SoldOut, user } from './shop.ts'
 
 const env = z
   .object({
@@ -34,6 +34,7 @@ const app = fastify({ forceCloseConnections: true })
 
 app.get('/', (_, reply) => reply.type('text/html').send(PAGE))
 app.get('/books', () => shop.readBooks())
+app.get('/unsent', () => shop.hasUnsentMails())
 app.get('/health', () => server.member.health())
 
 app.put<{ Params: { name: string } }>('/stock/:name', async ({ params, body }) => {
@@ -41,9 +42,33 @@ app.put<{ Params: { name: string } }>('/stock/:name', async ({ params, body }) =
   return {}
 })
 
+// A real shop would check a session here.
+app.addHook('preHandler', ({ headers }, _, next) => {
+  if (headers['x-user'] === undefined) next()
+  else user.run(z.email().parse(headers['x-user']), next)
+})
+
+const Headers = z.object({ 'x-user': z.string(), 'idempotency-key': z.string() })
+
 app.post('/orders', async ({ body, headers }) => ({
-  id: await shop.placeOrder(Purchase.parse(body), z.string().parse(headers['idempotency-key'])),
+  id: await shop.placeOrder(Purchase.parse(body), Headers.parse(headers)['idempotency-key']),
 }))
+
+/** A list of orders, of which each gets its id or the code of its error. */
+app.post('/order-lists', ({ body, headers }) => {
+  const key = Headers.parse(headers)['idempotency-key']
+  return Promise.all(
+    Purchase.array()
+      .parse(body)
+      .map((purchase, line) =>
+        shop.placeOrder(purchase, `${key} ${line}`).then(
+          (id) => ({ id }),
+          (error: unknown) =>
+            error instanceof TablesError ? { code: error.code } : Promise.reject(error),
+        ),
+      ),
+  )
+})
 
 app.get('/events', (_, reply) => {
   const closed = new AbortController()

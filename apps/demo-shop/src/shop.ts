@@ -1,11 +1,15 @@
 /** The tables and the transactions of the shop. Version 2 adds a discount, a field and an index. */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
 import type { Embedded } from '@coracle/embedded'
 import { database, queue, table } from '@coracle/tables'
 import { z } from 'zod'
 
 export const Item = z.object({ priceCents: z.int().min(0), count: z.int().min(0) })
-export const Purchase = z.object({ email: z.email(), item: z.string(), count: z.int().min(1) })
+export const Purchase = z.object({ item: z.string(), count: z.int().min(1) })
+
+/** The email address of the customer whose request is being served. */
+export const user = new AsyncLocalStorage<string>()
 
 const Order = z.object({
   customer: z.uuid(),
@@ -45,18 +49,26 @@ export function openShop(etcd: Embedded['client'], version: number) {
   const db = database(etcd, {
     prefix: 'shop/',
     tables,
+    timeoutMs: 2_000,
     onError: ({ message }) => console.error(`       ${message}`),
   })
 
-  const placeOrder = ({ email, item, count }: z.infer<typeof Purchase>, idempotencyKey: string) =>
+  /** Called inside a body, it is a part of that transaction. */
+  const findOrAddCustomer = (email: string) =>
+    db.transaction(async ({ customers }) => {
+      const known = await customers.byEmail.get(email)
+      const key = known?.key ?? randomUUID()
+      if (known === undefined) customers.put(key, { email })
+      return key
+    })
+
+  const placeOrder = ({ item, count }: z.infer<typeof Purchase>, idempotencyKey: string) =>
     db.transaction(
-      async ({ stock, customers, orders, mails }) => {
-        const [shelf, known] = await Promise.all([stock.get(item), customers.byEmail.get(email)])
+      async ({ stock, orders, mails }) => {
+        const email = user.getStore() as string
+        const [shelf, customer] = await Promise.all([stock.get(item), findOrAddCustomer(email)])
         if (shelf === undefined || shelf.count < count) throw new SoldOut(`${item} is sold out`)
         stock.put(item, { ...shelf, count: shelf.count - count })
-
-        const customer = known?.key ?? randomUUID()
-        if (known === undefined) customers.put(customer, { email })
 
         const id = randomUUID()
         const priceCents = count * shelf.priceCents
@@ -78,7 +90,7 @@ export function openShop(etcd: Embedded['client'], version: number) {
         mails.add({ to: email, order: id })
         return id
       },
-      { idempotencyKey: `${email} ${idempotencyKey}` },
+      { idempotencyKey: `${user.getStore()} ${idempotencyKey}` },
     )
 
   const sendMails = (
@@ -93,7 +105,7 @@ export function openShop(etcd: Embedded['client'], version: number) {
           if (order !== undefined) orders.put(mail.order, { ...order, isConfirmed: true })
         })
       },
-      { concurrency: 8, backoffMs: 200, ttl: 3 },
+      { concurrency: 32, backoffMs: 200, ttl: 3 },
     )
 
   const watchFront = (signal: AbortSignal) =>
@@ -108,13 +120,15 @@ export function openShop(etcd: Embedded['client'], version: number) {
   /** Everything at one revision. */
   const readBooks = async () => {
     await db.ready()
-    return await db.read(async ({ stock, customers, orders, mails }) => ({
-      stock: await stock.list(),
-      customers: await customers.list(),
-      orders: await (version === 1 ? orders.list() : orders.byItem.list()),
-      unsentMails: (await mails.list()).length,
-      deadMails: (await mails.listDead()).length,
-    }))
+    return await db.read(
+      async ({ stock, customers, orders, mails }) => ({
+        stock: await stock.list(),
+        customers: await customers.list(),
+        orders: await (version === 1 ? orders.list() : orders.byItem.list()),
+        deadMails: (await mails.listDead()).length,
+      }),
+      { timeoutMs: 60_000 },
+    )
   }
 
   return {
@@ -124,6 +138,7 @@ export function openShop(etcd: Embedded['client'], version: number) {
     sendMails,
     watchFront,
     readBooks,
+    hasUnsentMails: () => db.read(async ({ mails }) => (await mails.list({ limit: 1 })).length > 0),
     close: () => db.close(),
   }
 }

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest'
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
 
-test('the books add up after a kill and a deployment', async ({ signal }) => {
+test('the books add up after a kill, a deployment and an overload', async ({ signal }) => {
   const { stdout } = await promisify(execFile)(process.execPath, [main, '--kills', '1'], { signal })
   expect(stdout).toMatch(
-    /was killed.*version 2.*add up: [1-9]\d* orders.*Every order got one mail/s,
+    /was killed.*version 2.*refused [1-9].*add up: [1-9]\d* orders.*own customer, and got one mail/s,
   )
 }, 240_000)
