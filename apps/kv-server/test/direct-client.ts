@@ -12,7 +12,8 @@ export function directClient(address: string, tls?: ClientTls): EtcdClient {
   return etcdClient({
     endpoints: address,
     tls,
-    timeoutMs: 5_000,
+    // Only ends a hang. A test that waits for a timeout sets its own.
+    timeoutMs: 30_000,
     retry: false,
     waitForReady: false,
     // Without a leader, the member lets a request wait for one instead of refusing it.

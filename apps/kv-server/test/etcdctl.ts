@@ -5,11 +5,14 @@ import type { TestCluster } from './members.ts'
 
 type Cluster = () => TestCluster
 
+/** Its own limits are a few seconds. A test that waits for them sets shorter ones, which win. */
+const PATIENT = ['--dial-timeout=30s', '--command-timeout=30s']
+
 /** Resolves with stdout. Rejects with stderr. */
 export function etcdctl(endpoints: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints }
-    const child = spawn('etcdctl', args, { env })
+    const child = spawn('etcdctl', [...PATIENT, ...args], { env })
     let [printed, complained] = ['', '']
     child.stdout.on('data', (chunk: Buffer) => (printed += chunk.toString()))
     child.stderr.on('data', (chunk: Buffer) => (complained += chunk.toString()))

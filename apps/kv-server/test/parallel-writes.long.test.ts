@@ -5,10 +5,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { existsSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { bootstrapMembership, startNode, type StateMachine } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
+import { until } from '@coracle/tooling-test-support'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { build } from 'esbuild'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -77,7 +77,7 @@ function blockUntilReplicated(data: Uint8Array): void {
 }
 
 test('appends to followers leave before the leader writes to its own disk', async () => {
-  while (!FOLLOWERS.every((id) => existsSync(socketOf(id)))) await setTimeout(PAUSE_MS)
+  await until(() => FOLLOWERS.every((id) => existsSync(socketOf(id))))
   await using storage = fileStorage({ location: join(directory, 'leader'), fsync: false })
   await using transport = tcpTransport({
     id: 'leader',
@@ -92,8 +92,9 @@ test('appends to followers leave before the leader writes to its own disk', asyn
     transport,
     stateMachine: noState,
   })
-  await node.propose(Buffer.from('both are there'))
-  while (!isReplicated(Buffer.from('both are there'))) await setTimeout(PAUSE_MS)
+  const { index } = await node.propose(Buffer.from('both are there'))
+  // While the leader probes a follower, it sends nothing more until it has that follower's reply.
+  await until(() => node.status().peers.every(({ matchIndex }) => matchIndex === index))
 
   const written: string[] = []
   const answers: Promise<unknown>[] = []
