@@ -2,8 +2,8 @@
  * The projects of Vitest: one for each package that has a folder `test`, named after its own folder.
  *
  * Vitest normally starts a process for each test file, and most of our files take longer to load the
- * sources than to run their tests. So the files of a package share a process. A long one still gets its
- * own, and so does one that calls `vi.mock`, which would replace the module for the others too.
+ * sources than to run their tests. So the files of a package share a process. One that calls `vi.mock`
+ * still gets its own, since it would replace the module for the others too.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -22,13 +22,13 @@ export function testProjects(mode) {
       const files = readdirSync(join(dir, 'test'), { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.test.ts'))
         .map((file) => `test/${file.replaceAll('\\', '/')}`)
-      const apart = files.filter((file) => isLong(file) || isMocking(join(dir, file)))
-      const include = apart.filter((file) => mode !== (isLong(file) ? 'quick' : 'long'))
-      const sharing = mode === 'long' ? [] : ['test/**/*.test.ts']
-      const isolated = project({ dir, name: `${name} (isolated)`, include })
+      const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
+      const apart = files.filter((file) => inTier(file) && isMocking(join(dir, file)))
+      const exclude = [...files.filter((file) => !inTier(file)), ...apart]
+      const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
       return {
-        ...project({ dir, name, isolate: false, include: sharing, exclude: apart }),
-        plugins: include.length === 0 ? [] : [alongWith(isolated)],
+        ...project({ dir, name, isolate: false, include: ['test/**/*.test.ts'], exclude }),
+        plugins: apart.length === 0 ? [] : [alongWith(isolated)],
       }
     })
 }

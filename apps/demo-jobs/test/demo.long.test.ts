@@ -3,15 +3,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 
+const main = join(import.meta.dirname, '../src/main.ts')
+let runs = 0
+
 /** Runs the program and returns what it prints. */
 async function run(...args: readonly string[]): Promise<readonly string[]> {
   const lines: string[] = []
   const log = vi.spyOn(console, 'log').mockImplementation((line: string) => lines.push(line))
+  runs += 1
   const { argv } = process
   process.argv = [...argv.slice(0, 2), ...args]
-  vi.resetModules()
   try {
-    await import('../src/main.ts')
+    // With another query, Vitest evaluates this file again, and none of those that it imports.
+    await import(`${main}?run=${runs}`)
   } finally {
     process.argv = argv
     log.mockRestore()
