@@ -1,4 +1,4 @@
-# Releases the version that `pnpm changeset version` has committed: see "Releases" in CONTRIBUTING.md.
+# Releases the version that `pnpm changeset version` has committed: see apps/docs/internals/releases.md.
 name: release
 
 on: workflow_dispatch
