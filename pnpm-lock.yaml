@@ -614,9 +614,15 @@ importers:
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../../packages/etcd-api
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../../packages/etcd-protocol
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
@@ -638,15 +644,16 @@ importers:
       '@coracle/tables':
         specifier: workspace:*
         version: link:../../packages/tables
-      '@coracle/tooling-tables':
-        specifier: workspace:*
-        version: link:../../tooling/tables
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../../packages/transport-memory
       esbuild:
         specifier: 'catalog:'
         version: 0.27.7
+    devDependencies:
+      '@coracle/tooling-tables':
+        specifier: workspace:*
+        version: link:../../tooling/tables
 
   packages/bolt-file: {}
 
@@ -976,9 +983,9 @@ importers:
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../linearizability
-      '@coracle/simulator':
+      '@coracle/raft-core':
         specifier: workspace:*
-        version: link:../simulator
+        version: link:../raft-core
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
@@ -991,6 +998,9 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/tooling-virtual-time':
+        specifier: workspace:*
+        version: link:../../tooling/virtual-time
       zod:
         specifier: 'catalog:'
         version: 4.6.7

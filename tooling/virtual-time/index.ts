@@ -4,12 +4,18 @@
  */
 import { AsyncResource } from 'node:async_hooks'
 import type { Environment } from '@coracle/raft-core'
-import { createRandom, steadyEnvironment, VirtualClock } from '@coracle/simulator/world'
+import {
+  createRandom,
+  type Random,
+  steadyEnvironment,
+  VirtualClock,
+} from '@coracle/simulator/world'
 import { type Waiting, waitingOn } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 
 interface Time {
   readonly clock: VirtualClock
+  readonly random: Random
   readonly environment: Environment
 }
 
@@ -20,12 +26,17 @@ let current: Time | undefined
 
 /** The environment of the running test, which all of its members share. */
 export function virtualTime(): Environment {
-  return (current ??= startTime()).environment
+  return virtualWorld().environment
+}
+
+/** The same with its clock and its randomness, for a test that builds processes of its own. */
+export function virtualWorld(): Time {
+  return (current ??= startTime())
 }
 
 const waiting = waitingOn({
   now: () => virtualTime().now(),
-  sleep: (ms) => (current ??= startTime()).clock.sleep(ms),
+  sleep: (ms) => virtualWorld().clock.sleep(ms),
 })
 
 export const until: Waiting['until'] = waiting.until
@@ -34,7 +45,8 @@ export const eventually: Waiting['eventually'] = waiting.eventually
 /** Hooks run in reverse order, so time passes until all that was started on it has closed. */
 function startTime(): Time {
   const clock = new VirtualClock()
-  const steady = steadyEnvironment(clock, createRandom(process.env['CORACLE_SEED'] ?? '1'))
+  const random = createRandom(process.env['CORACLE_SEED'] ?? '1')
+  const steady = steadyEnvironment(clock, random)
   // Like the system's timers, these keep the `AsyncLocalStorage` context in which they were set.
   const environment: Environment = {
     ...steady,
@@ -48,5 +60,5 @@ function startTime(): Time {
     current = undefined
     return running
   })
-  return { clock, environment }
+  return { clock, random, environment }
 }

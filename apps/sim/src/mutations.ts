@@ -43,8 +43,7 @@ async function main(): Promise<number> {
   const results: MutationResult[] = []
   for (const mutation of chosen) {
     try {
-      await using mutant = await buildMutant(mutation)
-      const result = await simulateMutant(mutation, mutant, args)
+      const result = await tryMutation(mutation, args)
       results.push(result)
       console.log(tell(result))
     } catch (error) {
@@ -58,6 +57,15 @@ async function main(): Promise<number> {
   const found = results.filter((each) => each.found !== null).length
   console.log(`${found} of ${chosen.length} mutants killed`)
   return found === chosen.length ? 0 : 1
+}
+
+/** Apart from the loop, in which esbuild's `using` would repeat one failure in every later turn. */
+async function tryMutation(
+  mutation: Mutation,
+  args: ReturnType<typeof parse>,
+): Promise<MutationResult> {
+  await using mutant = await buildMutant(mutation)
+  return await simulateMutant(mutation, mutant, args)
 }
 
 /** A copy that cannot run at all would kill every mutant. */

@@ -2,8 +2,9 @@
 import { PARTITIONED_TARGETS } from '@coracle/tooling-targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { AUDIT, FILL, randomSteps } from '@coracle/tooling-tables'
-import { History, seeded, unreliable } from './history.ts'
+import { History, unreliable } from './history.ts'
 
 /** For longer runs: TABLES_SEED=7 TABLES_PER_FAULT=2000 */
 const SEED = Number(process.env['TABLES_SEED'] ?? 1)
@@ -15,7 +16,7 @@ test.for(PARTITIONED_TARGETS)(
   async (target, { skip }) => {
     skip(!target.canRun)
     await using cluster = await target.start(3)
-    const below = seeded(SEED)
+    const below = seededRandom(SEED)
     const history = new History('bank/')
     const admin = cluster.connect()
     const open = () => history.open(unreliable(cluster.connect({ timeoutMs: 3_000 }), below))

@@ -3,8 +3,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { table, typed } from '../src/index.ts'
 import { keepUnknown } from '../src/tables/unknown-fields.ts'
-import { useServer } from './support.ts'
-import { range } from './virtual.ts'
+import { range, useServer } from './support.ts'
 
 const server = useServer()
 const Line = z.object({ id: z.number(), count: z.number() })

@@ -26,15 +26,6 @@ const MODEL: Model<Rows, readonly Step[], Output> = {
   },
 }
 
-/** A seeded source of whole numbers below a bound. */
-export function seeded(seed: number): (bound: number) => number {
-  let state = seed
-  return (bound) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((state / 2 ** 32) * bound)
-  }
-}
-
 export interface Process extends AsyncDisposable {
   /** Runs and records a transaction. `pause` is what a step of that type waits for. */
   run(steps: readonly Step[], pause?: () => Promise<void>): Promise<void>

@@ -4,8 +4,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { deferred } from '../src/base/waiting.ts'
 import { database, queue, table } from '../src/index.ts'
-import { useServer } from './support.ts'
-import { range, toCode } from './virtual.ts'
+import { range, toCode, useServer } from './support.ts'
 
 const server = useServer()
 const TABLES = {

@@ -1,148 +1,139 @@
 /** Waiting for the cluster is never silent, and never keeps a database from closing. */
+import { until } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'
-import { toCode, virtually } from './virtual.ts'
+import { toCode } from './support.ts'
+import { startBench } from './virtual.ts'
 
 const TABLES = { rows: table({ indexes: { byName: { on: ['name'] } } }), jobs: queue<string>() }
 
-test(
-  'a wrong address reaches onError at once, and is the cause of a timeout',
-  virtually(async ({ open, reported }) => {
-    const db = open(TABLES, { timeoutMs: 500 })
-    db.link.reach = 'refused'
-    const timeout = {
-      code: 'TIMEOUT',
-      message: expect.stringContaining('cannot connect'),
-      cause: { code: 14 },
-    }
-    await expect(db.transaction(({ rows }) => rows.put('a', {}))).rejects.toMatchObject(timeout)
-    await expect(db.read(({ rows }) => rows.get('a'))).rejects.toMatchObject(timeout)
-    expect(reported).toEqual([expect.stringMatching(/does not answer.*cannot connect/)])
-  }),
-)
+test('a wrong address reaches onError at once, and is the cause of a timeout', async () => {
+  const { open, reported } = await startBench()
+  const db = open(TABLES, { timeoutMs: 500 })
+  db.link.reach = 'refused'
+  const timeout = {
+    code: 'TIMEOUT',
+    message: expect.stringContaining('cannot connect'),
+    cause: { code: 14 },
+  }
+  await expect(db.transaction(({ rows }) => rows.put('a', {}))).rejects.toMatchObject(timeout)
+  await expect(db.read(({ rows }) => rows.get('a'))).rejects.toMatchObject(timeout)
+  expect(reported).toEqual([expect.stringMatching(/does not answer.*cannot connect/)])
+})
 
-test(
-  'an outage is reported once, also if only a live query waits, and a hiccup is not',
-  virtually(async ({ open, reported, clock }) => {
-    const db = open(TABLES)
-    const results = db.watch(({ rows }) => rows.get('a'))[Symbol.asyncIterator]()
-    await results.next()
-    const next = results.next()
-    for (const [outageMs, reports] of [
-      [1_000, 0],
-      [60_000, 1],
-    ] as const) {
-      await clock.sleep(10_000)
-      db.link.reach = 'refused'
-      await clock.sleep(outageMs)
-      db.link.reach = 'open'
-      expect(reported).toHaveLength(reports)
-    }
-    await db.transaction(({ rows }) => rows.put('a', {}))
-    expect((await next).value).toEqual({})
-  }),
-)
+test('an outage is reported once, also if only a live query waits, and a hiccup is not', async () => {
+  const { open, reported, clock } = await startBench()
+  const db = open(TABLES)
+  const results = db.watch(({ rows }) => rows.get('a'))[Symbol.asyncIterator]()
+  await results.next()
+  const next = results.next()
+  for (const [outageMs, reports] of [
+    [1_000, 0],
+    [60_000, 1],
+  ] as const) {
+    await clock.sleep(10_000)
+    db.link.reach = 'refused'
+    await clock.sleep(outageMs)
+    db.link.reach = 'open'
+    expect(reported).toHaveLength(reports)
+  }
+  await db.transaction(({ rows }) => rows.put('a', {}))
+  expect((await next).value).toEqual({})
+})
 
 test.for([
   ['refused', 'TIMEOUT'],
   ['silent', 'OUTCOME_UNKNOWN'],
-] as const)('a commit whose connection is %s ends with %s', ([reach, code]) =>
-  virtually(async ({ open, clock }) => {
-    const db = open(TABLES)
-    await db.transaction(({ rows }) => rows.put('a', {}))
-    const began = clock.now
-    const call = db.transaction(async ({ rows }) => {
-      await rows.get('a')
-      db.link.reach = reach
-      rows.put('a', {})
-    })
-    const error: unknown = await call.catch((each: unknown) => each)
-    expect(error).toMatchObject({ code, message: expect.not.stringMatching(/\bread\b/) })
-    expect(clock.now - began).toBeLessThan(31_100)
-  })(),
-)
+] as const)('a commit whose connection is %s ends with %s', async ([reach, code]) => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  await db.transaction(({ rows }) => rows.put('a', {}))
+  const began = clock.now
+  const call = db.transaction(async ({ rows }) => {
+    await rows.get('a')
+    db.link.reach = reach
+    rows.put('a', {})
+  })
+  const error: unknown = await call.catch((each: unknown) => each)
+  expect(error).toMatchObject({ code, message: expect.not.stringMatching(/\bread\b/) })
+  expect(clock.now - began).toBeLessThan(31_100)
+})
 
-test(
-  'an error has the stack of its own caller',
-  virtually(async ({ open }) => {
-    const db = open(
-      { users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) },
-      { timeoutMs: 500 },
-    )
-    const register = (key: string) => db.transaction(({ users }) => users.put(key, { mail: 'x' }))
-    const lookUp = () => db.read(({ users }) => users.get('a'))
-    const stackOf = (call: Promise<unknown>) => call.catch((error: Error) => error.stack)
-    await register('a')
-    expect(await stackOf(register('b'))).toMatch(/is unique.*at register/s)
-    db.link.reach = 'refused'
-    const stacks = await Promise.all([stackOf(register('b')), stackOf(lookUp())])
-    expect(stacks).toEqual([
-      expect.stringContaining('at register'),
-      expect.stringContaining('at lookUp'),
-    ])
-  }),
-)
+test('an error has the stack of its own caller', async () => {
+  const { open } = await startBench()
+  const db = open(
+    { users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) },
+    { timeoutMs: 500 },
+  )
+  const register = (key: string) => db.transaction(({ users }) => users.put(key, { mail: 'x' }))
+  const lookUp = () => db.read(({ users }) => users.get('a'))
+  const stackOf = (call: Promise<unknown>) => call.catch((error: Error) => error.stack)
+  await register('a')
+  expect(await stackOf(register('b'))).toMatch(/is unique.*at register/s)
+  db.link.reach = 'refused'
+  const stacks = await Promise.all([stackOf(register('b')), stackOf(lookUp())])
+  expect(stacks).toEqual([
+    expect.stringContaining('at register'),
+    expect.stringContaining('at lookUp'),
+  ])
+})
 
 test.for(['refused', 'silent'] as const)(
   'close ends within five seconds if connections are %s',
-  (reach) =>
-    virtually(async ({ open, clock, until }) => {
-      const db = open(TABLES)
-      let isRunning = false
-      await db.transaction(({ jobs }) => jobs.add('job'))
-      const working = db.work(
-        'jobs',
-        async (_, { signal }) => {
-          isRunning = true
-          await until(() => signal.aborted)
-        },
-        { concurrency: 2 },
-      )
-      await until(() => isRunning)
-      db.link.reach = reach
-      const calls = [
-        db.transaction(({ rows }) => rows.put('a', {})),
-        db.read(({ rows }) => rows.get('a')),
-      ].map(toCode)
-      const began = clock.now
-      await Promise.all([db.close(), working])
-      expect(clock.now - began).toBeLessThan(5_000)
-      expect(await Promise.all(calls)).toEqual(['CLOSED', 'CLOSED'])
-    })(),
-)
-
-test(
-  'close says that it waits for a handler, and a limit gives its job to another worker',
-  virtually(async ({ open, clock, until, reported }) => {
-    const [db, other] = [open(TABLES), open(TABLES)]
-    const attempts: number[] = []
-    await db.transaction(({ jobs }) => jobs.add('job'))
-    const hanging = db.work('jobs', (_, { attempt }) => new Promise(() => attempts.push(attempt)), {
-      ttl: 600,
-    })
-    await until(() => attempts.length === 1)
-    const working = other.work('jobs', (_, { attempt }) => attempts.push(attempt))
-    const closed = db.close()
-    await clock.sleep(60_000)
-    expect([attempts, reported]).toEqual([
-      [1],
-      [expect.stringContaining('close waits for the handlers')],
-    ])
-    const began = clock.now
-    await Promise.all([db.close({ timeoutMs: 100 }), closed, hanging])
-    await until(() => attempts.length === 2)
-    expect(clock.now - began).toBeLessThan(500)
-    expect(reported[1]).toContain('close has stopped waiting')
-    await Promise.all([other.close(), working])
-  }),
-)
-
-test(
-  'close can be a listener, which gets arguments of any kind',
-  virtually(async ({ open }) => {
-    const listen = (listener: (event: 'SIGTERM') => Promise<void>) => listener('SIGTERM')
+  async (reach) => {
+    const { open, clock } = await startBench()
     const db = open(TABLES)
-    await listen(db.close)
-    expect([db.close.length, await toCode(db.read(() => {}))]).toEqual([0, 'CLOSED'])
-  }),
+    let isRunning = false
+    await db.transaction(({ jobs }) => jobs.add('job'))
+    const working = db.work(
+      'jobs',
+      async (_, { signal }) => {
+        isRunning = true
+        await until(() => signal.aborted)
+      },
+      { concurrency: 2 },
+    )
+    await until(() => isRunning)
+    db.link.reach = reach
+    const calls = [
+      db.transaction(({ rows }) => rows.put('a', {})),
+      db.read(({ rows }) => rows.get('a')),
+    ].map(toCode)
+    const began = clock.now
+    await Promise.all([db.close(), working])
+    expect(clock.now - began).toBeLessThan(5_000)
+    expect(await Promise.all(calls)).toEqual(['CLOSED', 'CLOSED'])
+  },
 )
+
+test('close says that it waits for a handler, and a limit gives its job to another worker', async () => {
+  const { open, clock, reported } = await startBench()
+  const [db, other] = [open(TABLES), open(TABLES)]
+  const attempts: number[] = []
+  await db.transaction(({ jobs }) => jobs.add('job'))
+  const hanging = db.work('jobs', (_, { attempt }) => new Promise(() => attempts.push(attempt)), {
+    ttl: 600,
+  })
+  await until(() => attempts.length === 1)
+  const working = other.work('jobs', (_, { attempt }) => attempts.push(attempt))
+  const closed = db.close()
+  await clock.sleep(60_000)
+  expect([attempts, reported]).toEqual([
+    [1],
+    [expect.stringContaining('close waits for the handlers')],
+  ])
+  const began = clock.now
+  await Promise.all([db.close({ timeoutMs: 100 }), closed, hanging])
+  await until(() => attempts.length === 2)
+  expect(clock.now - began).toBeLessThan(500)
+  expect(reported[1]).toContain('close has stopped waiting')
+  await Promise.all([other.close(), working])
+})
+
+test('close can be a listener, which gets arguments of any kind', async () => {
+  const { open } = await startBench()
+  const listen = (listener: (event: 'SIGTERM') => Promise<void>) => listener('SIGTERM')
+  const db = open(TABLES)
+  await listen(db.close)
+  expect([db.close.length, await toCode(db.read(() => {}))]).toEqual([0, 'CLOSED'])
+})

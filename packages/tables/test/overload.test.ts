@@ -1,7 +1,8 @@
 /** A process that is offered more than it can commit goes on committing, and refuses the rest early. */
 import { expect, test } from 'vitest'
 import { type Database, queue, table, type TransactionOptions } from '../src/index.ts'
-import { type Bench, range, toCode, virtually } from './virtual.ts'
+import { range, toCode } from './support.ts'
+import { type Bench, startBench } from './virtual.ts'
 
 const TABLES = { rows: table<number, number>(), jobs: queue<number>() }
 /** Five orders fit into a commit, and a round takes about 45 ms. */
@@ -34,104 +35,90 @@ async function overload({ clock }: Bench, call: () => Promise<unknown>, capacity
   return { all, withCode, share: withCode('resolved').length / 2 / capacity }
 }
 
-test(
-  'at ten times its capacity, a process commits as much as it can, and refuses the rest at once',
-  virtually(async (bench) => {
-    const db = bench.open(TABLES, SMALL)
-    const { all, withCode, share } = await overload(bench, () => order(db))
-    expect(share).toBeGreaterThan(0.9)
-    expect(new Set(all.map(({ code }) => code))).toEqual(new Set(['resolved', 'BUSY']))
-    expect(withCode('BUSY').filter(({ ms }) => ms > 100).length).toBeLessThan(all.length / 100)
-    expect(await toCode(order(db))).toBe('resolved')
-  }),
-)
+test('at ten times its capacity, a process commits as much as it can, and refuses the rest at once', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES, SMALL)
+  const { all, withCode, share } = await overload(bench, () => order(db))
+  expect(share).toBeGreaterThan(0.9)
+  expect(new Set(all.map(({ code }) => code))).toEqual(new Set(['resolved', 'BUSY']))
+  expect(withCode('BUSY').filter(({ ms }) => ms > 100).length).toBeLessThan(all.length / 100)
+  expect(await toCode(order(db))).toBe('resolved')
+})
 
-test(
-  'the same holds if its bodies are slow',
-  virtually(async (bench) => {
-    const db = bench.open(TABLES, SMALL)
-    const { withCode, share } = await overload(bench, () =>
-      order(db, {}, () => bench.clock.sleep(300)),
-    )
-    expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
-  }),
-)
+test('the same holds if its bodies are slow', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES, SMALL)
+  const { withCode, share } = await overload(bench, () =>
+    order(db, {}, () => bench.clock.sleep(300)),
+  )
+  expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
+})
 
-test(
-  'the same holds if its slow bodies all change one row, and other rows are not refused',
-  virtually(async (bench) => {
-    const db = bench.open(TABLES, { timeoutMs: 1_000 })
-    const increment = (key: number) =>
-      db.transaction(async ({ rows }) => {
-        const count = (await rows.get(key)) ?? 0
-        await bench.clock.sleep(20)
-        rows.put(key, count + 1)
-      })
-    const began = bench.clock.now
-    await Promise.all(range(20).map(() => increment(0)))
-    const capacity = 20_000 / (bench.clock.now - began)
-    const bystander = bench.clock.sleep(3_000).then(() => toCode(increment(1)))
-    const { share } = await overload(bench, () => increment(0), capacity)
-    expect([share > 0.8, await bystander]).toEqual([true, 'resolved'])
-  }),
-)
-
-test(
-  'the same holds if its callers give up by a signal, whose deadline it cannot know',
-  virtually(async (bench) => {
-    const db = bench.open(TABLES, { ...SMALL, timeoutMs: 30_000 })
-    const { share } = await overload(bench, () => {
-      const stop = new AbortController()
-      bench.clock.after(500, () => stop.abort())
-      return order(db, { signal: stop.signal })
+test('the same holds if its slow bodies all change one row, and other rows are not refused', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES, { timeoutMs: 1_000 })
+  const increment = (key: number) =>
+    db.transaction(async ({ rows }) => {
+      const count = (await rows.get(key)) ?? 0
+      await bench.clock.sleep(20)
+      rows.put(key, count + 1)
     })
-    expect(share).toBeGreaterThan(0.8)
-  }),
-)
+  const began = bench.clock.now
+  await Promise.all(range(20).map(() => increment(0)))
+  const capacity = 20_000 / (bench.clock.now - began)
+  const bystander = bench.clock.sleep(3_000).then(() => toCode(increment(1)))
+  const { share } = await overload(bench, () => increment(0), capacity)
+  expect([share > 0.8, await bystander]).toEqual([true, 'resolved'])
+})
 
-test(
-  'a burst that can end in time is not refused, and of one that cannot, the rest is refused early',
-  virtually(async ({ open, clock }) => {
-    const db = open(TABLES, { ...SMALL, timeoutMs: 4_000 })
-    await order(db)
-    await Promise.all(range(2.5 * CAPACITY).map(() => order(db)))
-    const began = clock.now
-    const calls = range(10 * CAPACITY).map(() => toCode(order(db)))
-    expect([await calls.at(-1), clock.now - began < 1_000]).toEqual(['BUSY', true])
-    expect(new Set(await Promise.all(calls))).toEqual(new Set(['resolved', 'BUSY']))
-  }),
-)
+test('the same holds if its callers give up by a signal, whose deadline it cannot know', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES, { ...SMALL, timeoutMs: 30_000 })
+  const { share } = await overload(bench, () => {
+    const stop = new AbortController()
+    bench.clock.after(500, () => stop.abort())
+    return order(db, { signal: stop.signal })
+  })
+  expect(share).toBeGreaterThan(0.8)
+})
 
-test(
-  'a job is finished under overload, and uses up no attempts',
-  virtually(async (bench) => {
-    const db = bench.open(TABLES, SMALL)
-    await db.transaction(({ jobs }) => jobs.add(1, { delayMs: 2_000 }))
-    let outcome: string | undefined
-    const working = db.work(
-      'jobs',
-      async (_, { finish }) => (outcome ??= await toCode(finish(() => {}))),
+test('a burst that can end in time is not refused, and of one that cannot, the rest is refused early', async () => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES, { ...SMALL, timeoutMs: 4_000 })
+  await order(db)
+  await Promise.all(range(2.5 * CAPACITY).map(() => order(db)))
+  const began = clock.now
+  const calls = range(10 * CAPACITY).map(() => toCode(order(db)))
+  expect([await calls.at(-1), clock.now - began < 1_000]).toEqual(['BUSY', true])
+  expect(new Set(await Promise.all(calls))).toEqual(new Set(['resolved', 'BUSY']))
+})
+
+test('a job is finished under overload, and uses up no attempts', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES, SMALL)
+  await db.transaction(({ jobs }) => jobs.add(1, { delayMs: 2_000 }))
+  let outcome: string | undefined
+  const working = db.work(
+    'jobs',
+    async (_, { finish }) => (outcome ??= await toCode(finish(() => {}))),
+  )
+  await overload(bench, () => order(db))
+  expect(outcome).toBe('resolved')
+  await Promise.all([db.close(), working])
+})
+
+test('a call whose time runs out during its commit learns the outcome, and is written exactly if it resolves', async () => {
+  const { open } = await startBench()
+  const db = open(TABLES, SMALL)
+  await order(db)
+  const codes: string[] = []
+  for (const step of range(12))
+    codes.push(
+      await toCode(
+        db.transaction(({ rows }) => rows.put(-1 - step, 1), { timeoutMs: 1 + 4 * step }),
+      ),
     )
-    await overload(bench, () => order(db))
-    expect(outcome).toBe('resolved')
-    await Promise.all([db.close(), working])
-  }),
-)
-
-test(
-  'a call whose time runs out during its commit learns the outcome, and is written exactly if it resolves',
-  virtually(async ({ open }) => {
-    const db = open(TABLES, SMALL)
-    await order(db)
-    const codes: string[] = []
-    for (const step of range(12))
-      codes.push(
-        await toCode(
-          db.transaction(({ rows }) => rows.put(-1 - step, 1), { timeoutMs: 1 + 4 * step }),
-        ),
-      )
-    expect(new Set(codes)).toEqual(new Set(['TIMEOUT', 'resolved']))
-    const written = await db.read(({ rows }) => rows.list({ to: 0 }))
-    expect(written).toHaveLength(codes.filter((code) => code === 'resolved').length)
-  }),
-)
+  expect(new Set(codes)).toEqual(new Set(['TIMEOUT', 'resolved']))
+  const written = await db.read(({ rows }) => rows.list({ to: 0 }))
+  expect(written).toHaveLength(codes.filter((code) => code === 'resolved').length)
+})

@@ -2,7 +2,8 @@
 import { pretendFull } from '@coracle/tooling-tables'
 import { expect, test } from 'vitest'
 import { table } from '../src/index.ts'
-import { type Bench, range, toCode, virtually } from './virtual.ts'
+import { range, toCode } from './support.ts'
+import { type Bench, startBench } from './virtual.ts'
 
 const BEFORE = { users: table(), notes: table() }
 const TABLES = { ...BEFORE, users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) }
@@ -20,8 +21,10 @@ async function start({ open, cluster }: Bench, mails = range(100)) {
   return { old, db, register, restore: () => cluster.stop().then(() => cluster.restore(backup)) }
 }
 
-test.for(['a restore', 'dropIndex'])('after %s, unique holds from the first call on', (what) =>
-  virtually(async (bench) => {
+test.for(['a restore', 'dropIndex'])(
+  'after %s, unique holds from the first call on',
+  async (what) => {
+    const bench = await startBench()
     const { old, db, register, restore } = await start(bench)
     await (what === 'a restore' ? restore() : old.dropIndex('users.byMail'))
     expect(await Promise.all([register('x', 99), register('y', 100)])).toEqual([
@@ -30,82 +33,71 @@ test.for(['a restore', 'dropIndex'])('after %s, unique holds from the first call
     ])
     expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
     expect(bench.reported).toEqual([expect.stringContaining('users.byMail was gone')])
-  })(),
+  },
 )
 
-test(
-  'after the database was emptied, as between tests, queries and unique work without a word',
-  virtually(async (bench) => {
-    const { db, register } = await start(bench)
-    await bench.cluster.admin.reset()
-    expect(await db.read(({ users }) => users.byMail.get(1))).toBeUndefined()
-    await bench.cluster.admin.reset()
-    expect([await register('x', 1), await register('y', 1)]).toEqual([
-      'resolved',
-      'UNIQUE_VIOLATION',
-    ])
-    expect(bench.reported).toEqual([])
-  }),
-)
+test('after the database was emptied, as between tests, queries and unique work without a word', async () => {
+  const bench = await startBench()
+  const { db, register } = await start(bench)
+  await bench.cluster.admin.reset()
+  expect(await db.read(({ users }) => users.byMail.get(1))).toBeUndefined()
+  await bench.cluster.admin.reset()
+  expect([await register('x', 1), await register('y', 1)]).toEqual(['resolved', 'UNIQUE_VIOLATION'])
+  expect(bench.reported).toEqual([])
+})
 
-test(
-  'if the backup has duplicates, ready and onError say so, and the rows can be repaired',
-  virtually(async (bench) => {
-    const { db, register, restore } = await start(bench, [1, 1])
-    await restore()
-    expect(await toCode(db.ready())).toBe('UNIQUE_VIOLATION')
-    expect(bench.reported.at(-1)).toContain('is unique')
-    expect(await register('u0', 2)).toBe('resolved')
-    await db.ready()
-    expect(await register('x', 1)).toBe('UNIQUE_VIOLATION')
-  }),
-)
+test('if the backup has duplicates, ready and onError say so, and the rows can be repaired', async () => {
+  const bench = await startBench()
+  const { db, register, restore } = await start(bench, [1, 1])
+  await restore()
+  expect(await toCode(db.ready())).toBe('UNIQUE_VIOLATION')
+  expect(bench.reported.at(-1)).toContain('is unique')
+  expect(await register('u0', 2)).toBe('resolved')
+  await db.ready()
+  expect(await register('x', 1)).toBe('UNIQUE_VIOLATION')
+})
 
-test(
-  'while the index cannot be made in a full database, only calls that rely on it wait',
-  virtually(async (bench) => {
-    const { db, register, restore } = await start(bench)
-    await restore()
-    await db.transaction(({ notes }) => notes.put('a', 1))
-    const full = await pretendFull(bench.cluster.admin.client)
-    const duplicate = register('x', 99)
-    await db.transaction(({ users }) => users.delete('u1'))
-    await bench.clock.sleep(5_000)
-    await full[Symbol.asyncDispose]()
-    expect(await duplicate).toBe('UNIQUE_VIOLATION')
-    expect(bench.reported[0]).toContain('space exceeded')
-  }),
-)
+test('while the index cannot be made in a full database, only calls that rely on it wait', async () => {
+  const bench = await startBench()
+  const { db, register, restore } = await start(bench)
+  await restore()
+  await db.transaction(({ notes }) => notes.put('a', 1))
+  const full = await pretendFull(bench.cluster.admin.client)
+  const duplicate = register('x', 99)
+  await db.transaction(({ users }) => users.delete('u1'))
+  await bench.clock.sleep(5_000)
+  await full[Symbol.asyncDispose]()
+  expect(await duplicate).toBe('UNIQUE_VIOLATION')
+  expect(bench.reported[0]).toContain('space exceeded')
+})
 
-test(
-  'a slow body that has reserved the catalog lets the index be made again',
-  virtually(async (bench) => {
-    const { old, db, register } = await start(bench)
-    let runs = 0
-    await db.transaction(async ({ users }) => {
-      await users.get('u1')
-      if (++runs === 1) await old.dropIndex('users.byMail')
-      await bench.clock.sleep(10)
-      users.put('u1', { mail: 'new' })
-    })
-    expect(await register('x', 'new')).toBe('UNIQUE_VIOLATION')
-  }),
-)
+test('a slow body that has reserved the catalog lets the index be made again', async () => {
+  const bench = await startBench()
+  const { old, db, register } = await start(bench)
+  let runs = 0
+  await db.transaction(async ({ users }) => {
+    await users.get('u1')
+    if (++runs === 1) await old.dropIndex('users.byMail')
+    await bench.clock.sleep(10)
+    users.put('u1', { mail: 'new' })
+  })
+  expect(await register('x', 'new')).toBe('UNIQUE_VIOLATION')
+})
 
-test(
-  'ready still resolves during an outage, once it has',
-  virtually(async (bench) => {
-    const { db } = await start(bench)
-    db.link.reach = 'refused'
-    expect(await toCode(db.ready())).toBe('resolved')
-  }),
-)
+test('ready still resolves during an outage, once it has', async () => {
+  const bench = await startBench()
+  const { db } = await start(bench)
+  db.link.reach = 'refused'
+  expect(await toCode(db.ready())).toBe('resolved')
+})
 
 test.for([
   ['is behind', 0],
   ['has overtaken', 20],
-] as const)('a live query notices a restored cluster whose revision %s its own', ([, writes]) =>
-  virtually(async (bench) => {
+] as const)(
+  'a live query notices a restored cluster whose revision %s its own',
+  async ([, writes]) => {
+    const bench = await startBench()
     const { old, db, restore } = await start(bench)
     const results = db.watch(({ users }) => users.get('u0'))[Symbol.asyncIterator]()
     expect((await results.next()).value).toEqual({ mail: 'repaired' })
@@ -116,5 +108,5 @@ test.for([
     for (const at of range(writes)) await old.transaction(({ notes }) => notes.put('a', at))
     db.link.reach = 'open'
     expect((await next).value).toEqual({ mail: 0 })
-  })(),
+  },
 )

@@ -34,3 +34,15 @@ export function useServer(options: Partial<DatabaseOptions> = {}): Fixture {
     },
   }
 }
+
+export function range(length: number): number[] {
+  return Array.from({ length }, (_, at) => at)
+}
+
+/** `resolved`, or the code of the error. */
+export function toCode(call: Promise<unknown>): Promise<string> {
+  return call.then(
+    () => 'resolved',
+    (error: Error & { code?: string }) => error.code ?? error.name,
+  )
+}

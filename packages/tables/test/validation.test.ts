@@ -3,8 +3,9 @@ import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../src/index.ts'
+import { seededRandom } from '@coracle/raft-core/conformance'
 import { AUDIT, FILL, newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
-import { History, LOST_ANSWER, seeded, unreliable } from './history.ts'
+import { History, LOST_ANSWER, unreliable } from './history.ts'
 
 let cluster: EmbeddedCluster
 let databases = 0
@@ -296,7 +297,7 @@ test('the first read must be linearizable, or a member that is cut off answers w
 })
 
 test('random transactions that share batches and lose answers are strictly serializable', async () => {
-  const below = seeded(1)
+  const below = seededRandom(1)
   const history = new History(`db${databases++}/`)
   await using a = history.open(unreliable(cluster.client, below))
   await using b = history.open(unreliable(cluster.client, below))

@@ -1,135 +1,124 @@
 /** One job spoils no other, whether it hangs, loses its claim or kills its process. */
+import { until } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
-import { range, virtually } from './virtual.ts'
+import { range } from './support.ts'
+import { startBench } from './virtual.ts'
 
 const TABLES = { jobs: queue<string>(), others: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-test(
-  'after an outage, a handler that still runs keeps its own place and no other',
-  virtually(async ({ open, clock, until }) => {
-    const db = open(TABLES)
-    const started: string[] = []
-    await db.transaction(({ jobs }) => jobs.add('long'))
-    const working = db.work(
-      'jobs',
-      (name) => (started.push(name), name === 'long' ? NEVER : null),
-      { concurrency: 2, ttl: 3 },
-    )
-    await until(() => started.length === 1)
-    db.link.reach = 'refused'
-    await clock.sleep(5_000)
-    db.link.reach = 'open'
-    await db.transaction(({ jobs }) => range(3).forEach(() => jobs.add('short')))
-    await clock.sleep(1_000)
-    expect(started).toEqual(['long', 'short', 'short', 'short'])
-    await Promise.all([db.close({ timeoutMs: 0 }), working])
-  }),
-)
+test('after an outage, a handler that still runs keeps its own place and no other', async () => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  const started: string[] = []
+  await db.transaction(({ jobs }) => jobs.add('long'))
+  const working = db.work('jobs', (name) => (started.push(name), name === 'long' ? NEVER : null), {
+    concurrency: 2,
+    ttl: 3,
+  })
+  await until(() => started.length === 1)
+  db.link.reach = 'refused'
+  await clock.sleep(5_000)
+  db.link.reach = 'open'
+  await db.transaction(({ jobs }) => range(3).forEach(() => jobs.add('short')))
+  await clock.sleep(1_000)
+  expect(started).toEqual(['long', 'short', 'short', 'short'])
+  await Promise.all([db.close({ timeoutMs: 0 }), working])
+})
 
-test(
-  'an attempt that loses its claim counts, and is reported',
-  virtually(async ({ open, cluster, until, reported }) => {
-    const db = open(TABLES)
-    const { client } = cluster.admin
-    const attempts: number[] = []
-    await db.transaction(({ jobs }) => jobs.add('report'))
-    const working = db.work(
-      'jobs',
-      async (_, { attempt, signal }) => {
-        attempts.push(attempt)
-        await client.leases.revoke(
-          (await client.range({ prefix: 'db/jobs.claims/' })).pairs[0]!.lease,
-        )
-        await until(() => signal.aborted)
-        signal.throwIfAborted()
-      },
-      { ttl: 2, maxAttempts: 3, backoffMs: 10 },
-    )
-    await until(() => reported.length === 3 || attempts.length > 3)
-    expect(attempts).toEqual([1, 2, 3])
-    expect(reported[2]).toContain('is dead after attempt 3')
-    await Promise.all([db.close(), working])
-  }),
-)
+test('an attempt that loses its claim counts, and is reported', async () => {
+  const { open, cluster, reported } = await startBench()
+  const db = open(TABLES)
+  const { client } = cluster.admin
+  const attempts: number[] = []
+  await db.transaction(({ jobs }) => jobs.add('report'))
+  const working = db.work(
+    'jobs',
+    async (_, { attempt, signal }) => {
+      attempts.push(attempt)
+      await client.leases.revoke(
+        (await client.range({ prefix: 'db/jobs.claims/' })).pairs[0]!.lease,
+      )
+      await until(() => signal.aborted)
+      signal.throwIfAborted()
+    },
+    { ttl: 2, maxAttempts: 3, backoffMs: 10 },
+  )
+  await until(() => reported.length === 3 || attempts.length > 3)
+  expect(attempts).toEqual([1, 2, 3])
+  expect(reported[2]).toContain('is dead after attempt 3')
+  await Promise.all([db.close(), working])
+})
 
-test(
-  'a job that kills its process dies alone, also beside the jobs of another queue',
-  virtually(async ({ open, clock, until }) => {
-    const admin = open(TABLES)
-    const done: string[] = []
-    await admin.transaction(({ jobs, others }) =>
-      range(10).forEach((at) => (at < 5 ? jobs : others).add(at === 2 ? 'poison' : 'sound')),
-    )
-    const listDead = () =>
-      admin.read(async ({ jobs, others }) =>
-        [await jobs.listDead(), await others.listDead()].flat(),
-      )
-    while (done.length < 9 || (await listDead()).length === 0) {
-      const db = open(TABLES)
-      const handle = async (name: string): Promise<void> => {
-        await clock.sleep(name === 'poison' ? 50 : 100)
-        db.link.isAlive &&= name !== 'poison'
-        if (db.link.isAlive) done.push(name)
-        else await NEVER
-      }
-      for (const name of ['jobs', 'others'] as const)
-        db.work(name, handle, { concurrency: 10, maxAttempts: 3, ttl: 2 }).catch(expect.unreachable)
-      await until(
-        async () =>
-          !db.link.isAlive ||
-          (
-            await admin.read(async ({ jobs, others }) =>
-              [await jobs.list(), await others.list()].flat(),
-            )
-          ).length === 0,
-      )
-      if (db.link.isAlive) break
+test('a job that kills its process dies alone, also beside the jobs of another queue', async () => {
+  const { open, clock } = await startBench()
+  const admin = open(TABLES)
+  const done: string[] = []
+  await admin.transaction(({ jobs, others }) =>
+    range(10).forEach((at) => (at < 5 ? jobs : others).add(at === 2 ? 'poison' : 'sound')),
+  )
+  const listDead = () =>
+    admin.read(async ({ jobs, others }) => [await jobs.listDead(), await others.listDead()].flat())
+  while (done.length < 9 || (await listDead()).length === 0) {
+    const db = open(TABLES)
+    const handle = async (name: string): Promise<void> => {
+      await clock.sleep(name === 'poison' ? 50 : 100)
+      db.link.isAlive &&= name !== 'poison'
+      if (db.link.isAlive) done.push(name)
+      else await NEVER
     }
-    expect(await listDead()).toMatchObject([{ payload: 'poison', attempts: 3 }])
-    expect(done).toHaveLength(9)
-  }),
-)
-
-test(
-  'a suspect that hangs holds up no new job, and other suspects only for a minute',
-  virtually(async ({ open, clock, until }) => {
-    const [crashed, db] = [open(TABLES), open(TABLES)]
-    const started: string[] = []
-    const handle = (name: string) => (started.push(name), NEVER)
-    await db.transaction(({ jobs }) => ['a', 'b'].forEach((name) => jobs.add(name)))
-    crashed.work('jobs', handle, { concurrency: 2, ttl: 2 }).catch(expect.unreachable)
-    await until(() => started.length === 2)
-    crashed.link.isAlive = false
-    const working = db.work('jobs', handle, { concurrency: 3 })
-    await clock.sleep(10_000)
-    await db.transaction(({ jobs }) => jobs.add('new'))
-    await clock.sleep(10_000)
-    expect(started.slice(2)).toEqual(['a', 'new'])
-    await clock.sleep(60_000)
-    expect(started.slice(2)).toEqual(['a', 'new', 'b'])
-    await Promise.all([db.close({ timeoutMs: 0 }), working])
-  }),
-)
-
-test(
-  'jobs that have failed in the ordinary way run side by side again',
-  virtually(async ({ open, until, clock }) => {
-    const db = open(TABLES)
-    let retried = 0
-    await db.transaction(({ jobs }) => range(3).forEach(() => jobs.add('job')))
-    const working = db.work(
-      'jobs',
-      async (_, { attempt }) => {
-        if (attempt === 1) throw new Error('not yet')
-        retried++
-        await until(() => retried === 3)
-      },
-      { concurrency: 3, backoffMs: 0 },
+    for (const name of ['jobs', 'others'] as const)
+      db.work(name, handle, { concurrency: 10, maxAttempts: 3, ttl: 2 }).catch(expect.unreachable)
+    await until(
+      async () =>
+        !db.link.isAlive ||
+        (
+          await admin.read(async ({ jobs, others }) =>
+            [await jobs.list(), await others.list()].flat(),
+          )
+        ).length === 0,
     )
-    await clock.sleep(1_000)
-    expect(retried).toBe(3)
-    await Promise.all([db.close(), working])
-  }),
-)
+    if (db.link.isAlive) break
+  }
+  expect(await listDead()).toMatchObject([{ payload: 'poison', attempts: 3 }])
+  expect(done).toHaveLength(9)
+})
+
+test('a suspect that hangs holds up no new job, and other suspects only for a minute', async () => {
+  const { open, clock } = await startBench()
+  const [crashed, db] = [open(TABLES), open(TABLES)]
+  const started: string[] = []
+  const handle = (name: string) => (started.push(name), NEVER)
+  await db.transaction(({ jobs }) => ['a', 'b'].forEach((name) => jobs.add(name)))
+  crashed.work('jobs', handle, { concurrency: 2, ttl: 2 }).catch(expect.unreachable)
+  await until(() => started.length === 2)
+  crashed.link.isAlive = false
+  const working = db.work('jobs', handle, { concurrency: 3 })
+  await clock.sleep(10_000)
+  await db.transaction(({ jobs }) => jobs.add('new'))
+  await clock.sleep(10_000)
+  expect(started.slice(2)).toEqual(['a', 'new'])
+  await clock.sleep(60_000)
+  expect(started.slice(2)).toEqual(['a', 'new', 'b'])
+  await Promise.all([db.close({ timeoutMs: 0 }), working])
+})
+
+test('jobs that have failed in the ordinary way run side by side again', async () => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  let retried = 0
+  await db.transaction(({ jobs }) => range(3).forEach(() => jobs.add('job')))
+  const working = db.work(
+    'jobs',
+    async (_, { attempt }) => {
+      if (attempt === 1) throw new Error('not yet')
+      retried++
+      await until(() => retried === 3)
+    },
+    { concurrency: 3, backoffMs: 0 },
+  )
+  await clock.sleep(1_000)
+  expect(retried).toBe(3)
+  await Promise.all([db.close(), working])
+})

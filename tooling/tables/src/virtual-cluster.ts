@@ -1,9 +1,8 @@
 /** Real members on virtual time, which can be backed up and restored under their clients. */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Operation, WatchedEvent } from '@coracle/etcd-client'
-import type { Environment } from '@coracle/etcd-client/carrier'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import type { Random, VirtualClock } from '@coracle/simulator/world'
+import { type Random, steadyEnvironment, type VirtualClock } from '@coracle/simulator/world'
 
 /** The events of one revision. */
 export type Revision = readonly WatchedEvent[]
@@ -51,10 +50,8 @@ export class VirtualCluster {
   }
 
   /** Every revision that is committed now. */
-  async readHistory(): Promise<readonly Revision[]> {
-    const { revision } = await this.admin.client.range('any')
-    while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
-    return [...this.#history]
+  readHistory(): Promise<readonly Revision[]> {
+    return this.#catchUp(this.admin)
   }
 
   async backUp(): Promise<Backup> {
@@ -73,15 +70,14 @@ export class VirtualCluster {
     this.#running = null
     // What is on its way to the log gets there.
     await this.#world.clock.sleep(100)
-    const { revision } = await lost.client.range('any')
-    while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
+    const history = await this.#catchUp(lost)
     await lost.close()
-    return this.#history
+    return history
   }
 
   /** Starts new members, which have the keys, revisions and leases of the backup. */
   async restore({ history, leases }: Backup): Promise<void> {
-    const environment = exactEnvironment(this.#world, () => true)
+    const environment = steadyEnvironment(this.#world.clock, this.#world.random)
     const cluster = await startCluster({
       members: this.#size,
       environment,
@@ -103,6 +99,12 @@ export class VirtualCluster {
     this.#running = cluster
   }
 
+  async #catchUp({ client }: EmbeddedCluster): Promise<readonly Revision[]> {
+    const { revision } = await client.range('any')
+    while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
+    return [...this.#history]
+  }
+
   async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
     // An empty store has the revision 1.
     const options = { startRevision: history.length + 2, timeoutMs: Infinity }
@@ -111,27 +113,6 @@ export class VirtualCluster {
         const at = event.pair.modRevision - 2
         history[at] = [...(history[at] ?? []), event]
       }
-  }
-}
-
-/** Timers that are never early. They end with their process. */
-export function exactEnvironment({ clock, random }: World, isAlive: () => boolean): Environment {
-  return {
-    now: () => clock.now,
-    date: () => Math.floor(clock.now),
-    random: () => random.next(),
-    schedule: (turn) => clock.after(0, () => isAlive() && turn()),
-    every(intervalMs, beat) {
-      let isOver = false
-      const next = (): void =>
-        clock.after(intervalMs, () => {
-          if (isOver || !isAlive()) return
-          next()
-          beat()
-        })
-      next()
-      return () => (isOver = true)
-    },
   }
 }
 

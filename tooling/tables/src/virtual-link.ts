@@ -5,6 +5,7 @@ import {
   type Carrier,
   clientOver,
   type Connection,
+  type Environment,
   type Metadata,
   type Method,
   NotSentError,
@@ -13,7 +14,8 @@ import {
 } from '@coracle/etcd-client/carrier'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import { exactEnvironment, type VirtualCluster, type World } from './virtual-cluster.ts'
+import { steadyEnvironment } from '@coracle/simulator/world'
+import type { VirtualCluster, World } from './virtual-cluster.ts'
 
 /** `refused`: connections break, and none is accepted. `silent`: nothing is answered. */
 type Reach = 'open' | 'refused' | 'silent'
@@ -46,7 +48,14 @@ export class VirtualLink implements Carrier, Connection {
     this.#cluster = cluster
     this.#turn = world.random.whole(0, 8)
     this.delayMs = delayMs
-    this.client = clientOver(this, { environment: exactEnvironment(world, () => this.isAlive) })
+    const steady = steadyEnvironment(world.clock, world.random)
+    const environment: Environment = {
+      ...steady,
+      date: () => Math.floor(steady.now()),
+      schedule: (turn) => steady.schedule(() => this.isAlive && turn()),
+      every: (intervalMs, beat) => steady.every(intervalMs, () => this.isAlive && beat()),
+    }
+    this.client = clientOver(this, { environment })
   }
 
   set reach(reach: Reach) {

@@ -9,12 +9,28 @@ import type { World } from './world.ts'
 
 export const RACES: Readonly<Record<string, Event>> = {
   async 'a transaction overtakes another'({ services: [a, b], world }) {
-    await race(a, readThenWrite(world), async () => await b?.call(randomSteps(world.below)))
+    await race(a, [readThenWrite(world)], async () => await b?.call(randomSteps(world.below)))
+  },
+
+  /** The first writes where the second lists, and the third reads what the first writes. */
+  async 'a batch of neighbours is overtaken'({ services: [a, b], world }) {
+    const key = world.below(24)
+    const list: Step = { type: 'list', from: world.below(key + 1), limit: 24, reverse: false }
+    const first: Step[] = [
+      world.random.pick([{ type: 'delete', key }, put(world, key)]),
+      { type: 'put', key: (key + 1) % 23, row: newRow(1, 'red', 2) },
+    ]
+    const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
+    await race(a, neighbours, async () => {
+      // This takes the badge that the first wants, and so makes it fail.
+      if (world.random.chance(0.7))
+        await b?.call([{ type: 'put', key: 0, row: newRow(1, 'red', 2) }])
+    })
   },
 
   async 'a deletion overtakes a transaction'({ services: [a, b], world, cluster }) {
     const key = world.below(24)
-    await race(a, readThenWrite(world), async () => {
+    await race(a, [readThenWrite(world)], async () => {
       if (world.random.chance(0.5)) await b?.call([{ type: 'delete', key }])
       else await b?.deleteOnly(key, () => pretendFull(cluster.admin.client))
     })
@@ -24,20 +40,20 @@ export const RACES: Readonly<Record<string, Event>> = {
     const { services, world } = deployment
     const old = new Service(deployment, 1, { hasIndexes: false })
     await old.db.dropIndex('rows.byColor')
-    await race(old, [put(world)], async () => await services[0]?.db.ready())
+    await race(old, [[put(world)]], async () => await services[0]?.db.ready())
     await old.db.close()
   },
 }
 
 async function race(
   service: Service | undefined,
-  steps: readonly Step[],
+  calls: readonly (readonly Step[])[],
   meanwhile: () => Promise<unknown>,
 ): Promise<void> {
   if (service === undefined) return
   let overtaking: Promise<unknown> | undefined
   service.link.beforeCommit = () => (overtaking = meanwhile())
-  await service.call(steps)
+  await Promise.all(calls.map((steps) => service.call(steps)))
   service.link.beforeCommit = null
   await overtaking
 }
@@ -48,6 +64,6 @@ function readThenWrite(world: World): Step[] {
   return [...random.pick([[list], randomSteps(below).slice(0, 1)]), put(world)]
 }
 
-function put({ below }: World): Step {
-  return { type: 'put', key: below(24), row: newRow(below(1_000), 'green') }
+function put({ below }: World, key = below(24)): Step {
+  return { type: 'put', key, row: newRow(below(1_000), 'green') }
 }
