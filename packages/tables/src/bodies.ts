@@ -25,27 +25,32 @@ export class Bodies {
     this.#declarations = declarations
   }
 
-  async runQuery(context: Context, query: UserBody): Promise<unknown> {
+  runQuery(context: Context, query: UserBody): Promise<unknown> {
+    return this.#runFunction(context, query)
+  }
+
+  async runTransaction(context: Context, body: UserBody): Promise<unknown> {
+    const result = await this.#runFunction(context, body)
+    if (context.draft.ownWrites.size === 0 || (context.isNested && !context.shared.isStrict))
+      return result
+    await this.#followIndexes(context)
+    // A helper that was between two reads a moment ago is seen now.
+    await context.drain()
+    return result
+  }
+
+  async #runFunction(context: Context, body: UserBody): Promise<unknown> {
     try {
-      const result = await context.run(() => query(this.#createHandles(context)))
-      await context.finish()
+      const result = await context.run(() => body(this.#createHandles(context)))
+      await context.drain()
       return result
     } finally {
       this.#checkCatalog(context)
     }
   }
 
-  async runTransaction(context: Context, body: UserBody): Promise<unknown> {
-    const result = await this.runQuery(context, body)
-    if (context.draft.ownWrites.size > 0) await this.#followIndexes(context)
-    // A helper that was between two reads a moment ago is seen now.
-    await context.finish()
-    return result
-  }
-
-  /** A nested transaction is told of its duplicates. The entries of all rows are written by the outermost. */
-  async #followIndexes(context: Context): Promise<void> {
-    const { draft, tables, isNested } = context
+  /** The outermost transaction writes the entries of all rows. A nested one only looks for its duplicates. */
+  async #followIndexes({ draft, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(draft)
     const indexes = catalog.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)
@@ -59,9 +64,9 @@ export class Bodies {
   }
 
   /** Whatever a function has made of rows in a later format, or past a changed index, must not count. */
-  #checkCatalog({ draft, tables }: Context): void {
+  #checkCatalog({ draft, shared }: Context): void {
     const catalog = peekCatalog(draft.attempt)
-    if (catalog !== null) this.#declarations.checkUse(catalog, tables)
+    if (catalog !== null) this.#declarations.checkUse(catalog, shared.tables)
   }
 
   #createHandles(context: Context): Handles {
@@ -76,7 +81,7 @@ export class Bodies {
 }
 
 /** Runs the body once for the key. The result is a row like any other, so two transactions with one key conflict. */
-export function once(idempotencyKey: string, run: Run): Run {
+export function idempotent(idempotencyKey: string, run: Run): Run {
   checkType('idempotencyKey', idempotencyKey, 'string')
   if (idempotencyKey === '') throw new RangeError('idempotencyKey must not be empty')
   const name = encodeKey(idempotencyKey)

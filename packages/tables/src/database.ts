@@ -54,8 +54,8 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * The body may run several times, so it must have no effect but on its tables. Add a job to a queue
    * for anything else.
    *
-   * A `transaction` or `read` that begins inside the body, as in a helper, is a part of this transaction.
-   * If a nested transaction throws, only its own writes are undone.
+   * A `transaction` or `read` that begins inside the body, as in a helper, is a part of this transaction,
+   * unless it has `nested: false`. If a nested transaction throws, only its own writes are undone.
    */
   transaction<Result>(
     body: (tables: Transaction<Tables>) => Result | PromiseLike<Result>,
@@ -101,14 +101,14 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * process with its declaration creates it again. Safe to repeat.
    */
   dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
+  /** As `close()`, with a limit on the wait. `onError` is told if the limit cuts something short. */
+  close(options: CloseOptions): Promise<void>
   /**
    * Ends live queries and workers, and waits for handlers and for the calls under way. Later calls reject
    * with `CLOSED`, and so do those under way if the cluster is silent for three seconds. The client stays
    * open; close it afterwards. Idempotent.
    */
   close(): Promise<void>
-  /** The same, with a limit on the wait. `onError` is told if the limit cuts something short. */
-  close(options: CloseOptions): Promise<void>
 }
 
 /**

@@ -4,7 +4,7 @@ import { captureContext, interruptible } from '@coracle/etcd-client/carrier'
 import { CallSite } from './base/call-site.ts'
 import { checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
 import { Scope, unlessAborted } from './base/waiting.ts'
-import { Bodies, type Handles, once, type UserBody } from './bodies.ts'
+import { Bodies, type Handles, idempotent, type UserBody } from './bodies.ts'
 import type { Attempt, Body } from './commit/attempt.ts'
 import { Changes } from './commit/changes.ts'
 import { Scheduler } from './commit/scheduler.ts'
@@ -27,7 +27,7 @@ import { Context, findContext, type Kind, outsideBodies } from './tables/context
 import { Declarations } from './tables/declarations.ts'
 import type { IndexOptions } from './tables/definition.ts'
 import { type DeclaredIndex, dropIndex } from './tables/indexing.ts'
-import { type Run, runNested } from './tables/nesting.ts'
+import { type Run, runNested, runOutermost } from './tables/nesting.ts'
 
 type Stoppable = Pick<ReadOptions, 'signal'>
 
@@ -52,20 +52,20 @@ export class OpenDatabase {
     const indexes = listIndexes(this.#tables)
     this.#declarations = new Declarations(store, this.#scheduler, indexes, this.#shutdown.closing)
     this.#bodies = new Bodies(this.#tables, this.#declarations)
-    this.#probation = new Probation(store.clock)
+    this.#probation = new Probation(store)
   }
 
   async transaction(body: UserBody, options: TransactionOptions = {}): Promise<unknown> {
     checkType('body', body, 'function')
-    checkOptions('options', options, ['signal', 'timeoutMs', 'idempotencyKey'])
+    checkOptions('options', options, ['signal', 'timeoutMs', 'nested', 'idempotencyKey'])
     const { idempotencyKey: key } = options
     const run: Run = (context) => this.#bodies.runTransaction(context, body)
-    return await this.#call('transaction', key === undefined ? run : once(key, run), options)
+    return await this.#call('transaction', key === undefined ? run : idempotent(key, run), options)
   }
 
   async read(query: UserBody, options: ReadOptions = {}): Promise<unknown> {
     checkType('query', query, 'function')
-    checkOptions('options', options, ['signal', 'timeoutMs'])
+    checkOptions('options', options, ['signal', 'timeoutMs', 'nested'])
     return await this.#call('query', (context) => this.#bodies.runQuery(context, query), options)
   }
 
@@ -105,7 +105,8 @@ export class OpenDatabase {
     if (this.#declarations.has(name))
       throw new TypeError(`${name} is declared here: remove its declaration before you drop it`)
     this.#checkStoppable(options)
-    await dropIndex(this.#store, name, options.signal)
+    using scope = new Scope(this.#store.closed, options.signal)
+    await dropIndex(this.#store, name, scope.signal)
   }
 
   /** The default keeps `length` at 0, by which frameworks tell that a hook takes no callback. */
@@ -118,7 +119,7 @@ export class OpenDatabase {
       await removeJob(context.draft)
       return await this.#bodies.runTransaction(context, body)
     }
-    const isNested = this.#findParent('transaction') !== null
+    const isNested = findContext(this.#store) !== null
     return { isNested, result: this.#call('transaction', run, {}, { isAdmitted: true }) }
   }
 
@@ -126,16 +127,17 @@ export class OpenDatabase {
   #call(
     kind: Kind,
     run: Run,
-    { signal, timeoutMs }: ReadOptions,
+    { signal, timeoutMs, nested = true }: ReadOptions,
     { isAdmitted = false } = {},
   ): Promise<unknown> {
     checkSignal(signal)
     if (timeoutMs !== undefined) checkLimit('timeoutMs', timeoutMs, 1)
-    const parent = this.#findParent(kind)
-    if (parent !== null)
+    checkType('nested', nested, 'boolean')
+    const parent = nested ? findContext(this.#store) : null
+    if (parent?.maybeAdopt(kind))
       return runNested(parent, kind, run, { signal, timeoutMs: timeoutMs ?? Infinity })
     this.#shutdown.checkOpen()
-    const body: Body = (attempt) => run(new Context(kind, attempt))
+    const body: Body = (attempt) => runOutermost(attempt, kind, run)
     const after = this.#declarations.opening
     const options = { signal, timeoutMs: timeoutMs ?? this.#store.timeoutMs, after, isAdmitted }
     const call =
@@ -144,11 +146,6 @@ export class OpenDatabase {
         : this.#scheduler.transact(body, options)
     this.#shutdown.track(call)
     return call
-  }
-
-  #findParent(kind: Kind): Context | null {
-    const context = findContext(this.#store)
-    return context?.adopts(kind) ? context : null
   }
 
   async *#follow(

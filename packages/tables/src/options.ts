@@ -33,6 +33,11 @@ export interface ReadOptions {
   readonly signal?: AbortSignal | undefined
   /** In milliseconds, or Infinity. Default: the database's. */
   readonly timeoutMs?: number | undefined
+  /**
+   * A call inside a body is a part of that transaction: it sees writes that are not committed, and commits
+   * nothing by resolving. With false it is a call of its own there too, in every attempt. Default true.
+   */
+  readonly nested?: boolean | undefined
 }
 
 export interface TransactionOptions extends ReadOptions {

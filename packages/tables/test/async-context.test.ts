@@ -44,6 +44,7 @@ test('a handler has the context of work, and the body of finish that of finish',
       'jobs',
       async (name, { finish }) => {
         const own = user.getStore()
+        user.enterWith('of one job')
         seen.push(`${name} ${own} ${await user.run(name, () => finish(() => user.getStore()))}`)
       },
       { concurrency: USERS.length },

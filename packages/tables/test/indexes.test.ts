@@ -4,7 +4,11 @@ import { z } from 'zod'
 import {
   type Index,
   type IndexOptions,
+  type Key,
   type ListOptions,
+  type ReadonlyTable,
+  type TableListOptions,
+  type TableTypes,
   type Scalar,
   table,
   type TableDefinition,
@@ -156,4 +160,34 @@ test('values and bounds that no row can have do not compile, and all others do',
     },
   )
   expect(found.flat()).toEqual([])
+})
+
+test('generic code, and lists of tuples, compile unless no row can match', async () => {
+  const events = table<null, [string, number]>()
+  const db = server.open({ events, users })
+  const findAll = <Types extends TableTypes>(
+    rows: ReadonlyTable<Types>,
+    index: keyof Types['indexes'],
+    key: Key,
+  ) => Promise.all([rows[index].list('x', { limit: 1 }), rows.list({ prefix: ['x'], to: key })])
+  const found = await db.read(async ({ events: rows, users: { byMail }, users: all }) => {
+    const getAll = <Value extends Scalar>(values: Value[]) =>
+      Promise.all(values.map((each) => byMail.get(each)))
+    const options: TableListOptions<[string, number]> = {}
+    return await Promise.all([
+      findAll(all, 'byTeam', 1),
+      getAll([]),
+      Promise.all(([] as string[]).map(byMail.get.bind(byMail))),
+      rows.list(options),
+      rows.list({ limit: 1 }),
+      rows.list({ from: 'a', to: ['b', 1] }),
+      rows.list({ prefix: 'a', from: 'ab' }),
+      rows.list({ prefix: ['a'], from: ['a', 1], to: 2026, after: ['a', 1] }),
+      // @ts-expect-error The second part is a number.
+      rows.list({ prefix: ['a'], to: '2026' }),
+      // @ts-expect-error The first is a string.
+      rows.list({ prefix: [1] }),
+    ])
+  })
+  expect(found.flat(2)).toEqual([])
 })

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { deferred } from '../src/base/waiting.ts'
-import { database, queue, table } from '../src/index.ts'
+import { database, queue, table, TablesError } from '../src/index.ts'
 import { range, toCode, useServer } from './support.ts'
 
 const server = useServer()
@@ -94,6 +94,91 @@ test('helpers that run side by side lose no update, and each runs twice at most'
     () => ((runs = 0), Promise.all([...range(50).map(() => add('a')), add('b')])),
   )
   expect([await all(), runs]).toEqual([{ a: 50, b: 1 }, 100])
+})
+
+test('helpers on different rows run once, also with lists and unique indexes', async () => {
+  const { db } = open()
+  let runs = 0
+  const register = (mail: string) =>
+    db.transaction(async ({ users, counts }) => {
+      runs++
+      const [known] = await Promise.all([users.byMail.get(mail), counts.list()])
+      if (known === undefined) users.put(`${mail} ${runs}`, { mail })
+    })
+  await db.transaction(() => ((runs = 0), Promise.all(['a', 'b', 'c', 'a'].map(register))))
+  expect([runs, (await db.read(({ users }) => users.list())).length]).toEqual([5, 3])
+})
+
+test('two helpers can swap unique values', async () => {
+  const { db } = open()
+  const setMail = (key: string, mail: string) =>
+    db.transaction(({ users }) => users.put(key, { mail }))
+  await Promise.all([setMail('a', 'x'), setMail('b', 'y')])
+  await db.transaction(() => setMail('a', 'y').then(() => setMail('b', 'x')))
+  expect(await db.read(({ users }) => users.byMail.get('x'))).toMatchObject({ key: 'b' })
+})
+
+test.for([
+  ['throws', () => Promise.reject(new Error('sold out'))],
+  [
+    'throws after a read',
+    ({ read }) => read('a').then(() => Promise.reject(new Error('sold out'))),
+  ],
+] satisfies [string, (helpers: ReturnType<typeof open>) => unknown][])(
+  'a helper of two steps commits none if its sibling %s',
+  async ([, sibling]) => {
+    const helpers = open()
+    const { db, add, all } = helpers
+    let selling: Promise<void> | undefined
+    const call = db.transaction(() => {
+      selling = add('stock', -1).then(() => add('sold'))
+      return Promise.all([selling, sibling(helpers)])
+    })
+    await expect(call).rejects.toThrow('sold out')
+    await Promise.allSettled([selling])
+    expect(await all()).toEqual({})
+  },
+)
+
+test('a helper that is not awaited does not commit by itself after its first read', async () => {
+  const { db, read, add, all } = open()
+  let crediting: Promise<string> | undefined
+  const transfer = db.transaction(({ counts }) => {
+    counts.put('from', -1)
+    crediting = toCode(read('to').then(() => add('to')))
+  })
+  expect([await toCode(transfer), await crediting, await all()]).toEqual([
+    'TypeError',
+    'TypeError',
+    {},
+  ])
+})
+
+test('a slow helper commits once if its body is cut short and runs again', async () => {
+  const { db, add, all } = open()
+  const rerun = deferred()
+  const helpers: Promise<void>[] = []
+  await db.ready()
+  await server.etcd.delete('db/.catalog')
+  await db.transaction(({ users }) => {
+    if (helpers.push(rerun.promise.then(() => add('a'))) > 1) rerun.resolve()
+    return Promise.all([helpers.at(-1), users.byMail.get('x')])
+  })
+  await Promise.allSettled(helpers)
+  expect([helpers.length, await all()]).toEqual([2, { a: 1 }])
+})
+
+test('with nested: false, a call is its own inside a body', async () => {
+  const { db, all } = open()
+  const own = { nested: false }
+  const call = db.transaction(async ({ counts }) => {
+    counts.put('a', 1)
+    const seen = await db.read((tables) => tables.counts.list(), own)
+    await db.transaction((tables) => tables.counts.put('seen', seen.length), own)
+    throw Object.freeze(new TablesError('BUSY', 'of its own'))
+  })
+  await expect(call).rejects.toThrow('of its own')
+  expect(await all()).toEqual({ seen: 0 })
 })
 
 test('a nested call has its own idempotency key, signal and timeout', async () => {

@@ -21,6 +21,16 @@ test('a wrong address reaches onError at once, and is the cause of a timeout', a
   expect(reported).toEqual([expect.stringMatching(/does not answer.*cannot connect/)])
 })
 
+test('a cluster that is silent is the cause of a timeout, and is reported after three seconds', async () => {
+  const { open, reported, clock } = await startBench()
+  const db = open(TABLES, { timeoutMs: 1_000 })
+  await db.ready()
+  db.link.reach = 'silent'
+  await expect(db.read(({ rows }) => rows.get('a'))).rejects.toThrow('no answer from the cluster')
+  await clock.sleep(2_100)
+  expect(reported).toEqual([expect.stringContaining('no answer from the cluster for 3000 ms')])
+})
+
 test('an outage is reported once, also if only a live query waits, and a hiccup is not', async () => {
   const { open, reported, clock } = await startBench()
   const db = open(TABLES)

@@ -140,7 +140,6 @@ test('misuse is refused with what is wrong', async () => {
   await expect(db.transaction(({ words }) => words.put(' a', 1))).rejects.toThrow(
     'is changed by its schema',
   )
-  // @ts-expect-error It is no value.
   await expect(db.read((tables) => tables.orders.byBuyer.list(undefined))).rejects.toThrow(
     'not undefined',
   )

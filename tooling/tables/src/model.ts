@@ -12,13 +12,17 @@ interface State {
 }
 
 export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
-  const { state, output } = run(before, { rows: before, written: [] }, steps)
+  const start = { rows: before, written: [] }
+  const lax = run({ committed: before, isStrict: false }, start, steps)
+  // If a duplicate is left, the helper that has written it is told.
+  const { state, output } =
+    lax.output === 'duplicate' ? run({ committed: before, isStrict: true }, start, steps) : lax
   return { rows: state.rows, output }
 }
 
 /** If the steps throw, or leave a row of their own as a duplicate, the state stays as it was. */
 function run(
-  committed: Rows,
+  how: { readonly committed: Rows; readonly isStrict: boolean; readonly isNested?: boolean },
   start: State,
   steps: readonly Step[],
 ): { state: State; output: Output } {
@@ -42,11 +46,11 @@ function run(
     } else if (step.type === 'by-badge') {
       // Of duplicates, the one that has had the badge for longer.
       const rank = (key: number): number =>
-        committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
+        how.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)
       output.push(holders.sort((a, b) => rank(a.key) - rank(b.key))[0] ?? null)
     } else if (step.type === 'nested') {
-      const nested = run(committed, { rows, written }, step.steps)
+      const nested = run({ ...how, isNested: true }, { rows, written }, step.steps)
       ;[rows, written] = [new Map(nested.state.rows), [...nested.state.written]]
       output.push(nested.output)
     } else if (step.type === 'side-by-side') {
@@ -64,7 +68,7 @@ function run(
     const badge = rows.get(key)?.badge ?? null
     return badge !== null && [...rows].some(([other, row]) => other !== key && row.badge === badge)
   }
-  if (written.slice(start.written.length).some(isDuplicate))
+  if ((how.isStrict || !how.isNested) && written.slice(start.written.length).some(isDuplicate))
     return { state: start, output: 'duplicate' }
   return { state: { rows, written }, output }
 }

@@ -43,6 +43,30 @@ export const RACES: Readonly<Record<string, Event>> = {
     await race(old, [[put(world)]], async () => await services[0]?.db.ready())
     await old.db.close()
   },
+
+  /** Some of the reads begin just after a write has resolved, and ask a member that has not got it. */
+  async 'reads follow writes closely'({ services: [a, b], world, cluster: { admin } }) {
+    const key = world.below(24)
+    const leader = await admin.leader()
+    const lagging = admin.members.filter((member) => member !== leader).slice(0, 1)
+    if (lagging.length > 0) await admin.partition(lagging)
+    const calls: unknown[] = []
+    for (let count = 0; count < 40; count++) {
+      if (count % 4 === 0) calls.push(a?.call([put(world, key)]))
+      calls.push(b?.call([{ type: 'get', key }]))
+      await world.clock.sleep(2)
+    }
+    await admin.heal()
+    await Promise.all(calls)
+  },
+
+  /** No write follows, which would wake a live query that has missed the restore. */
+  async 'a restore takes a write back'(deployment) {
+    const { services, world } = deployment
+    await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])
+    await world.clock.sleep(300)
+    await deployment.restore()
+  },
 }
 
 async function race(

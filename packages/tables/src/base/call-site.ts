@@ -22,7 +22,7 @@ export class CallSite {
 
   /** Continues the stack of an error that this package has thrown inside a body. */
   extend(error: unknown): unknown {
-    if (error instanceof TablesError) error.stack += this.#frames
+    if (error instanceof TablesError) Reflect.set(error, 'stack', `${error.stack}${this.#frames}`)
     return error
   }
 

@@ -33,8 +33,8 @@ export class Admission {
   }
 
   /** Whether a call with so much time left can expect to end, if that takes serving `calls`. */
-  admits(calls: number, { timeoutMs, remainingMs }: Budget): boolean {
-    if (this.#saturatedSince === null) return true
+  admits(calls: number, { timeoutMs, remainingMs, isAdmitted }: Budget): boolean {
+    if (isAdmitted || this.#saturatedSince === null) return true
     if (this.#clock.now() - this.#saturatedSince < timeoutMs * EVIDENCE_SHARE) return true
     return calls * this.#msPerCall <= remainingMs * USABLE_SHARE
   }
@@ -73,4 +73,6 @@ export class Admission {
 export interface Budget {
   readonly timeoutMs: number
   readonly remainingMs: number
+  /** It is not refused, however late. */
+  readonly isAdmitted: boolean
 }

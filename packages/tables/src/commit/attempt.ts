@@ -49,13 +49,20 @@ export class Attempt {
   readonly writes: Map<string, string | undefined> = new Map()
   readonly #reads = new Map<string, string | undefined>()
   #scans: Scan[] = []
+  readonly #call: Promise<unknown> | undefined
   #snapshot: Snapshot
   #earlier: Writes
   #outcome: Outcome | null = null
   #void: Void | null = null
   #refusal: Error | null = null
 
-  constructor(store: Store, snapshot: Snapshot, earlier: Writes = NO_WRITES) {
+  constructor(
+    store: Store,
+    snapshot: Snapshot,
+    call?: Promise<unknown>,
+    earlier: Writes = NO_WRITES,
+  ) {
+    this.#call = call
     this.store = store
     this.#snapshot = snapshot
     this.#earlier = earlier
@@ -77,6 +84,15 @@ export class Attempt {
   /** Null while the body runs. */
   get outcome(): Outcome | null {
     return this.#outcome
+  }
+
+  get isVoid(): boolean {
+    return this.#void !== null
+  }
+
+  /** Resolves when the caller has its answer. */
+  get callEnded(): Promise<unknown> {
+    return Promise.allSettled([this.#call])
   }
 
   /** Why a body that has returned must not commit. This can arise at any time after it has. */

@@ -43,6 +43,7 @@ const GRACE_MS = 1_000
 
 export interface CallParts extends Deadline {
   readonly store: Store
+  readonly isAdmitted: boolean
   readonly site: CallSite
   readonly onSettled: (call: Call, ending: Ending) => void
 }
@@ -84,6 +85,10 @@ export class Call {
     return this.#state === 'settled'
   }
 
+  get isAdmitted(): boolean {
+    return this.#parts.isAdmitted
+  }
+
   get remainingMs(): number {
     return this.#expiresAt - this.#parts.store.clock.now()
   }
@@ -105,7 +110,7 @@ export class Call {
 
   /** Runs the body once. Never rejects. */
   async run(snapshot: Snapshot, earlier?: Writes): Promise<Outcome> {
-    const attempt = new Attempt(this.#parts.store, snapshot, earlier)
+    const attempt = new Attempt(this.#parts.store, snapshot, this.promise, earlier)
     this.#attempt = null
     const outcome = await attempt.run(this.#body)
     if (!isVoid(outcome)) this.#attempt = attempt

@@ -1,9 +1,12 @@
 /** The database as a body sees it: with its own writes. A nested call has a draft on top of its parent's. */
 import { assert } from '../base/assert.ts'
-import type { Range } from '../format/keys.ts'
+import { contains, type Range } from '../format/keys.ts'
 import type { Attempt, Found, Writes } from './attempt.ts'
 import type { ScanOptions } from './snapshot.ts'
 import type { Store } from './store.ts'
+
+/** Whether a write would have changed the result of a read. */
+type Dependency = (key: string, value: string | undefined) => boolean
 
 /** What a nested draft has seen of its parent, which may be written meanwhile. */
 interface Nesting {
@@ -11,7 +14,7 @@ interface Nesting {
   /** The length of the parent's log at the beginning. */
   readonly since: number
   readonly keys: Set<string>
-  hasSeenAll: boolean
+  readonly others: Dependency[]
 }
 
 export class Draft {
@@ -27,7 +30,7 @@ export class Draft {
     this.store = attempt.store
     this.#own = parent ? new Map() : attempt.writes
     this.#nesting = parent
-      ? { parent, since: parent.#log.length, keys: new Set(), hasSeenAll: false }
+      ? { parent, since: parent.#log.length, keys: new Set(), others: [] }
       : null
   }
 
@@ -39,13 +42,21 @@ export class Draft {
   /** Whether the parent has changed what this draft has seen of it. */
   get isStale(): boolean {
     if (this.#nesting === null) return false
-    const { parent, since, keys, hasSeenAll } = this.#nesting
-    return parent.#log.slice(since).some((key) => hasSeenAll || keys.has(key))
+    const { parent, since, keys, others } = this.#nesting
+    return parent.#log
+      .slice(since)
+      .some((key) => keys.has(key) || others.some((isHit) => isHit(key, parent.#own.get(key))))
   }
 
+  /** A nested draft is stale if its parent gets a write that hits. */
+  dependOn(isHit: Dependency): void {
+    this.#nesting?.others.push(isHit)
+    this.#nesting?.parent.dependOn(isHit)
+  }
+
+  /** With those of its parent. Whoever uses them says by `dependOn` which ones count. */
   listWrites(): Writes {
     if (this.#nesting === null) return this.#own
-    this.#nesting.hasSeenAll = true
     return new Map([...this.#nesting.parent.listWrites(), ...this.#own])
   }
 
@@ -55,10 +66,17 @@ export class Draft {
   }
 
   async getAll(keys: readonly string[]): Promise<(string | undefined)[]> {
-    const writes = new Map(this.listWrites())
-    const stored = await this.attempt.getAll(keys.filter((key) => !writes.has(key)))
+    const written = new Map<string, string | undefined>()
+    const others = keys.filter((key) => {
+      const writer = this.#findWriter(key)
+      if (writer) written.set(key, writer.get(key))
+      return !writer
+    })
+    const stored = await this.attempt.getAll(others)
     let next = 0
-    return keys.map((key) => (writes.has(key) ? writes.get(key) : stored[next++]))
+    return written.size === 0
+      ? stored
+      : keys.map((key) => (written.has(key) ? written.get(key) : stored[next++]))
   }
 
   /** The value that this attempt has written or read; undefined if it has done neither. */
@@ -69,6 +87,7 @@ export class Draft {
   }
 
   scan(range: Range, options: ScanOptions): Promise<Found[]> {
+    this.dependOn((key) => contains(range, key))
     return this.attempt.scan(range, options, this.listWrites())
   }
 

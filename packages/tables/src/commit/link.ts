@@ -2,6 +2,7 @@
 import {
   type CallOptions,
   ClientError,
+  Code,
   type EtcdClient,
   type Txn,
   type TxnOutcome,
@@ -43,6 +44,9 @@ export class Link {
   #answers = 0
   #failures = 0
   #unanswered = 0
+  /** For how long requests have been out without an answer. It counts checks, so a pause of the process adds nothing. */
+  #silentMs = 0
+  #stopChecking = (): void => {}
 
   constructor(parts: LinkParts) {
     this.#parts = parts
@@ -50,7 +54,9 @@ export class Link {
 
   /** Why the cluster does not answer; undefined if nothing is known against it. */
   get failure(): unknown {
-    return this.#outage?.failure
+    return (
+      this.#outage?.failure ?? (this.#silentMs > CHECK_MS ? this.#describeSilence() : undefined)
+    )
   }
 
   /** Makes a request, which ends when the database is closed unless it has a signal of its own. */
@@ -59,7 +65,7 @@ export class Link {
     options?: CallOptions,
   ): Promise<Answer> {
     const { etcd, closed } = this.#parts
-    this.#unanswered++
+    if (this.#unanswered++ === 0) this.#checkSilence()
     try {
       const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
       this.#noteAnswer()
@@ -68,7 +74,7 @@ export class Link {
       this.#note(error)
       throw error
     } finally {
-      this.#unanswered--
+      if (--this.#unanswered === 0) this.#stopChecking()
     }
   }
 
@@ -99,6 +105,20 @@ export class Link {
     }
   }
 
+  #checkSilence(): void {
+    this.#stopChecking = this.#parts.clock.after(CHECK_MS, () => {
+      this.#silentMs += CHECK_MS
+      if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
+        this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
+      this.#checkSilence()
+    })
+  }
+
+  #describeSilence(): ClientError {
+    const message = `no answer from the cluster for ${this.#silentMs} ms`
+    return new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
+  }
+
   readonly #note = (error: unknown): void => {
     if (isOutage(error)) this.#noteFailure(error)
     else if (error instanceof ClientError) this.#noteAnswer()
@@ -106,6 +126,7 @@ export class Link {
 
   #noteAnswer(): void {
     this.#answers++
+    this.#silentMs = 0
     this.#outage = null
   }
 
@@ -114,8 +135,9 @@ export class Link {
     const outage = (this.#outage ??= { since: now, failure, isReported: false })
     outage.failure = failure
     this.#failures++
+    const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
     // A cluster that has never answered probably has another address.
-    if (outage.isReported || (this.#answers > 0 && now - outage.since < OUTAGE_MS)) return
+    if (outage.isReported || (this.#answers > 0 && isShort)) return
     outage.isReported = true
     this.#parts.report('the cluster does not answer, and calls wait for it', failure)
   }

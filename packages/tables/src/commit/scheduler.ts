@@ -40,13 +40,13 @@ export class Scheduler implements Host {
   /** The calls that have not settled. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
-  readonly #admitted = new WeakSet<Call>()
   /** How many calls a round takes. It follows what fits into a commit. */
   #width: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
-  #snapshot: Snapshot
+  /** Weak, since it has all the rows that its queries have read. */
+  #snapshot: WeakRef<Snapshot> | undefined
 
   constructor(store: Store) {
     this.#store = store
@@ -56,7 +56,6 @@ export class Scheduler implements Host {
     this.#turns = new Turns(store)
     this.#committer = new Committer(store, this.#turns)
     this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
-    this.#snapshot = new Snapshot(store)
     onAbort(store.closed, () => {
       for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
     })
@@ -65,15 +64,13 @@ export class Scheduler implements Host {
   /** Throws BUSY if the transaction could not end in time. */
   transact(body: Body, options: CallOptions): Promise<unknown> {
     const { timeoutMs, after, isAdmitted = false } = options
-    const budget = { timeoutMs, remainingMs: timeoutMs }
-    if (!isAdmitted && !this.#admission.admits(this.#transactions.size + 1, budget))
-      throw busy(TOO_LATE)
+    const budget = { timeoutMs, remainingMs: timeoutMs, isAdmitted }
+    if (!this.#admission.admits(this.#transactions.size + 1, budget)) throw busy(TOO_LATE)
     const call = this.#accept(this.#transactions, body, options)
     const enqueue = (): void => {
       if (call.enter('queued')) this.#backlog.add(call)
       this.#wake()
     }
-    if (isAdmitted) this.#admitted.add(call)
     if (after) this.#holdThen(call, after, enqueue)
     else enqueue()
     return call.promise
@@ -89,8 +86,11 @@ export class Scheduler implements Host {
 
   /** A snapshot that includes all that is committed now. Calls that arrive together share it. */
   takeSnapshot(): Snapshot {
-    if (this.#snapshot.hasBegun) this.#snapshot = new Snapshot(this.#store)
-    return this.#snapshot
+    const shared = this.#snapshot?.deref()
+    if (shared?.hasBegun === false) return shared
+    const snapshot = new Snapshot(this.#store)
+    this.#snapshot = new WeakRef(snapshot)
+    return snapshot
   }
 
   /** Call this when all calls have settled. */
@@ -120,13 +120,20 @@ export class Scheduler implements Host {
 
   #accept(calls: Set<Call>, body: Body, options: CallOptions): Call {
     const store = this.#store
-    const { signal, timeoutMs } = options
+    const { signal, timeoutMs, isAdmitted = false } = options
     signal?.throwIfAborted()
     store.closed.throwIfAborted()
     if (this.#transactions.size + this.#queries.size >= MAX_CALLS)
       throw busy(`${MAX_CALLS} calls are waiting already`)
     const site = options.site ?? new CallSite()
-    const call = new Call(body, { store, signal, timeoutMs, site, onSettled: this.#forget })
+    const call = new Call(body, {
+      store,
+      signal,
+      timeoutMs,
+      isAdmitted,
+      site,
+      onSettled: this.#forget,
+    })
     calls.add(call)
     return call
   }
@@ -189,8 +196,7 @@ export class Scheduler implements Host {
   /** The calls for a round. Those that could not end in time are refused, at both ends of the backlog. */
   #takeCalls(): Call[] {
     const keep = (call: Call, ahead: number): boolean => {
-      if (!this.#admitted.has(call) && !this.#admission.admits(ahead, call))
-        call.fail(busy(TOO_LATE))
+      if (!this.#admission.admits(ahead, call)) call.fail(busy(TOO_LATE))
       return !call.isSettled
     }
     const width = this.#width

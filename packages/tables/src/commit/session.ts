@@ -96,10 +96,12 @@ export class Session {
     }
   }
 
-  /** Removes the key. If that fails, it expires. */
+  /** Removes the key. If that fails, it expires. A later commit takes a new one. */
   async close(): Promise<void> {
-    if (this.#own === null) return
-    await Promise.allSettled([this.#store.etcd.leases.revoke(this.#own.lease, CLEAN_UP)])
+    const own = this.#own
+    this.#own = null
+    if (own !== null)
+      await Promise.allSettled([this.#store.etcd.leases.revoke(own.lease, CLEAN_UP)])
   }
 
   #grant(ttl: number): Promise<GrantedLease> {
@@ -127,7 +129,7 @@ export class Session {
       pair = results.at(-1)?.[0]
       if (pair === undefined && !(wasFull && modRevision === 0)) throw new Error(`${key} is gone`)
     } catch (cause) {
-      this.#own = null
+      this.#store.tasks.add(this.close())
       throw unknownOutcome(signal.aborted ? failure : cause)
     }
     const isCommitted = this.#adopt(own, pair)

@@ -1,6 +1,7 @@
 /** The database at one revision, read on demand. */
 import { isUtf8 } from 'node:buffer'
 import type { Operation, Pair } from '@coracle/etcd-client'
+import { detached } from '@coracle/etcd-client/carrier'
 import { hasMessage, TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import { toKeyText, toText } from '../format/bytes.ts'
@@ -97,7 +98,8 @@ export class Snapshot {
     ) {
       request = { ...deferred(), keys: [], bytes: 0 }
       this.fetches.add(request.promise)
-      if (this.#unsent.push(request) === 1) this.#store.tasks.add(this.#sendRequests())
+      if (this.#unsent.push(request) === 1)
+        this.#store.tasks.add(detached(() => this.#sendRequests()))
     }
     request.keys.push(key)
     request.bytes += bytes
@@ -123,12 +125,12 @@ export class Snapshot {
   async #scan(range: Range, { limit, reverse }: ScanOptions): Promise<Stored[]> {
     await this.open()
     const { link, pacer } = this.#store
-    // etcd reads the whole range for every page in descending order, so there is only one such page.
+    // etcd reads the whole range for every page in descending order, so those are kept few.
     const isDescending = reverse && limit !== Infinity
     const order = isDescending ? 'descending' : 'ascending'
     const found: Stored[] = []
-    let rest: { from: string | Uint8Array; to: string } = range
-    for (let rows = isDescending ? limit : FIRST_PAGE_ROWS; ;) {
+    let rest: { from: string | Uint8Array; to: string | Uint8Array } = range
+    for (let rows = isDescending ? MAX_PAGE_ROWS : FIRST_PAGE_ROWS; ;) {
       const page = { order, limit: Math.min(rows, limit - found.length) } as const
       const { pairs, more } = await this.#atRevision((at) =>
         link.ask((etcd, options) => etcd.range(rest, { ...options, ...at, ...page })),
@@ -140,7 +142,9 @@ export class Snapshot {
       })
       const last = pairs.at(-1)
       if (!more || last === undefined || found.length === limit) break
-      rest = { from: Buffer.concat([last.key, Buffer.of(0)]), to: range.to }
+      rest = isDescending
+        ? { ...range, to: last.key }
+        : { ...range, from: Buffer.concat([last.key, Buffer.of(0)]) }
       rows = Math.min(Math.ceil((pairs.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
       await pacer.rest()
     }

@@ -1,4 +1,5 @@
 /** One attempt at a job: its handler runs, and how that ends decides what becomes of the job. */
+import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkType } from '../base/checks.ts'
 import { isTablesError } from '../base/errors.ts'
 import type { Draft } from '../commit/draft.ts'
@@ -83,7 +84,10 @@ async function runHandler<Tables>(
     return finished
   }
   try {
-    await handler(structuredClone(payload), { id, attempt: attempts, signal, finish })
+    // In a context of its own, or an `enterWith` would reach the jobs that start after it.
+    await captureContext()(() =>
+      handler(structuredClone(payload), { id, attempt: attempts, signal, finish }),
+    )
     // If the handler has not awaited `finish`, the job must not end without those writes.
     await Promise.all(finishing)
     return { type: isFinished ? 'finished' : 'returned' }

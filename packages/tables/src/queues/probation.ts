@@ -2,18 +2,18 @@
  * A job that kills its process takes those beside it along, and nobody knows which one it was. If they all
  * ran together again, they would all use up their attempts. So a process runs one such suspect at a time.
  */
-import type { Clock } from '@coracle/etcd-client/carrier'
-import { deferred } from '../base/waiting.ts'
+import { Scope } from '../base/waiting.ts'
+import type { Store } from '../commit/store.ts'
 
 /** A suspect that has run for so long holds up no other. */
 const PROBATION_MS = 60_000
 
 export class Probation {
-  readonly #clock: Clock
+  readonly #store: Store
   #ended: Promise<void> | null = null
 
-  constructor(clock: Clock) {
-    this.#clock = clock
+  constructor(store: Store) {
+    this.#store = store
   }
 
   /** Null if a suspect may run now. Otherwise resolves when that is worth asking again. */
@@ -23,14 +23,12 @@ export class Probation {
 
   /** Takes the place, which must be free. The result gives it back. */
   begin(): () => void {
-    const { promise, resolve } = deferred()
-    const end = (): void => {
-      stopTimer()
-      if (this.#ended === promise) this.#ended = null
-      resolve()
-    }
-    const stopTimer = this.#clock.after(PROBATION_MS, end)
-    this.#ended = promise
+    const scope = new Scope(this.#store.closed)
+    const end = (): void => scope[Symbol.dispose]()
+    this.#ended = this.#store.clock.sleep(PROBATION_MS, scope.signal).then(() => {
+      this.#ended = null
+      end()
+    })
     return end
   }
 }

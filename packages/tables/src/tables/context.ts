@@ -4,45 +4,39 @@
  * Half of a body must not commit. So it may write only until it returns, and if code that it has not
  * awaited uses its tables later, the transaction is refused.
  */
-import { AsyncLocalStorage } from 'node:async_hooks'
-import { deferred } from '../base/waiting.ts'
+import { type Deferred, deferred } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import { Draft } from '../commit/draft.ts'
 import type { Store } from '../commit/store.ts'
+import { type Frame, Frames } from './frames.ts'
 
 export type Kind = 'transaction' | 'query'
 
-/** A timer or a socket that a body starts keeps its frame, which therefore lets go of the context. */
-interface Frame {
-  readonly store: Store
-  /** Null once the function has returned. */
-  context: Context | null
-  /** Whether the search for a context ends here, since the call is no part of those around it. */
-  readonly isOutermost: boolean
-  readonly outer: Frame | undefined
-}
+const frames = /* @__PURE__ */ new Frames<Context>()
 
-const frames = /* @__PURE__ */ new AsyncLocalStorage<Frame>()
-
-/** The innermost function of this database that has called the present code, and has not returned. */
 export function findContext(store: Store): Context | null {
-  for (let frame = frames.getStore(); frame !== undefined; frame = frame.outer)
-    if (frame.store === store && (frame.context !== null || frame.isOutermost)) return frame.context
-  return null
+  return frames.find(store)
 }
 
 /** Runs code that is no part of the body from which it may have been started. */
 export function outsideBodies<Result>(store: Store, action: () => Result): Result {
   if (findContext(store) === null) return action()
-  return frames.run({ store, context: null, isOutermost: true, outer: frames.getStore() }, action)
+  return frames.run({ store, body: null, isOutermost: true }, action)
+}
+
+/** What the functions of one run of a call share. */
+interface Shared {
+  /** The tables that they have used. */
+  readonly tables: Set<string>
+  /** Whether a nested transaction rejects if it leaves a duplicate. */
+  readonly isStrict: boolean
 }
 
 export class Context {
   readonly store: Store
   readonly draft: Draft
   readonly kind: Kind
-  /** The tables that the attempt has used, in this function or in another of its own. */
-  readonly tables: Set<string>
+  readonly shared: Shared
   readonly #parent: Context | null
   #state: 'running' | 'returned' | 'merged' = 'running'
   #hasChildren = false
@@ -50,21 +44,29 @@ export class Context {
   #refusal: Error | null = null
   /** The reads and nested calls under way. */
   #pending = 0
-  #onIdle: (() => void) | null = null
+  #idle: Deferred<void> | null = null
 
   /** With a context as `within`, this is a nested call. */
-  constructor(kind: Kind, within: Attempt | Context) {
+  constructor(
+    kind: Kind,
+    within: Attempt | Context,
+    { isStrict }: { readonly isStrict?: boolean } = {},
+  ) {
     const isNested = within instanceof Context
     this.kind = kind
     this.draft = isNested ? new Draft(within.draft.attempt, within.draft) : new Draft(within)
     this.store = within.store
-    this.tables = isNested ? within.tables : new Set()
+    this.shared = isNested ? within.shared : { tables: new Set(), isStrict: isStrict ?? false }
     this.#parent = isNested ? within : null
     if (isNested) within.#hasChildren = true
   }
 
   get isNested(): boolean {
     return this.#parent !== null
+  }
+
+  get hasChildren(): boolean {
+    return this.#hasChildren
   }
 
   /** Whether it and the functions around it have yet to return. */
@@ -82,30 +84,26 @@ export class Context {
   }
 
   /**
-   * Whether a call that the function makes becomes a part of it. A query has no commit, so a transaction in
-   * it is its own. So are the reads after that one, or they would miss its writes.
+   * Takes a call that the function makes as a part of it, unless that cannot be. A query has no commit, so a
+   * transaction in it is its own. So are the reads after that one, or they would miss its writes.
    */
-  adopts(kind: Kind): boolean {
+  maybeAdopt(kind: Kind): boolean {
     if (this.kind === 'transaction') return true
-    if (this.#parent !== null) return this.#parent.adopts(kind)
+    if (this.#parent !== null) return this.#parent.maybeAdopt(kind)
     this.#isOutdated ||= kind === 'transaction'
     return !this.#isOutdated
   }
 
   /** Runs the function. Calls of the database that it makes find this context. */
   async run(action: () => unknown): Promise<unknown> {
-    const { store } = this
-    const frame: Frame = {
-      store,
-      context: this,
-      isOutermost: !this.isNested,
-      outer: frames.getStore(),
-    }
+    const frame: Frame<Context> = { store: this.store, body: this, isOutermost: !this.isNested }
     try {
       return await frames.run(frame, action)
     } finally {
-      frame.context = null
       this.#state = 'returned'
+      const mayHaveHelpers = this.#hasChildren || this.#pending > 0 || this.draft.attempt.isVoid
+      if (this.kind === 'query' || !mayHaveHelpers) frame.body = null
+      else this.#leaveAfterHelpers(frame).catch(this.store.halt)
     }
   }
 
@@ -120,11 +118,11 @@ export class Context {
   }
 
   async track<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.#pending++
+    if (this.#pending++ === 0) this.#idle = null
     try {
       return await work()
     } finally {
-      if (--this.#pending === 0) this.#onIdle?.()
+      if (--this.#pending === 0) this.#idle?.resolve()
     }
   }
 
@@ -132,13 +130,15 @@ export class Context {
     const { current } = this
     if (current.kind === 'transaction' && current.isRunning) return current.draft.set(key, value)
     const message =
-      'only the body of a transaction can write, and only until it returns: await all that it starts'
+      'only the body of a transaction can write, and only until it returns: ' +
+      'await all that it starts, with Promise.allSettled if it goes on after a failure'
     throw current.refuse(new TypeError(message))
   }
 
   /** Keeps the writes of the function from being committed, since the error may never reach it. */
   refuse(error: Error): Error {
-    if (this.kind === 'query') return error
+    if (this.kind === 'query')
+      return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)
     this.#refusal ??= error
     if (this.#parent === null) this.draft.attempt.refuse(error)
     else if (this.#state === 'merged') this.#parent.refuse(error)
@@ -146,13 +146,8 @@ export class Context {
   }
 
   /** Waits for what the function has not awaited, and for the code that follows it. Throws a refusal. */
-  async finish(): Promise<void> {
-    while (this.#pending > 0) {
-      const idle = deferred()
-      this.#onIdle = idle.resolve
-      await idle.promise
-      await this.store.clock.nextTurn()
-    }
+  async drain(): Promise<void> {
+    if (this.#pending > 0) await this.#awaitHelpers()
     if (this.#refusal !== null) throw this.#refusal
   }
 
@@ -161,4 +156,27 @@ export class Context {
     this.draft.merge()
     this.#state = 'merged'
   }
+
+  /**
+   * A helper may be between two calls when the body ends, as when `Promise.all` has rejected. Its next call
+   * must be refused, and not commit by itself.
+   */
+  async #leaveAfterHelpers(frame: Frame<Context>): Promise<void> {
+    await this.#awaitHelpers()
+    // A void attempt runs again with all its helpers, so none of them counts, however slow.
+    if (this.draft.attempt.isVoid) await this.draft.attempt.callEnded
+    frame.body = null
+  }
+
+  async #awaitHelpers(): Promise<void> {
+    do {
+      if (this.#pending > 0) await (this.#idle ??= deferred()).promise
+      await promisesSettled()
+    } while (this.#pending > 0)
+  }
+}
+
+/** Resolves when no promise has a listener left to run. No timer and no input comes before that. */
+function promisesSettled(): Promise<void> {
+  return Promise.resolve().then(() => new Promise((resolve) => process.nextTick(resolve)))
 }

@@ -1,7 +1,7 @@
 /** How a table is declared, and what a transaction can do with it. */
 import { checkName, checkOptions, checkType } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
-import type { AnyValues, IfMayBe, IndexFields, NextKind, Possible, Values } from './index-types.ts'
+import type { AnyValues, CheckBound, CheckValues, IndexFields, KeyParts } from './index-types.ts'
 import { checkSchema, type Schema } from './schema.ts'
 
 /** The fields of a row that an index can be on. Any name, if the type of the row is not known. */
@@ -75,11 +75,25 @@ export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<
   readonly prefix?: string | readonly (string | number)[] | undefined
 }
 
+/** A string as the prefix fixes no part of a key. */
+type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Prefix> = CheckValues<
+  Fixed,
+  Parts
+> &
+  CheckBound<From, Fixed, Parts> &
+  CheckBound<To, Fixed, Parts>
+
 export interface TableReader<Types extends TableTypes = TableTypes> {
   /** The row as it is stored, or undefined. Each call returns a copy of its own. */
   get(key: Types['key']): Promise<Types['row'] | undefined>
-  /** Rows in the order of their keys. */
-  list(options?: TableListOptions<Types['key']>): Promise<Entry<Types>[]>
+  /** Rows in the order of their keys. A prefix or a bound that no tuple can have does not compile. */
+  list<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
+    options?: TableListOptions<Types['key']> & {
+      readonly prefix?: Prefix | undefined
+      readonly from?: From | undefined
+      readonly to?: To | undefined
+    } & NoInfer<CheckList<Prefix, From, To, KeyParts<Types['key']>>>,
+  ): Promise<Entry<Types>[]>
 }
 
 export interface TableWriter<Types extends TableTypes = TableTypes> {
@@ -107,46 +121,26 @@ export interface Index<Types extends TableTypes = TableTypes> {
 }
 
 /** An {@link Index} on fields of these types. A value or a bound that no row can have does not compile. */
-type IndexOn<Types extends TableTypes, Fields extends readonly unknown[]> = {
+type IndexOn<Types extends TableTypes, Fields> = {
   /** The first row with these values in all fields of the index: for a unique index, the only one. */
-  get<Given extends AnyValues>(
-    ...args: [values: Values<Fields>] | [values: Possible<Given, Fields>]
+  get<const Given extends AnyValues>(
+    values: Given & CheckValues<Given, Fields>,
   ): Promise<Entry<Types> | undefined>
   /**
    * The rows whose first fields equal the values, in the order of the index and then of their keys.
    * `from` and `to` bound the next field.
    */
-  list<Given extends AnyValues | undefined, Bound extends Scalar = Scalar>(
-    ...args:
-      | []
-      | ListArguments<Fields, Entry<Types>>
-      | [
-          values: Possible<Given, Fields>,
-          options?:
-            | (ListOptions<Bound, Entry<Types>> & IfMayBe<Bound, NextKind<Given, Fields>>)
-            | undefined,
-        ]
+  list<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
+    // On an optional parameter, the check would keep the compiler from inferring a union.
+    this: CheckValues<Given, Fields>,
+    values?: Given,
+    options?: ListOptions<Bound, Entry<Types>> & CheckBound<Bound, Given, Fields>,
   ): Promise<Entry<Types>[]>
 }
 
-/** For each number of values, the bounds are of the kind of the next field. */
-type ListArguments<
-  Fields extends readonly unknown[],
-  Cursor,
-  Given = Values<Fields>,
-> = Given extends unknown
-  ? [values: Given, options?: ListOptions<NextKind<Given, Fields>, Cursor> | undefined]
-  : never
-
-/** An index whose fields are known gets their types. */
-type IndexOf<
-  Types extends TableTypes,
-  Fields extends readonly unknown[],
-> = number extends Fields['length'] ? Index<Types> : IndexOn<Types, Fields>
-
 /** A table in a query. Each index is a property. */
 export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<Types> & {
-  readonly [Name in keyof Types['indexes']]: IndexOf<
+  readonly [Name in keyof Types['indexes']]: IndexOn<
     Types,
     IndexFields<Types['row'], Types['indexes'][Name]>
   >
@@ -197,8 +191,11 @@ export function table<
   const copy = structuredClone(indexes) as Declared<Indexes>
   const definition = { kind: 'table', key, schema, indexes: copy } as const
   if (removedFields === undefined) return definition
-  if (!Array.isArray(removedFields) || removedFields.some((field) => typeof field !== 'string'))
-    throw new TypeError('removedFields must be an array of names of fields')
+  if (
+    !Array.isArray(removedFields) ||
+    removedFields.some((field) => typeof field !== 'string' || field.includes('['))
+  )
+    throw new TypeError('removedFields must be an array of paths such as note or lines.note')
   return { ...definition, removedFields: [...removedFields] }
 }
 

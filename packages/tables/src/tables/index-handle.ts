@@ -5,6 +5,7 @@ import type { Draft } from '../commit/draft.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { parseJson } from '../format/json.ts'
 import {
+  contains,
   encodeKey,
   encodeParts,
   prefixRange,
@@ -17,7 +18,7 @@ import type { Declarations } from './declarations.ts'
 import type { Entry, ListOptions } from './definition.ts'
 import { parseOwner, toEntryKey, toStoredEntryKey } from './entries.ts'
 import { LIST_OPTIONS, planListing, skipPast } from './listing.ts'
-import { listMoves, planEntries } from './moves.ts'
+import { dependOnEntries, listMoves, planEntries } from './moves.ts'
 import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
@@ -53,6 +54,7 @@ export class IndexHandle {
         throw new TypeError(`${this.#name}.get needs one value for each of ${index.on.join(', ')}`)
       if (!index.unique) return (await this.#list(view, parts, { limit: 1 }))[0]
       const entry = this.#space + encodeParts(parts)
+      dependOnEntries(draft, index, (other) => other === entry)
       const owner = own.has(entry) ? own.get(entry) : await draft.attempt.get(entry)
       return owner === undefined ? undefined : (await this.#readRows(view, [[entry, owner]]))[0]
     })
@@ -84,6 +86,7 @@ export class IndexHandle {
         cursor: (after) => this.#locate(view, after),
       },
     )
+    dependOnEntries(draft, index, (entry) => contains(listing.range, entry))
     let rows: Entry[] = []
     for (let { range } = listing; ;) {
       const limit = listing.limit - rows.length

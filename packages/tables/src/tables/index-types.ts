@@ -1,10 +1,13 @@
 /**
- * The types of the values and bounds of an index.
+ * The types of values and bounds, which follow from the fields of an index or the parts of a key.
  *
  * They refuse only what no row can have: `'opne'` for a field that is `'open' | 'closed'`, or a string for a
  * number. A wider type, such as the `string` of a URL's parameter, may well match a row, and compiles.
  */
 import type { Scalar } from '../format/keys.ts'
+
+/** The empty tuple makes the compiler take an array for a tuple. */
+export type AnyValues = Scalar | readonly Scalar[] | readonly []
 
 /** The types of the fields that an index is on, as far as they are known. */
 export type IndexFields<Row, Options> = unknown extends Row
@@ -13,27 +16,24 @@ export type IndexFields<Row, Options> = unknown extends Row
     ? { readonly [At in keyof On]: FieldType<Row, On[At]> }
     : readonly Scalar[]
 
-/** The empty tuple makes the compiler take an array for a tuple. */
-export type AnyValues = Scalar | readonly Scalar[] | readonly []
+/** The types of the parts of a key, if it is a tuple. */
+export type KeyParts<Key> = [Key] extends [readonly unknown[]]
+  ? { readonly [At in keyof Key]: Unbranded<Key[At]> }
+  : readonly Scalar[]
 
-/** The first fields, or the very first by itself. */
-export type Values<Fields extends readonly unknown[]> = Fields[0] | Beginnings<Fields>
+/** Any type if the values may equal the first fields, and otherwise what they should have been. */
+export type CheckValues<Given, Fields> = Check<AllMayEqual<Given, Fields>, Fields>
 
-/** The values, if they may equal the first fields. Otherwise what they should have been. */
-export type Possible<Given, Fields extends readonly unknown[]> =
-  true extends AllMayEqual<Given, Fields> ? Given : Values<Fields>
-
-/** `never` unless a bound may be of this kind. It need not be a value that the field can have. */
-export type IfMayBe<Bound, Next> = [Next] extends [never]
-  ? unknown
-  : [Bound & Next] extends [never]
-    ? never
-    : unknown
-
-/** Whether the field after the values is a string, a number or a boolean. */
-export type NextKind<Given, Fields extends readonly unknown[]> = Kind<
-  Given extends readonly unknown[] ? Fields[Given['length']] : Fields[1]
+/** Any type if a single value as the bound may be of the kind of the field after the values. */
+export type CheckBound<Bound, Given, Fields> = Check<
+  Bound extends Scalar ? MayEqual<Bound, Primitive<NextField<Given, Fields>>> : true,
+  NextField<Given, Fields>
 >
+
+/** As a property, because the compiler then lets any argument pass in generic code, where it cannot decide. */
+type Check<Verdict, Expected> = (true extends Verdict
+  ? { type: unknown }
+  : { type: { readonly expected: Expected } })['type']
 
 /** A row may be a union, whose members need not all have the field. */
 type FieldType<Row, Field> = Row extends unknown
@@ -47,43 +47,41 @@ type FieldType<Row, Field> = Row extends unknown
 /** Only a literal narrows what may be looked for. A brand or a pattern does not. */
 type Unbranded<Value> = Value extends string | number
   ? {} extends Record<Value, 1>
-    ? Kind<Value>
+    ? Primitive<Value>
     : Value
   : Value
 
-type Beginnings<Fields extends readonly unknown[]> = Fields extends readonly [
-  ...infer First,
-  unknown,
-]
-  ? Readonly<Fields> | Beginnings<First>
-  : readonly []
-
-type AllMayEqual<Given, Fields extends readonly unknown[]> = Given extends readonly [
-  infer First,
-  ...infer Rest,
-]
-  ? Fields extends readonly [infer Field, ...infer Others]
-    ? true extends MayEqual<First, Field>
-      ? AllMayEqual<Rest, Others>
-      : false
-    : false
-  : Given extends readonly unknown[]
-    ? true
-    : MayEqual<Given, Fields[0]>
+type AllMayEqual<Given, Fields> = Given extends Scalar
+  ? AllMayEqual<[Given], Fields>
+  : Given extends readonly [infer First, ...infer Rest]
+    ? Fields extends readonly [infer Field, ...infer Others]
+      ? true extends MayEqual<First, Field>
+        ? AllMayEqual<Rest, Others>
+        : false
+      : Fields extends readonly []
+        ? false
+        : true
+    : true
 
 /** By their texts too, since a member of an enum is no literal to the compiler. */
 type MayEqual<Value, Field> = [Value & Field] extends [never]
-  ? [Kind<Value> & Kind<Field>] extends [never]
+  ? [Primitive<Value> & Primitive<Field>] extends [never]
     ? false
     : [`${Value & Scalar}` & `${Field & Scalar}`] extends [never]
       ? false
       : true
   : true
 
-type Kind<Value> = Value extends string
+type NextField<Given, Fields> = Fields extends readonly unknown[]
+  ? Given extends readonly unknown[]
+    ? Fields[Given['length']]
+    : Fields[1]
+  : never
+
+type Primitive<Value> = Value extends string
   ? string
   : Value extends number
     ? number
     : Value extends boolean
       ? boolean
-      : never
+      : Scalar

@@ -89,7 +89,7 @@ export async function fillIndex(
 export async function dropIndex(
   { link, layout }: Store,
   name: string,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
     const pair = await link.ask((etcd, options) => etcd.get(layout.catalog, options), { signal })

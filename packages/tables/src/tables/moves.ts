@@ -48,6 +48,21 @@ export async function listMoves(draft: Draft, index: StoredIndex): Promise<Move[
   })
 }
 
+/** A nested draft has looked at the entries that `isSeen` accepts, and depends on the rows that have them. */
+export function dependOnEntries(
+  draft: Draft,
+  index: StoredIndex,
+  isSeen: (entry: string) => boolean,
+): void {
+  const { layout } = draft.store
+  const space = layout.space(index.table)
+  draft.dependOn((stored, text) => {
+    if (!stored.startsWith(space)) return false
+    const entry = findOldEntry(layout, index, parseRowKey(space, stored), text)
+    return entry !== undefined && isSeen(entry)
+  })
+}
+
 export async function planEntries(
   draft: Draft,
   index: StoredIndex,
@@ -86,7 +101,9 @@ export async function applyMoves(
 export async function checkOwnRows(draft: Draft, index: StoredIndex): Promise<void> {
   const space = draft.store.layout.space(index.table)
   const isOwn = (key: Key): boolean => draft.ownWrites.has(space + encodeKey(key))
-  const { duplicates } = await planEntries(draft, index, await listMoves(draft, index))
+  const moves = await listMoves(draft, index)
+  dependOnEntries(draft, index, (entry) => moves.some(({ key, to }) => to === entry && isOwn(key)))
+  const { duplicates } = await planEntries(draft, index, moves)
   const own = duplicates.find(({ key, holder }) => isOwn(key) || isOwn(JSON.parse(holder) as Key))
   if (own !== undefined) throw violation(index, own)
 }

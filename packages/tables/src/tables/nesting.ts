@@ -5,8 +5,9 @@
  * Its writes reach the parent all at once, when it returns. Helpers that run side by side are isolated as
  * transactions are: one that has read what was written meanwhile runs again.
  */
-import { TablesError } from '../base/errors.ts'
+import { isTablesError, TablesError } from '../base/errors.ts'
 import { Scope, unlessAborted } from '../base/waiting.ts'
+import type { Attempt } from '../commit/attempt.ts'
 import type { Deadline } from '../commit/call.ts'
 import { Context, type Kind } from './context.ts'
 
@@ -16,6 +17,21 @@ const STALE = Symbol('stale')
 
 /** By parent: the end of the line of calls that run again. Side by side, only one would win each time. */
 const reruns = new WeakMap<Context, Promise<unknown>>()
+
+/**
+ * Runs the outermost function of an attempt. Only the end of a transaction counts for `unique`, so helpers
+ * may swap values. If a duplicate is left, the body runs again, and the helper that has written it rejects.
+ */
+export async function runOutermost(attempt: Attempt, kind: Kind, run: Run): Promise<unknown> {
+  const context = new Context(kind, attempt)
+  try {
+    return await run(context)
+  } catch (error) {
+    if (!context.hasChildren || !isTablesError(error, 'UNIQUE_VIOLATION')) throw error
+  }
+  attempt.writes.clear()
+  return await run(new Context(kind, attempt, { isStrict: true }))
+}
 
 export function runNested(
   parent: Context,

@@ -86,15 +86,20 @@ export class TableHandle implements TableReader, TableWriter {
     this.#context.write(this.#locate(key), undefined)
   }
 
+  /** Only the indexes of the tables that a call uses concern it. */
+  #useSpace(): string {
+    this.#context.shared.tables.add(this.#name)
+    return this.#space
+  }
+
   #locate(key: Key): string {
-    this.#context.tables.add(this.#name)
-    return this.#space + encodeKey(key)
+    return this.#useSpace() + encodeKey(key)
   }
 
   #plan(options: TableListOptions): Listing {
     checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
     const { prefix } = options
-    const { store, tables } = this.#context
+    const { store } = this.#context
     const whole = this.#select(prefix)
     const fixed = Array.isArray(prefix) ? prefix : []
     const check = (stored: string): string => {
@@ -104,7 +109,6 @@ export class TableHandle implements TableReader, TableWriter {
         )
       return stored
     }
-    tables.add(this.#name)
     if (prefix === undefined && 'prefix' in options)
       store.warn(
         `${this.#name}.list has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
@@ -119,10 +123,9 @@ export class TableHandle implements TableReader, TableWriter {
   #select(prefix: TableListOptions['prefix'] = ''): Range {
     if (typeof prefix !== 'string' && !Array.isArray(prefix))
       throw new TypeError('prefix must be a string or an array')
-    if (typeof prefix === 'string') return prefixRange(this.#space + encodeBeginning(prefix))
-    return prefix.length === 0
-      ? prefixRange(this.#space)
-      : tupleRange(this.#space + encodeParts(prefix))
+    const space = this.#useSpace()
+    if (typeof prefix === 'string') return prefixRange(space + encodeBeginning(prefix))
+    return prefix.length === 0 ? prefixRange(space) : tupleRange(space + encodeParts(prefix))
   }
 
   /** The row as the transaction has read it. A damaged one has no fields to keep. */
