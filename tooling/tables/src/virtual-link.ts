@@ -64,7 +64,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   ready(): Connection | null {
-    return this.#findMember() === undefined ? null : this
+    return this.findMember() === undefined ? null : this
   }
 
   connect(): Promise<void> {
@@ -82,7 +82,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   open(method: Method, metadata: Metadata): Stream {
-    const { client } = this.#findMember() as ClusterMember
+    const { client } = this.findMember() as ClusterMember
     const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
     // Whatever goes wrong with the stream, `next` tells.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
@@ -108,7 +108,7 @@ export class VirtualLink implements Carrier, Connection {
 
   async #exchange(method: Method, request: Uint8Array, metadata: Metadata): Promise<object> {
     const { clock, random } = this.#world
-    const { client } = this.#findMember() as ClusterMember
+    const { client } = this.findMember() as ClusterMember
     const { running } = this.#cluster
     const deliver = async (): Promise<object> => {
       if (this.#cluster.running !== running) throw LOST
@@ -150,7 +150,8 @@ export class VirtualLink implements Carrier, Connection {
     if (this.#reach !== 'open') throw LOST
   }
 
-  #findMember(): ClusterMember | undefined {
+  /** The member that gets the next request. */
+  findMember(): ClusterMember | undefined {
     const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
     return this.#reach === 'refused' ? undefined : members[this.#turn % members.length]
   }

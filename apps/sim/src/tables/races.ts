@@ -47,9 +47,8 @@ export const RACES: Readonly<Record<string, Event>> = {
   /** Some of the reads begin just after a write has resolved, and ask a member that has not got it. */
   async 'reads follow writes closely'({ services: [a, b], world, cluster: { admin } }) {
     const key = world.below(24)
-    const leader = await admin.leader()
-    const lagging = admin.members.filter((member) => member !== leader).slice(0, 1)
-    if (lagging.length > 0) await admin.partition(lagging)
+    const lagging = b?.link.findMember()
+    if (lagging && admin.members.length > 1) await admin.partition([lagging])
     const calls: unknown[] = []
     for (let count = 0; count < 40; count++) {
       if (count % 4 === 0) calls.push(a?.call([put(world, key)]))
@@ -60,12 +59,18 @@ export const RACES: Readonly<Record<string, Event>> = {
     await Promise.all(calls)
   },
 
-  /** No write follows, which would wake a live query that has missed the restore. */
+  /** When a live query is back, the revision is as high as before, and no write to its table wakes it. */
   async 'a restore takes a write back'(deployment) {
-    const { services, world } = deployment
+    const { services, world, cluster } = deployment
+    await deployment.backUp()
     await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])
     await world.clock.sleep(300)
+    const { length } = await cluster.readHistory()
+    const back = services[1]?.cutOff('refused', 500)
     await deployment.restore()
+    while ((await cluster.readHistory()).length <= length)
+      await cluster.admin.client.put('elsewhere', '')
+    await back
   },
 }
 
