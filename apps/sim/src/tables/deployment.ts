@@ -12,13 +12,18 @@ import { Ledger, PREFIX } from './ledger.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'
 
+/** With the number of revisions before the database was last emptied. */
+interface Saved {
+  readonly backup: Backup
+  readonly emptiedAt: number
+}
+
 export class Deployment implements Parts {
   readonly world: World
   readonly cluster: VirtualCluster
   readonly ledger: Ledger
   readonly services: Service[] = []
-  /** Backups, each with the revisions before the database was last emptied. */
-  readonly #backups: { readonly backup: Backup; readonly emptiedAt: number }[] = []
+  readonly #backups: Saved[] = []
   #emptiedAt = 0
   #hasCallers = true
 
@@ -57,12 +62,15 @@ export class Deployment implements Parts {
     return (await this.cluster.readHistory()).slice(this.#emptiedAt)
   }
 
-  async backUp(): Promise<void> {
-    this.#backups.push({ backup: await this.cluster.backUp(), emptiedAt: this.#emptiedAt })
+  async backUp(): Promise<Saved> {
+    const saved = { backup: await this.cluster.backUp(), emptiedAt: this.#emptiedAt }
+    this.#backups.push(saved)
+    return saved
   }
 
-  async restore(): Promise<void> {
-    const { backup, emptiedAt } = this.world.random.pick(this.#backups)
+  async restore(
+    { backup, emptiedAt }: Saved = this.world.random.pick(this.#backups),
+  ): Promise<void> {
     const lostAt = this.ledger.mark()
     this.ledger.check((await this.cluster.stop()).slice(this.#emptiedAt), lostAt)
     await this.cluster.restore(backup)

@@ -3,7 +3,7 @@ import { newRow, pretendFull, type Step } from '@coracle/tooling-tables'
 import type { Deployment } from './deployment.ts'
 import { Service } from './service.ts'
 
-export type Event = (deployment: Deployment) => Promise<void>
+export type Event = (deployment: Deployment) => Promise<unknown>
 
 export const EVENTS: Readonly<Record<string, Event>> = {
   'a backup': (deployment) => deployment.backUp(),

@@ -62,12 +62,12 @@ export const RACES: Readonly<Record<string, Event>> = {
   /** When a live query is back, the revision is as high as before, and no write to its table wakes it. */
   async 'a restore takes a write back'(deployment) {
     const { services, world, cluster } = deployment
-    await deployment.backUp()
+    const saved = await deployment.backUp()
     await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])
     await world.clock.sleep(300)
     const { length } = await cluster.readHistory()
     const back = services[1]?.cutOff('refused', 500)
-    await deployment.restore()
+    await deployment.restore(saved)
     while ((await cluster.readHistory()).length <= length)
       await cluster.admin.client.put('elsewhere', '')
     await back
