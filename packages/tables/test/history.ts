@@ -43,7 +43,13 @@ export class History {
   }
 
   open(etcd: EtcdClient): Process {
-    const db = database(etcd, { prefix: this.#prefix, tables: { rows: ROWS }, timeoutMs: 120_000 })
+    const db = database(etcd, {
+      prefix: this.#prefix,
+      tables: { rows: ROWS },
+      timeoutMs: 120_000,
+      // These tests cause outages.
+      onError() {},
+    })
     const run: Process['run'] = async (input, pause = tick) => {
       const calledAt = this.#clock++
       // No call may end without a known outcome, since a majority is always in reach.

@@ -171,8 +171,8 @@ test('generic code, and lists of tuples, compile unless no row can match', async
     key: Key,
   ) => Promise.all([rows[index].list('x', { limit: 1 }), rows.list({ prefix: ['x'], to: key })])
   const found = await db.read(async ({ events: rows, users: { byMail }, users: all }) => {
-    const getAll = <Value extends Scalar>(values: Value[]) =>
-      Promise.all(values.map((each) => byMail.get(each)))
+    const getAll = <Value extends Scalar>(values: Value[], others: Value[] = []) =>
+      Promise.all([...values, ...others].map((each) => byMail.get(each)))
     const options: TableListOptions<[string, number]> = {}
     return await Promise.all([
       findAll(all, 'byTeam', 1),

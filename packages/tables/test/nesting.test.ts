@@ -171,11 +171,12 @@ test('a slow helper commits once if its body is cut short and runs again', async
 test('with nested: false, a call is its own inside a body', async () => {
   const { db, all } = open()
   const own = { nested: false }
+  const frozen: Error = Object.freeze(new TablesError('BUSY', 'of its own'))
   const call = db.transaction(async ({ counts }) => {
     counts.put('a', 1)
     const seen = await db.read((tables) => tables.counts.list(), own)
     await db.transaction((tables) => tables.counts.put('seen', seen.length), own)
-    throw Object.freeze(new TablesError('BUSY', 'of its own'))
+    throw frozen
   })
   await expect(call).rejects.toThrow('of its own')
   expect(await all()).toEqual({ seen: 0 })

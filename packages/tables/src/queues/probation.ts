@@ -25,7 +25,7 @@ export class Probation {
   begin(): () => void {
     const scope = new Scope(this.#store.closed)
     const end = (): void => scope[Symbol.dispose]()
-    this.#ended = this.#store.clock.sleep(PROBATION_MS, scope.signal).then(() => {
+    this.#ended = this.#store.clock.sleep(PROBATION_MS, scope.signal).finally(() => {
       this.#ended = null
       end()
     })
