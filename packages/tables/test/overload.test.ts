@@ -54,3 +54,17 @@ test('a call whose time runs out during its commit learns the outcome, and is wr
   const written = await db.read(({ rows }) => rows.list({ to: 0 }))
   expect(written).toHaveLength(codes.filter((code) => code === 'resolved').length)
 })
+
+test('a backlog for one row gets time to run again, in proportion to its first runs', async () => {
+  const { open } = await startBench()
+  const db = open(TABLES, { delayMs: 10 })
+  let runs = 0
+  const increment = () =>
+    db.transaction(async ({ rows }) => {
+      // A key that nobody has read yet makes each run take a round trip.
+      const [count = 0] = await Promise.all([rows.get(0), rows.get(++runs)])
+      rows.put(0, count + 1)
+    })
+  await Promise.all(range(24).map(increment))
+  expect(runs).toBeLessThan(5 * 24)
+})

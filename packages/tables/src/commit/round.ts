@@ -27,8 +27,12 @@ const MIN_TICK_MS = 5
 /** If all other calls are kept waiting meanwhile, and if none is. */
 const MIN_TICKS = 4
 const MAX_TICKS = 24
-/** For so long, a round runs bodies again that conflict with its batch. */
-const RERUNS_MS = 20
+/**
+ * A round runs bodies again that conflict with its batch, for twice as long as their first runs took. With
+ * a fixed time, a long backlog for one row would spend nearly all of each round on runs that do not count.
+ */
+const RERUNS_FACTOR = 2
+const MIN_RERUNS_MS = 20
 
 /**
  * All bodies first run at the same time, so that their reads share requests. Then they join the batch
@@ -68,8 +72,9 @@ export class Round {
   /** Afterwards each call is settled, a member, back with the host, or will be when its body ends. */
   async gather(calls: readonly Call[]): Promise<void> {
     const { clock } = this.#store
+    const began = clock.now()
     await this.#runAll(calls)
-    const deadline = clock.now() + RERUNS_MS
+    const deadline = clock.now() + Math.max(MIN_RERUNS_MS, RERUNS_FACTOR * (clock.now() - began))
     for (const call of calls) {
       if (!this.#takeReady(call)) continue
       const attempt = call.attempt as Attempt
