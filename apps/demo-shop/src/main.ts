@@ -21,11 +21,17 @@ const STOCK = {
 }
 
 const { values } = parseArgs({
-  options: { kills: { type: 'string', default: '4' }, stay: { type: 'boolean' } },
+  options: {
+    kills: { type: 'string', default: '4' },
+    'timeout-ms': { type: 'string', default: '3000' },
+    stay: { type: 'boolean' },
+  },
 })
 const kills = Number(values.kills)
 if (!Number.isSafeInteger(kills) || kills < 0)
   throw new RangeError('--kills must be a whole number')
+if (!(Number(values['timeout-ms']) > 0))
+  throw new RangeError('--timeout-ms must be a positive number')
 
 const directory = mkdtempSync(join(tmpdir(), 'coracle-shop-'))
 const [founders, web, admin] = [
@@ -38,6 +44,7 @@ const shared = {
   FOUNDERS: founders.join(),
   SECRET: randomBytes(32).toString('hex'),
   MAIL_URL: await mail.start(),
+  TIMEOUT_MS: values['timeout-ms'],
 }
 const instances = founders.map(
   (ADDRESS, at) =>

@@ -18,6 +18,7 @@ const env = z
     MAIL_URL: z.url(),
     PORT: z.coerce.number(),
     VERSION: z.coerce.number(),
+    TIMEOUT_MS: z.coerce.number(),
   })
   .parse(process.env)
 
@@ -29,7 +30,7 @@ const server = await startEmbedded({
   listenClients: [env.ADMIN_ADDRESS],
   log() {},
 })
-const shop = openShop(server.client, env.VERSION)
+const shop = openShop(server.client, { version: env.VERSION, timeoutMs: env.TIMEOUT_MS })
 const app = fastify({ forceCloseConnections: true })
 
 app.get('/', (_, reply) => reply.type('text/html').send(PAGE))

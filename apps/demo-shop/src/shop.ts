@@ -44,12 +44,15 @@ export class SoldOut extends Error {}
 export type Shop = ReturnType<typeof openShop>
 
 /** A real service has one version in its source. This one has both, so that one build can show a deployment. */
-export function openShop(etcd: Embedded['client'], version: number) {
+export function openShop(
+  etcd: Embedded['client'],
+  { version, timeoutMs }: { readonly version: number; readonly timeoutMs: number },
+) {
   const tables = version === 1 ? (FIRST as unknown as typeof SECOND) : SECOND
   const db = database(etcd, {
     prefix: 'shop/',
     tables,
-    timeoutMs: 2_000,
+    timeoutMs,
     onError: ({ message }) => console.error(`       ${message}`),
   })
 

@@ -6,7 +6,9 @@ import { expect, test } from 'vitest'
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
 
 test('the books add up after a kill, a deployment and an overload', async ({ signal }) => {
-  const { stdout } = await promisify(execFile)(process.execPath, [main, '--kills', '1'], { signal })
+  // The rush brings work for 30 s, so some orders are refused on any machine.
+  const args = [main, '--kills', '1', '--timeout-ms', '10000']
+  const { stdout } = await promisify(execFile)(process.execPath, args, { signal })
   expect(stdout).toMatch(
     /was killed.*version 2.*refused [1-9].*add up: [1-9]\d* orders.*own customer, and got one mail/s,
   )
