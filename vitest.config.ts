@@ -1,11 +1,15 @@
 import { availableParallelism } from 'node:os'
-import { defineConfig } from 'vitest/config'
+import { configDefaults, defineConfig } from 'vitest/config'
 import { testProjects } from './tooling/tasks/test-projects.js'
 
 export default defineConfig(({ mode }) => ({
+  // Vitest may be started in the folder of a package.
+  root: import.meta.dirname,
   test: {
     projects: testProjects(mode),
     globalSetup: './tooling/tasks/fresh-builds.js',
+    // A test that starts the built server does not import its sources.
+    forceRerunTriggers: [...configDefaults.forceRerunTriggers, '**/apps/kv-server/src/**'],
     // A file spends about a third of its time waiting, for a disk or for an election.
     maxWorkers: availableParallelism() + 1,
     reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],

@@ -60,7 +60,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     const [kind, name] = process.argv.slice(2)
     const folder = createPackage(process.cwd(), kind, name)
     console.log(`created ${folder}. Its tests fail until you implement it:`)
-    console.log(`  pnpm vitest --project ${folder.slice(folder.indexOf('/') + 1)}`)
+    console.log(`  pnpm dev --project ${folder.slice(folder.indexOf('/') + 1)}`)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
     console.error(`${error.message}\nusage: pnpm new ${KINDS.join('|')} <name>`)

@@ -1,7 +1,7 @@
 /** Starts the programs that the scripts of the workspace are made of: turbo, Vitest and others. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { withDependencies } from './workspace.js'
+import { ROOT, withDependencies } from './workspace.js'
 
 /** The counts of a run that ended before any test was counted. */
 const NOTHING_RAN = { passed: 0, failed: 1, skipped: 0 }
@@ -29,7 +29,8 @@ const UNDER_WAY = {
  * for these packages and for those that they need; without, for the whole workspace.
  */
 export async function turbo(task, folders = []) {
-  const options = ['run', task, '--output-logs=errors-only', '--continue=dependencies-successful']
+  const options = ['run', task, `--cwd=${ROOT}`, '--output-logs=errors-only']
+  options.push('--continue=dependencies-successful')
   options.push(...withDependencies(folders).map((folder) => `--filter=./${folder}`))
   const [shown, taken] = process.stderr.isTTY ? [UNDER_WAY[task] ?? '', '\r\x1b[K'] : ['', '']
   process.stderr.write(shown)

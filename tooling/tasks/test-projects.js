@@ -14,6 +14,36 @@ const conditions = ['@coracle/source']
 
 /** @param {string} mode `quick` or `long` for the tests of that tier; any other for both */
 export function testProjects(mode) {
+  return packagesWithTests().map(({ dir, name, files }) => {
+    const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
+    const apart = files.filter((file) => inTier(file) && isMocking(join(dir, file)))
+    const exclude = [...files.filter((file) => !inTier(file)), ...apart]
+    const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
+    return {
+      ...project({ dir, name, isolate: false, include: ['test/**/*.test.ts'], exclude }),
+      plugins: apart.length === 0 ? [] : [alongWith(isolated)],
+    }
+  })
+}
+
+/**
+ * Why these values of `--project` select no test of the tier, or null. Patterns are left to Vitest.
+ * @param {readonly string[]} names
+ * @param {'quick' | 'long'} tier
+ */
+export function explainNoTests(names, tier) {
+  if (names.length === 0 || names.some((name) => /[*!(]/.test(name))) return null
+  const packages = new Map(packagesWithTests().map(({ name, files }) => [name, files]))
+  const unknown = names.find((name) => !packages.has(name))
+  if (unknown !== undefined)
+    return `${unknown} is no package with tests. These are: ${[...packages.keys()].join(', ')}`
+  const files = names.flatMap((name) => packages.get(name))
+  if (files.some((file) => isLong(file) === (tier === 'long'))) return null
+  const other = tier === 'long' ? 'pnpm test' : 'pnpm test:long'
+  return `There are no ${tier} tests in ${names.join(' or ')}. \`${other}\` runs all that there are.`
+}
+
+function packagesWithTests() {
   return workspacePackages()
     .filter(({ folder }) => existsSync(join(ROOT, folder, 'test')))
     .map(({ folder }) => {
@@ -22,14 +52,7 @@ export function testProjects(mode) {
       const files = readdirSync(join(dir, 'test'), { recursive: true, encoding: 'utf8' })
         .filter((file) => file.endsWith('.test.ts'))
         .map((file) => `test/${file.replaceAll('\\', '/')}`)
-      const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
-      const apart = files.filter((file) => inTier(file) && isMocking(join(dir, file)))
-      const exclude = [...files.filter((file) => !inTier(file)), ...apart]
-      const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
-      return {
-        ...project({ dir, name, isolate: false, include: ['test/**/*.test.ts'], exclude }),
-        plugins: apart.length === 0 ? [] : [alongWith(isolated)],
-      }
+      return { dir, name, files }
     })
 }
 

@@ -1,0 +1,14 @@
+/** The main promise in short. The whole contract is in conformance.long.test.ts. */
+import { until } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { beat, startNode } from './nodes.ts'
+
+test('a burst of messages arrives whole and in order', async () => {
+  const [a, b] = await Promise.all([startNode('a'), startNode('b')])
+  a.transport.setPeers([{ id: 'b', address: b.address }])
+  await until(() => a.events.some(({ type }) => type === 'peer-connected'))
+  const rounds = Array.from({ length: 200 }, (_, at) => at + 1)
+  for (const round of rounds) beat(a.transport, round)
+  await until(() => b.received.length >= rounds.length || a.unreachable.length > 0)
+  expect(b.received.map((message) => 'round' in message && message.round)).toEqual(rounds)
+})
