@@ -82,8 +82,8 @@ function project(test) {
       hookTimeout: 180_000,
       expect: { poll: { timeout: 50_000 } },
       // Every Node process would parse these certificates when it starts. The tests start hundreds of
-      // processes, and none of them connects to another host.
-      env: { NODE_EXTRA_CA_CERTS: '' },
+      // processes, and only those that download packages need them.
+      env: { NODE_EXTRA_CA_CERTS: '', REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' },
       ...test,
     },
   }

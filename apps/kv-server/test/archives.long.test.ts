@@ -18,6 +18,7 @@ import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { directClient, listTexts } from './direct-client.ts'
 import { NotifySocket } from './notify-socket.ts'
+import { WITH_REGISTRY } from './registry.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')
 const PACKING_MS = 600_000
@@ -71,6 +72,7 @@ describe.runIf(process.platform === 'linux')('archives for Linux', () => {
   beforeAll(() => {
     execFileSync(process.execPath, ['tooling/tasks/archives.js', folder], {
       cwd: REPOSITORY,
+      env: WITH_REGISTRY,
       stdio: 'pipe',
     })
   }, PACKING_MS)

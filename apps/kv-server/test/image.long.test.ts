@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Image, imageOf } from './dockerfile.ts'
+import { WITH_REGISTRY } from './registry.ts'
 
 const REPOSITORY = join(import.meta.dirname, '../../..')
 const DOCKERFILE = 'apps/kv-server/deploy/Dockerfile'
@@ -72,7 +73,7 @@ function runBySteps(image: Image): string {
       // Includes stderr in the error.
       stdio: 'pipe',
       env: {
-        ...process.env,
+        ...WITH_REGISTRY,
         scratch,
         context: REPOSITORY,
         ignored: join(REPOSITORY, `${DOCKERFILE}.dockerignore`),

@@ -364,8 +364,11 @@ describe('keepalive and idle timeout', () => {
     const { server } = await startServer({ maxIdleMs: 30 })
     const client = session(server)
     expect(await ask(client, 'Echo', hello)).toMatchObject({ code: '0' })
-    vi.advanceTimersByTime(31)
-    await once(client, 'close')
+    // The idle time counts from when the server next looks at the connection.
+    await until(() => {
+      vi.advanceTimersByTime(31)
+      return client.destroyed
+    })
   })
 
   test('a client that pings too often gets GOAWAY with too_many_pings', async () => {

@@ -1,12 +1,27 @@
 /** A process of a small capacity, and more orders than it can commit. */
-import { type Database, queue, table, type TransactionOptions } from '../src/index.ts'
+import {
+  type Database,
+  queue,
+  type QueueDefinition,
+  table,
+  type TableDefinition,
+  type TransactionOptions,
+} from '../src/index.ts'
 import { range, toCode } from './support.ts'
 import type { Bench } from './virtual.ts'
 
-export const TABLES = { rows: table<number, number>(), jobs: queue<number>() }
+interface Outcome {
+  readonly code: string
+  readonly ms: number
+}
+
+export const TABLES: {
+  readonly rows: TableDefinition<{ key: number; row: number; input: number; indexes: {} }>
+  readonly jobs: QueueDefinition<number>
+} = { rows: table<number, number>(), jobs: queue<number>() }
 /** Five orders fit into a commit, and a round takes about 45 ms. */
 export const SMALL = { delayMs: 10, limits: { maxTxnOps: 16 }, timeoutMs: 1_000 }
-export const CAPACITY = 5 / 0.045
+export const CAPACITY: number = 5 / 0.045
 
 let keys = 0
 
@@ -14,7 +29,7 @@ export function order(
   db: Database<typeof TABLES>,
   options?: TransactionOptions,
   work?: () => Promise<void>,
-) {
+): Promise<void> {
   return db.transaction(async ({ rows }) => {
     await work?.()
     for (const _ of range(3)) rows.put(keys++, 1)
@@ -25,9 +40,9 @@ export function order(
 export async function overload(
   { clock }: Bench,
   call: () => Promise<unknown>,
-  capacity = CAPACITY,
-) {
-  const outcomes: Promise<{ code: string; ms: number }>[] = []
+  capacity: number = CAPACITY,
+): Promise<{ all: Outcome[]; withCode: (code: string) => Outcome[]; share: number }> {
+  const outcomes: Promise<Outcome>[] = []
   for (const end = clock.now + 4_000; clock.now < end; await clock.sleep(100 / capacity)) {
     const began = clock.now
     const outcome = toCode(call()).then((code) => ({ code, ms: clock.now - began }))

@@ -6,7 +6,7 @@ test('a project that selects no test is explained', () => {
   expect(explainNoTests(['storage-memory'], 'long')).toMatch(/no long tests.*`pnpm test`/)
 })
 
-test.for([[[]], [['tables']], [['storage-memory', 'tables']], [['storage-*']]])(
+test.for<[string[]]>([[[]], [['tables']], [['storage-memory', 'tables']], [['storage-*']]])(
   '%j is left to Vitest',
   ([names]) => expect(explainNoTests(names, 'long')).toBeNull(),
 )
