@@ -63,11 +63,11 @@ function engineAt(path: string): Engine {
   return new ClassicLevel(path, { keyEncoding: 'view', valueEncoding: 'view' })
 }
 
-async function tamper(change: (engine: Engine) => Promise<void>): Promise<void> {
-  const engine = engineAt(location)
+/** Resolves when the engine is closed again, because only one can have the directory open. */
+async function tamper<T>(change: (engine: Engine) => Promise<T>): Promise<T> {
+  await using engine = engineAt(location)
   await engine.open()
-  await change(engine)
-  await engine.close()
+  return await change(engine)
 }
 
 /** Loads the storage and reads all its data. */
@@ -101,9 +101,7 @@ describe('a corrupted record', () => {
     ['f', FORMAT_KEY],
   ])('%s: any flipped bit is CORRUPT, and the error names the key', async (name, key) => {
     await writeSome()
-    const value = await new Promise<Uint8Array>((found, failed) => {
-      tamper(async (engine) => found((await engine.get(key)) ?? new Uint8Array())).catch(failed)
-    })
+    const value = (await tamper((engine) => engine.get(key))) ?? new Uint8Array()
     for (const at of [0, 4, value.length >> 1, value.length - 1]) {
       const changed = Uint8Array.from(value)
       changed[at] = (changed[at] ?? 0) ^ 0x10
