@@ -68,4 +68,13 @@ export interface Operations {
 }
 
 /** The result of `startMember`. */
-export interface RunningMember<Result = unknown> extends Member<Result>, Operations {}
+export interface RunningMember<Result = unknown> extends Member<Result>, Operations {
+  /**
+   * The first half of `close`, for a package that drains its calls before the second. The member is
+   * no longer ready, ends the work of `lead` and hands its vote over, while its node serves on.
+   * Never rejects: `close` reports a failure.
+   *
+   * @internal
+   */
+  retire?(): Promise<void>
+}

@@ -1,32 +1,24 @@
-import {
-  type NodeId,
-  RaftError,
-  type RaftNode,
-  startNode,
-  StorageError,
-  type Waiting,
-} from '@coracle/raft-core'
+import { startNode } from '@coracle/raft-core'
 import { checkFunction, checkObject } from '@coracle/raft-core/checks'
-import { fileStorage } from '@coracle/storage-file'
-import { MemberData } from '../data/member-data.ts'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
 import { type MemberOptions, NO_ADDRESS, resolveSettings, type Settings } from '../options.ts'
 import { parseRequest, type Replies, type Reply, type Request } from '../protocol/messages.ts'
 import { streamBackup } from './backup.ts'
 import { Contacts } from './contacts.ts'
+import { toEndings } from './endings.ts'
 import { lead } from './lead.ts'
 import { Lifetime } from './lifetime.ts'
 import { Links } from './links.ts'
 import { startListening } from './listening.ts'
-import type { Member, RunningMember } from './member.ts'
+import type { RunningMember } from './member.ts'
 import { Monitor } from './monitor.ts'
 import { Newcomer } from './newcomer.ts'
+import { openData } from './open-data.ts'
 import type { Parts } from './parts.ts'
 import { Presence } from './presence.ts'
 import { checkData } from './returning.ts'
 import { Supervisor } from './supervisor.ts'
-import { WaitingLog } from './waiting-log.ts'
 
 /** The timeout of a request to another member, in election timeouts. */
 const REQUEST_TIMEOUTS = 3
@@ -73,7 +65,7 @@ async function start<Result>(
   const { signal } = lifetime
   const isAlone = address === NO_ADDRESS
   const network = options.network ?? (isAlone ? noNetwork() : socketNetwork(options, settings))
-  const data = await loadData(options, settings, lifetime)
+  const data = await openData(options, settings, lifetime)
   const self = { id: await data.identify(environment), address }
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
 
@@ -128,7 +120,8 @@ async function start<Result>(
   const closing = new AbortController()
   const snapshots = 'persist' in stateMachine ? stateMachine : data.storage
   return {
-    ...toMember(node, supervisor, parts, closing),
+    node,
+    ...toEndings(node, supervisor, parts, closing),
     health: () => monitor.health(),
     fetchHealth: (waiting = {}) => monitor.fetchHealth(waiting),
     backup: (how = {}) => streamBackup(node, snapshots, parts, how),
@@ -138,70 +131,4 @@ async function start<Result>(
       await lead(node, parts, work, AbortSignal.any(ends))
     },
   }
-}
-
-/** A process manager may start the next process while the last one still has the directory. */
-async function loadData(
-  { storage, location = '' }: Pick<MemberOptions<unknown>, 'storage' | 'location'>,
-  settings: Settings,
-  lifetime: Lifetime,
-): Promise<MemberData> {
-  if (storage !== undefined) return await MemberData.load(storage)
-  const { address, environment, lockTimeoutMs } = settings
-  const deadline = environment.now() + lockTimeoutMs
-  const waiting = new WaitingLog({ id: location, address }, settings)
-  for (;;) {
-    const files = fileStorage({ location })
-    try {
-      const data = await MemberData.load(files)
-      lifetime.own(files)
-      return data
-    } catch (error) {
-      await files.close()
-      const isLocked = error instanceof StorageError && error.code === 'LOCKED'
-      if (!isLocked || environment.now() >= deadline) throw error
-    }
-    waiting.report('another process to release its directory')
-    await lifetime.sleep(settings.node.tickMs)
-  }
-}
-
-function toMember<Result>(
-  node: RaftNode<Result>,
-  supervisor: Supervisor,
-  { self, lifetime }: Parts,
-  closing: AbortController,
-): Member<Result> {
-  const close = async (): Promise<void> => {
-    const isFirst = !lifetime.signal.aborted && !closing.signal.aborted
-    closing.abort(new RaftError('STOPPED', 'the member is closing'))
-    if (isFirst)
-      await supervisor.resign().then(
-        () => lifetime.end(null),
-        (error: Error) => lifetime.end(error),
-      )
-    const failure = await lifetime.stopped
-    if (isFirst && failure !== null && !isRemoval(failure)) throw failure
-  }
-  const leave = async (waiting: Waiting = {}): Promise<void> => {
-    await supervisor.remove(self, waiting).catch((error: unknown) => {
-      // The node may learn of its removal before a reply tells of it.
-      if (!isRemoval(error)) throw error
-    })
-    lifetime.end(new RaftError('REMOVED', `${self.id} has left the cluster`))
-    await lifetime.stopped
-  }
-  const remove = async (id: NodeId, waiting: Waiting = {}): Promise<void> => {
-    if (id === self.id) return await leave(waiting)
-    const { peers, removed } = node.status().membership
-    const peer = [...peers, ...removed].find((each) => each.id === id)
-    if (peer === undefined)
-      throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `no member has the id ${id}`)
-    await supervisor.remove(peer, waiting)
-  }
-  return { node, stopped: lifetime.stopped, remove, leave, close, [Symbol.asyncDispose]: close }
-}
-
-function isRemoval(error: unknown): boolean {
-  return error instanceof RaftError && error.code === 'REMOVED'
 }

@@ -1,0 +1,53 @@
+/** The ways in which a member ends: it closes, it leaves, or another one removes it. */
+import { type NodeId, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
+import type { Operations, RunningMember } from './member.ts'
+import type { Parts } from './parts.ts'
+import type { Supervisor } from './supervisor.ts'
+
+export function toEndings(
+  node: RaftNode,
+  supervisor: Supervisor,
+  { self, lifetime }: Parts,
+  closing: AbortController,
+): Omit<RunningMember, 'node' | keyof Operations> {
+  let retired: Promise<void> | undefined
+  let isReported = false
+  const retire = (): Promise<void> => {
+    if (retired === undefined) {
+      // A member that has stopped already has told of that by `stopped`.
+      isReported = lifetime.signal.aborted
+      retired = supervisor.resign().catch((error: Error) => lifetime.end(error))
+      closing.abort(new RaftError('STOPPED', 'the member is closing'))
+    }
+    return retired
+  }
+  const close = async (): Promise<void> => {
+    await retire()
+    lifetime.end(null)
+    const failure = await lifetime.stopped
+    if (isReported || failure === null || isRemoval(failure)) return
+    isReported = true
+    throw failure
+  }
+  const leave = async (waiting: Waiting = {}): Promise<void> => {
+    await supervisor.remove(self, waiting).catch((error: unknown) => {
+      // The node may learn of its removal before a reply tells of it.
+      if (!isRemoval(error)) throw error
+    })
+    lifetime.end(new RaftError('REMOVED', `${self.id} has left the cluster`))
+    await lifetime.stopped
+  }
+  const remove = async (id: NodeId, waiting: Waiting = {}): Promise<void> => {
+    if (id === self.id) return await leave(waiting)
+    const { peers, removed } = node.status().membership
+    const peer = [...peers, ...removed].find((each) => each.id === id)
+    if (peer === undefined)
+      throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `no member has the id ${id}`)
+    await supervisor.remove(peer, waiting)
+  }
+  return { stopped: lifetime.stopped, remove, leave, retire, close, [Symbol.asyncDispose]: close }
+}
+
+function isRemoval(error: unknown): boolean {
+  return error instanceof RaftError && error.code === 'REMOVED'
+}

@@ -1,0 +1,32 @@
+import { StorageError } from '@coracle/raft-core'
+import { fileStorage } from '@coracle/storage-file'
+import { MemberData } from '../data/member-data.ts'
+import type { ClusterOptions, Settings } from '../options.ts'
+import type { Lifetime } from './lifetime.ts'
+import { WaitingLog } from './waiting-log.ts'
+
+/** A process manager may start the next process while the last one still has the directory. */
+export async function openData(
+  { storage, location = '' }: Pick<ClusterOptions, 'storage' | 'location'>,
+  settings: Settings,
+  lifetime: Lifetime,
+): Promise<MemberData> {
+  if (storage !== undefined) return await MemberData.load(storage)
+  const { address, environment, lockTimeoutMs } = settings
+  const deadline = environment.now() + lockTimeoutMs
+  const waiting = new WaitingLog({ id: location, address }, settings)
+  for (;;) {
+    const files = fileStorage({ location })
+    try {
+      const data = await MemberData.load(files)
+      lifetime.own(files)
+      return data
+    } catch (error) {
+      await files.close()
+      const isLocked = error instanceof StorageError && error.code === 'LOCKED'
+      if (!isLocked || environment.now() >= deadline) throw error
+    }
+    waiting.report('another process to release its directory')
+    await lifetime.sleep(settings.node.tickMs)
+  }
+}
