@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import { countAllocatedBytes, freeAddresses } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
 import { parseReply } from '../src/protocol/messages.ts'
-import { COMMAND, startInRealTime } from './support.ts'
+import { COMMAND, startInRealTime, waitsFor } from './support.ts'
 
 /** A request takes under 1 MB. Using the length that an object claims would take 100. */
 const MAX_ALLOCATED_BYTES = 5_000_000
@@ -87,6 +87,19 @@ test('a body that is too large, or comes from a web page, is refused unread', as
 test('a caller without the secret gets no reply, and is not added', async () => {
   const { address, member } = await startAlone({ secret: 's'.repeat(32) })
   expect(await post(address, JSON.stringify(JOIN))).not.toContain('HTTP')
+  expect(member.node.status().membership.peers).toHaveLength(1)
+})
+
+test('a server without the secret is asked nothing, whatever NODE_TLS_REJECT_UNAUTHORIZED says', async () => {
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  // It accepts callers with the second secret, but does not prove that it has it.
+  const { address: stranger, member } = await startAlone({
+    secret: ['x'.repeat(32), 's'.repeat(32)],
+  })
+  const [address = ''] = await freeAddresses(1)
+  const options = { address, join: [stranger], secret: 's'.repeat(32) }
+  await waitsFor(/its secret or certificates/, options, startInRealTime)
   expect(member.node.status().membership.peers).toHaveLength(1)
 })
 

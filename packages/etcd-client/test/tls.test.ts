@@ -1,10 +1,13 @@
 /** The client with certificates on both sides. */
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createSecureServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { certify } from '@coracle/tooling-certificates'
 import { PRODUCTS } from '@coracle/tooling-targets'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { type ClientTls, Code, etcdClient } from '../src/index.ts'
 
 function writeTemporary(content: string): string {
@@ -59,3 +62,25 @@ test.for(PRODUCTS)(
     expect((await etcd.get('k'))?.value).toHaveLength(1_500_000)
   },
 )
+
+test('NODE_TLS_REJECT_UNAUTHORIZED=0 counts only for a client that names no CA', async () => {
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const stranger = createSecureServer(certify('stranger', '127.0.0.1'))
+  stranger.on('stream', (stream) =>
+    stream.respond({ 'grpc-status': '7', 'grpc-message': 'reached' }, { endStream: true }),
+  )
+  await once(stranger.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void stranger.close())
+  const endpoints = `127.0.0.1:${(stranger.address() as AddressInfo).port}`
+  const ca = certify('server', '127.0.0.1').cert
+  const cases: [ClientTls, string][] = [
+    [{ ca }, 'certificate'],
+    [{ ca, rejectUnauthorized: false }, 'reached'],
+    [{}, 'reached'],
+  ]
+  for (const [tls, message] of cases) {
+    await using etcd = etcdClient({ endpoints, tls, waitForReady: false })
+    await expect(etcd.get('k')).rejects.toThrow(message)
+  }
+})

@@ -54,9 +54,9 @@ function channelOptions(options: Resolved): ChannelOptions {
 
 function createCredentials(tls: TlsMaterial, expectedName: string): ChannelCredentials {
   const outbound = { ...tls, ...tls.whenCalling }
-  const { checkServerIdentity: check = checkServerIdentity, rejectUnauthorized } = outbound
+  const { checkServerIdentity: check = checkServerIdentity, rejectUnauthorized = true } = outbound
   return credentials.createFromSecureContext(createSecureContext(outbound), {
     checkServerIdentity: (_, certificate) => check(expectedName, certificate),
-    ...(rejectUnauthorized === undefined ? {} : { rejectUnauthorized }),
+    rejectUnauthorized,
   })
 }

@@ -46,7 +46,8 @@ function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   if (!secure) return connectPlain(where)
   const { tls } = options
-  return connectSecure({ ...tls, ...tls?.whenCalling, ...where })
+  // Left to Node, NODE_TLS_REJECT_UNAUTHORIZED=0 would make any server a peer.
+  return connectSecure({ rejectUnauthorized: true, ...tls, ...tls?.whenCalling, ...where })
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<void> {

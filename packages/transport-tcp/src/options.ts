@@ -18,7 +18,7 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly requestCert?: boolean
   /**
    * Reject peers whose certificate is not signed by `ca`, for inbound and outbound connections.
-   * Default true.
+   * Default true, whatever NODE_TLS_REJECT_UNAUTHORIZED says.
    */
   readonly rejectUnauthorized?: boolean
   /** The expected name in a peer's certificate. Default: the host of its address. */

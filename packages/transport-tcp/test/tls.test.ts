@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import { get } from 'node:https'
 import { until } from '@coracle/tooling-test-support'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify } from '@coracle/tooling-certificates'
 import { call, hello, refusals, startNode } from './nodes.ts'
 
@@ -65,4 +65,17 @@ test('a port with TLS also serves HTTP', async () => {
   })
   expect(answer).toBe('hello')
   server.closeAllConnections()
+})
+
+test.each([
+  [{}, 'peer-unreachable'],
+  [{ rejectUnauthorized: false }, 'peer-connected'],
+])('with %j, NODE_TLS_REJECT_UNAUTHORIZED=0 leaves a stranger %s', async (option, type) => {
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const stranger = await startNode('b', { tls: { ...tls, ...certify('stranger', '127.0.0.1') } })
+  const caller = await startNode('a', { tls: { ...tls, ...option } })
+  caller.transport.setPeers([{ id: 'b', address: stranger.address }])
+  await until(() => caller.events.length > 0)
+  expect(caller.events[0]).toMatchObject({ type })
 })

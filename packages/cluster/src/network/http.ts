@@ -64,10 +64,11 @@ export class HttpClient {
   ): Promise<string> {
     const tls = this.#tls
     const options = { ...to, method: 'POST', path: PATH, agent: false, timeout: this.#timeoutMs }
+    // Left to Node, NODE_TLS_REJECT_UNAUTHORIZED=0 would make any server a member.
     const request =
       tls === undefined
         ? plainRequest(options)
-        : secureRequest({ ...options, ...tls, ...tls.whenCalling })
+        : secureRequest({ ...options, rejectUnauthorized: true, ...tls, ...tls.whenCalling })
     request.on('timeout', () => request.destroy(new Error('timed out')))
     // After the headers, reading the body reports the failure.
     request.on('error', () => {})

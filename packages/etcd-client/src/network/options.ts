@@ -82,5 +82,7 @@ function parseTls(tls: ClientTls): ConnectionOptions {
   const { checkServerIdentity = (host, certificate) => checkHostName(host, certificate, ca) } = tls
   // Not for the default CAs: with that option, Node 20 forgets those of NODE_EXTRA_CA_CERTS.
   const context = ca ? { ...tls, ...trustAuthorities(ca), allowPartialTrustChain } : tls
-  return { ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
+  // Who names a CA wants it checked, even if NODE_TLS_REJECT_UNAUTHORIZED=0 is set for another API.
+  const strict = ca ? { rejectUnauthorized: true } : {}
+  return { ...strict, ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
 }
