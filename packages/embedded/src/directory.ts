@@ -1,6 +1,6 @@
 /** The directory of a member: the log in `raft` and the keys in `state`, as `coracle serve` has them. */
 import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
 import { RaftError, systemEnvironment } from '@coracle/raft-core'
 import { checkString } from '@coracle/raft-core/checks'
@@ -13,11 +13,16 @@ export interface Keys extends AsyncDisposable {
 const LOG = 'raft'
 const KEYS = 'state'
 
-/** The folder of the log. Rejects for a directory with data in which a member would start as a new one. */
-export async function locateLog(location: string): Promise<string> {
+/** The absolute path, which stays right when the process changes its working directory. */
+export function resolveLocation(location: string): string {
   checkString('location', location)
   if (location === '') throw new RangeError('location must not be empty')
-  const log = join(location, LOG)
+  return resolve(location)
+}
+
+/** The folder of the log. Rejects for a directory with data in which a member would start as a new one. */
+export async function locateLog(location: string): Promise<string> {
+  const log = join(resolveLocation(location), LOG)
   const refuse = (what: string, advice: string): RaftError =>
     new RaftError('WRONG_STORAGE', `${location} ${what}, and is unchanged: ${advice}`)
   if (['member.json', 'member'].some((name) => existsSync(join(location, name))))

@@ -10,7 +10,7 @@ import {
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
-import { type Keys, locateLog, openKeys } from './directory.ts'
+import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
 
 /** The options of a member of `@coracle/cluster`, and those of its server. */
@@ -53,11 +53,12 @@ const QUOTA_BYTES = 8 * 1024 ** 3
  */
 export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded> {
   checkObject('options', options)
+  const location = resolveLocation(options.location)
   const clock = systemEnvironment()
   const deadline = clock.now() + (options.lockTimeoutMs ?? 0)
   for (let attempt = options; ; attempt = { ...options, lockTimeoutMs: 0 }) {
     try {
-      return await start(attempt)
+      return await start({ ...attempt, location })
     } catch (error) {
       // The member waits for the log, but a process that ends releases the keys a moment later.
       const isLocked = error instanceof StorageError && error.code === 'LOCKED'

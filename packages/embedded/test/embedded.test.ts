@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -81,6 +81,16 @@ test('a directory that has lost its log is refused', async () => {
   await expect(start({ location })).rejects.toMatchObject({
     code: 'WRONG_STORAGE',
   })
+})
+
+test('a relative location stays where it was when the working directory changes', async () => {
+  const [before, home, elsewhere] = [process.cwd(), await newDirectory(), await newDirectory()]
+  onTestFinished(() => process.chdir(before))
+  process.chdir(home)
+  const starting = start({ location: 'data' })
+  process.chdir(elsewhere)
+  await fill(await starting)
+  expect(await readdir(elsewhere)).toEqual([])
 })
 
 test('the history is compacted', async () => {

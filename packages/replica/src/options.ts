@@ -1,4 +1,5 @@
 /** The options of a replica, with their defaults. */
+import { resolve } from 'node:path'
 import { type ClusterOptions, consoleLog, guardLog, type Log } from '@coracle/cluster'
 import {
   type Environment,
@@ -104,7 +105,7 @@ export function resolveSettings(options: ReplicaOptions): {
     settings: {
       ...limits,
       onDivergence: onDivergence ?? 'heal',
-      location: options.location,
+      location: typeof options.location === 'string' ? resolve(options.location) : undefined,
       node,
       electionMs,
       absenceMs: options.replaceAfterMs ?? DEFAULT_ABSENCE_MS,

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import type { Closable, Storage } from '@coracle/raft-core'
 import { checkOptional } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
@@ -58,7 +59,7 @@ export function fileStorage(options: FileStorageOptions): FileStorage & Closable
   checkDirectoryOptions(options)
   checkOptional(options, { createIfMissing: 'boolean', blocking: 'boolean', onError: 'function' })
   const { location, waitForSpace } = options
-  return new AnyFileStorage(location, {
+  return new AnyFileStorage(resolve(location), {
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
     blocking: options.blocking ?? true,

@@ -1,5 +1,5 @@
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
 import { checkBytes, checkInteger } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
@@ -23,7 +23,7 @@ export interface FileStateFilesOptions {
 /** {@link StateFiles} in a directory, for a durable state machine. */
 export function fileStateFiles(options: FileStateFilesOptions): StateFiles & Closable {
   checkDirectoryOptions(options)
-  return new DirectoryFiles(options.location, options.fsync ?? true, options.waitForSpace)
+  return new DirectoryFiles(resolve(options.location), options.fsync ?? true, options.waitForSpace)
 }
 
 /** The suffix of files that are being written. */

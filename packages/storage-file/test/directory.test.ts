@@ -1,8 +1,8 @@
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { describe, expect, test } from 'vitest'
-import { fileStorage, isFileStorage } from '../src/index.ts'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { fileStateFiles, fileStorage, isFileStorage } from '../src/index.ts'
 import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
@@ -109,4 +109,17 @@ describe('the lock', () => {
     await using storage = smallStorage(directory.data)
     expect((await storage.load()).lastIndex).toBe(1)
   })
+})
+
+test('a relative location stays where it was when the working directory changes', async () => {
+  const before = process.cwd()
+  onTestFinished(() => process.chdir(before))
+  process.chdir(directory.root)
+  await using storage = fileStorage({ location: 'data' })
+  await using files = fileStateFiles({ location: 'state' })
+  await mkdir('elsewhere')
+  process.chdir('elsewhere')
+  await storage.load()
+  await files.names()
+  expect(await filesIn(directory.root)).toEqual(['data', 'elsewhere', 'state'])
 })

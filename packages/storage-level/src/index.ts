@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import type { AsyncStorage, Closable } from '@coracle/raft-core'
 import { checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { ClassicLevel } from 'classic-level'
@@ -46,7 +47,7 @@ export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Clo
   const { location } = options
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
-  return new LevelStorage(location, {
+  return new LevelStorage(resolve(location), {
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
     createEngine: (path) =>

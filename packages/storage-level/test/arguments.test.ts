@@ -1,9 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { levelStorage } from '../src/index.ts'
 
 let location: string
@@ -41,4 +41,15 @@ test('a storage that is closed while it loads gives its directory back', async (
   await Promise.all([first.load(), first.close(), first.close()])
   await using second = levelStorage({ location })
   expect((await second.load()).lastIndex).toBe(0)
+})
+
+test('a relative location stays where it was when the working directory changes', async () => {
+  const before = process.cwd()
+  onTestFinished(() => process.chdir(before))
+  process.chdir(location)
+  await using storage = levelStorage({ location: 'data' })
+  await mkdir('elsewhere')
+  process.chdir('elsewhere')
+  await storage.load()
+  expect(await readdir(location)).toEqual(['data', 'elsewhere'])
 })

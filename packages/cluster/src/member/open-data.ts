@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
 import { MemberData } from '../data/member-data.ts'
@@ -15,8 +16,10 @@ export async function openData(
   const { address, environment, lockTimeoutMs } = settings
   const deadline = environment.now() + lockTimeoutMs
   const waiting = new WaitingLog({ id: location, address }, settings)
+  // The working directory may change between two attempts. The storage refuses what is no path.
+  const path = typeof location === 'string' && location !== '' ? resolve(location) : location
   for (;;) {
-    const files = fileStorage({ location })
+    const files = fileStorage({ location: path })
     try {
       const data = await MemberData.load(files)
       lifetime.own(files)
