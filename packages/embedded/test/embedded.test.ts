@@ -1,5 +1,4 @@
-import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
@@ -14,24 +13,7 @@ import {
   restoreEmbedded,
   startEmbedded,
 } from '../src/index.ts'
-
-const QUIET = { log() {} }
-
-async function newDirectory(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-embedded-'))
-  onTestFinished(() => rm(directory, { recursive: true }))
-  return directory
-}
-
-async function start(options: EmbeddedOptions): Promise<Embedded> {
-  const server = await startEmbedded({ ...QUIET, ...options })
-  onTestFinished(server.close)
-  return server
-}
-
-async function listKeys({ client }: Pick<Embedded, 'client'>): Promise<string[]> {
-  return (await client.range({ prefix: '' })).pairs.map(({ keyText }) => keyText)
-}
+import { listKeys, newDirectory, QUIET, start, startWithLearner } from './support.ts'
 
 /** Leaves `a` in the files of the keys, with no entry in the log, and `b` only in the log. */
 async function fill(server: Pick<Embedded, 'client' | 'member'>): Promise<void> {
@@ -119,6 +101,25 @@ test('a member reports on its peers, and a survivor can be recovered', async () 
   await Promise.all([a.close(), b.close()])
   await recoverEmbedded({ location: locations[0]! })
   expect(await listKeys(await start({ location: locations[0]! }))).toEqual(['a', 'b'])
+})
+
+test('a learner serves every call, in the process and on its port', async () => {
+  const { learner } = await startWithLearner({ listenClients: ['127.0.0.1:0'] })
+  const { client, member, addresses } = learner
+  expect(member.node.status().membership.learners).toEqual([member.node.id])
+  await using lease = await client.lease(60)
+  const { revision } = await client.put('a', '1', { lease })
+  expect(await listKeys(learner)).toEqual(['a'])
+  for await (const _ of client.watch('a', { startRevision: revision })) break
+  const ask = (path: string, body?: string): Promise<Response> =>
+    fetch(`http://${addresses[0]}${path}`, body === undefined ? {} : { method: 'POST', body })
+  const answers = await Promise.all([
+    ask('/health'),
+    ask('/readyz'),
+    ask('/v3/cluster/member/list', '{}'),
+    ask('/v3/lock/lock', `{"name":"YQ==","lease":"${lease.id}"}`),
+  ])
+  expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 200])
 })
 
 test('the console is told how long the disk takes', async () => {

@@ -86,6 +86,7 @@ export async function startClusteredServer<Started extends StartedMember>(
       stateMachine,
       metrics,
       listen,
+      servesAsLearner: true,
       // A constant, since a member that joins later does not know the founders.
       cluster: { id: clusterId([]) },
       member: { id: memberIdOf(node.id) },

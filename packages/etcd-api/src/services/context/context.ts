@@ -25,6 +25,8 @@ import type { ResolvedOptions } from '../options/options.ts'
 export interface ServiceContext extends AsyncDisposable {
   readonly options: ResolvedOptions
   readonly leadership: Leadership
+  /** Whether this member is a learner that serves only what those of etcd do. */
+  readonly isRestricted: boolean
   /** Whether this member has caught up for the first time. */
   readonly initialSync: InitialSync
   /** Streams that stay open until one side ends them. */
@@ -94,6 +96,10 @@ class Context implements ServiceContext {
     this.tokens = this.#createTokens()
     this.authorizer = authorizer(this)
     this.streamPermissions = streamPermissions(this)
+  }
+
+  get isRestricted(): boolean {
+    return this.leadership.learner && this.options.servesAsLearner !== true
   }
 
   header(revision: number): ResponseHeader {

@@ -74,7 +74,7 @@ export function serverStream<Request, Response extends object>(
   return { kind: 'server-stream', handle: untyped, onLearner, beforeInitialSync }
 }
 
-/** Learners never serve duplex methods. The handler may write encoded messages. */
+/** etcd's learners never serve duplex methods. The handler may write encoded messages. */
 export function duplex<Request, Response extends object>(
   handle: DuplexHandler<Request, Response>,
 ): Method {
@@ -105,6 +105,7 @@ export type Rpc =
 
 interface RpcContext {
   readonly leadership: Leadership
+  readonly isRestricted: boolean
   readonly initialSync: InitialSync
   readonly streams: OpenStreams
   readonly authorizer: Authorizer
@@ -128,10 +129,11 @@ export function toRpc(schema: MethodSchema, method: Method | undefined, context:
 function unaryCall(
   { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'unary' }>,
   rule: Rule,
-  { leadership, initialSync, authorizer }: RpcContext,
+  context: RpcContext,
 ): Extract<Rpc, { kind: 'unary' }>['call'] {
+  const { initialSync, authorizer } = context
   const execute = (request: object, call: Call): object | Promise<object> => {
-    const refused = findRefusal(request, call, onLearner, leadership)
+    const refused = findRefusal(request, call, onLearner, context)
     if (refused !== null) throw refused
     try {
       const answer = authorizer.isDisabled
@@ -155,11 +157,12 @@ function rethrow(error: unknown): never {
 function streamCall(
   { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'server-stream' }>,
   rule: Rule,
-  { leadership, initialSync, authorizer }: RpcContext,
+  context: RpcContext,
 ): Extract<Rpc, { kind: 'server-stream' }>['call'] {
+  const { initialSync, authorizer } = context
   return async function* messages(request, call) {
     if (!beforeInitialSync && !initialSync.isDone) await initialSync.wait(call)
-    const refused = findRefusal(request, call, onLearner, leadership)
+    const refused = findRefusal(request, call, onLearner, context)
     if (refused !== null) throw refused
     try {
       yield* authorizer.isDisabled
@@ -192,10 +195,11 @@ async function withFirstRead(messages: AsyncIterable<object>): Promise<AsyncIter
 function duplexCall(
   { handle }: Extract<Method, { kind: 'duplex' }>,
   rule: Rule,
-  { leadership, initialSync, streams, authorizer }: RpcContext,
+  context: RpcContext,
 ): Extract<Rpc, { kind: 'duplex' }>['call'] {
+  const { initialSync, streams, authorizer } = context
   return (call) => {
-    const refused = findRefusal(null, call, () => false, leadership)
+    const refused = findRefusal(null, call, () => false, context)
     if (refused !== null) return call.end(refused)
     const permit = authorizer.createPermit(rule, call)
     handle(call, initialSync.isDone ? permit : afterInitialSync(initialSync, permit, call))
@@ -225,10 +229,10 @@ function findRefusal(
   request: object | null,
   call: Call,
   onLearner: LearnerRule,
-  leadership: Leadership,
+  { leadership, isRestricted }: RpcContext,
 ): EtcdError | null {
   if (request instanceof errors.EtcdError) return request
-  if (leadership.learner && !onLearner(request as never)) return errors.notSupportedForLearner
+  if (isRestricted && !onLearner(request as never)) return errors.notSupportedForLearner
   if (leadership.isLeaderless && call.metadata('hasleader') === 'true') return errors.noLeader
   return null
 }

@@ -29,8 +29,8 @@ const linearizableRead: Check = async (context, call) => {
 const dataCorruption: Check = async (context) =>
   listAlarms(context).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null
 
-const nonLearner: Check = async ({ leadership }) =>
-  leadership.learner ? 'this member is a learner' : null
+const nonLearner: Check = async ({ isRestricted }) =>
+  isRestricted ? 'this member is a learner' : null
 
 const LIVE: Readonly<Record<string, Check>> = { serializable_read: serializableRead }
 

@@ -70,6 +70,13 @@ export interface EtcdServicesOptions {
    * members are not affected. Default: never.
    */
   readonly isDiskFull?: () => boolean
+  /**
+   * Lifts etcd's rule that a learner refuses nearly all calls, for a member whose callers have no
+   * other. Its node forwards proposals and reads as that of a follower does. Default false.
+   *
+   * @internal
+   */
+  readonly servesAsLearner?: boolean
   /** Default: real time. */
   readonly environment?: Environment
 }

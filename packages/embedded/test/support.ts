@@ -1,0 +1,36 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
+import { onTestFinished } from 'vitest'
+import { type Embedded, type EmbeddedOptions, startEmbedded } from '../src/index.ts'
+
+export const QUIET: { log(): void } = { log() {} }
+
+export async function newDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-embedded-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+/** Starts a member that ends with the test. */
+export async function start(options: EmbeddedOptions): Promise<Embedded> {
+  const server = await startEmbedded({ ...QUIET, ...options })
+  onTestFinished(server.close)
+  return server
+}
+
+/** The only voter of a cluster, and a learner with these options. */
+export async function startWithLearner(
+  options: Partial<EmbeddedOptions> = {},
+): Promise<{ readonly voter: Embedded; readonly learner: Embedded }> {
+  const [first = '', second = ''] = await freeAddresses(2)
+  const shared = { ...REAL_TICKS, founders: [first], voters: 1, insecure: true }
+  const voter = await start({ ...shared, address: first, location: await newDirectory() })
+  const location = await newDirectory()
+  return { voter, learner: await start({ ...shared, address: second, location, ...options }) }
+}
+
+export async function listKeys({ client }: Pick<Embedded, 'client'>): Promise<string[]> {
+  return (await client.range({ prefix: '' })).pairs.map(({ keyText }) => keyText)
+}
