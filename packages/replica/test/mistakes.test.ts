@@ -7,7 +7,7 @@ import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decode } from '../src/codec/decode.ts'
-import { type Context, defineMachine, type Replica } from '../src/index.ts'
+import { type Context, defineMachine, type Machine, type Replica } from '../src/index.ts'
 import { alarmOf, clusterOf, type Count, counter, directory, startInRealTime } from './support.ts'
 
 type Add = (context: Context<Count>, by: number) => unknown
@@ -189,6 +189,44 @@ describe('a single replica with edited code', () => {
     })
     const { read, status } = await run('a', next)
     expect([await read(({ users }) => [...users.keys()]), status().alarms]).toEqual([['ada'], []])
+  })
+})
+
+describe('a default that is missing from the state', () => {
+  type Flags = { beta?: boolean }
+  const commands = { drop: ({ state }: Context<Flags>) => delete state.beta }
+  const plain = defineMachine({ initial: (): Flags => ({}), commands })
+  const flagged = defineMachine({ initial: (): Flags => ({ beta: true }), commands })
+  const next = { version: 2, previous: plain }
+
+  /** Deploys each machine to one of two members, and resolves with the last state. */
+  async function deploy(...steps: (Machine<Flags, typeof commands> | 'drop')[]) {
+    const run = clusterOf(['a', 'b'])
+    let [a] = await Promise.all([run('a', plain), run('b', plain)])
+    for (const step of steps)
+      if (step === 'drop') await a.commands.drop()
+      else a = await run('a', step)
+    return a.read((state) => state)
+  }
+
+  test('stays deleted through a rollback and a new deployment', async () => {
+    expect(await deploy(flagged, 'drop', plain, plain, flagged)).toEqual({})
+    expect(await deploy(flagged, plain, 'drop', flagged)).toEqual({})
+    const versioned = defineMachine({ ...flagged, ...next })
+    expect(await deploy(versioned, 'drop', plain, versioned)).toEqual({})
+  })
+
+  test('is added if only a migration that never ran has had it', async () => {
+    const migrating = defineMachine({ ...flagged, ...next, migrate: flagged.initial })
+    expect(await deploy(migrating, plain, flagged)).toEqual({ beta: true })
+  })
+
+  test('is added again after a migration has dropped it', async () => {
+    const run = clusterOf(['a'], { electionTicks: 2 })
+    await run('a', flagged)
+    await run('a', defineMachine({ ...plain, ...next, migrate: plain.initial }))
+    const { read } = await run('a', defineMachine({ ...flagged, version: 2 }))
+    expect(await read((state) => state)).toEqual({ beta: true })
   })
 })
 

@@ -6,6 +6,9 @@ import { listInitialFields } from '../state/fields.ts'
 import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { Parts } from './tasks.ts'
 
+/** Twice the fields that one release can have. The oldest are forgotten. */
+const MAX_GIVEN_FIELDS = 2_000
+
 export function createRegistration(parts: Parts, versions: Versions): Register {
   const { node, local, settings } = parts
   return {
@@ -16,8 +19,7 @@ export function createRegistration(parts: Parts, versions: Versions): Register {
     idempotencyMs: settings.idempotencyMs,
     maxIdempotencyBytes: settings.maxIdempotencyBytes,
     process: local.process,
-    release: local.release,
-    additions: listAdditions(parts, versions),
+    ...offerFields(parts, versions),
   }
 }
 
@@ -35,17 +37,29 @@ export function warnOfOtherCode({ local, settings }: Parts): void {
   settings.log({ level: 'warn', type: 'code-differs', message })
 }
 
-/** Not those that the state lacks, which a command may have deleted: those that no release has had. */
-function listAdditions({ local }: Parts, versions: Versions): readonly Addition[] {
-  const { sessions, version: running } = local.interpreter.replicated
+/**
+ * The fields to add are not those that the state lacks, which a command may have deleted, but those
+ * that it was never given. The proposer decides this, so members of every release apply the same.
+ */
+function offerFields(
+  { local }: Parts,
+  versions: Versions,
+): Pick<Register, 'release' | 'additions'> {
+  const { release, interpreter } = local
+  const { sessions, version: running } = interpreter.replicated
   // A migration that is still to come decides what the new fields hold.
-  if ([...versions.all].some(([version, { migrate }]) => version > running && migrate)) return []
-  const releases = [...sessions.values()].flatMap(
-    ({ version, release }) => (version <= versions.newest && release) || [],
-  )
-  const known = new Set(releases.flatMap(({ fields }) => fields))
-  if (releases.length === 0 || local.release.fields.every((path) => known.has(path))) return []
-  return [...listInitialFields(versions)]
-    .filter(([path]) => !known.has(path))
-    .map(([path, value]) => [path, pack(value, 'initial()')])
+  if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
+    return { release, additions: [] }
+  const lists = [...sessions.values()].flatMap((session) => {
+    const fields = session.version <= versions.newest ? session.release?.fields : undefined
+    const paths = session.release?.givenFields ?? fields
+    return paths === undefined || session.version < running ? [] : [paths]
+  })
+  const given = new Set(lists.flat())
+  const isComplete = lists.length === 0 || release.fields.every((path) => given.has(path))
+  const additions = (isComplete ? [] : [...listInitialFields(versions)])
+    .filter(([path]) => !given.has(path))
+    .map(([path, value]): Addition => [path, pack(value, 'initial()')])
+  const givenFields = [...new Set([...release.fields, ...given])].slice(0, MAX_GIVEN_FIELDS)
+  return { release: { ...release, givenFields }, additions }
 }

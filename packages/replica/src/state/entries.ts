@@ -40,6 +40,11 @@ export interface Release {
   readonly code: Map<number, Code>
   /** The paths of the fields that `initial` returns in the newest version. */
   readonly fields: readonly string[]
+  /**
+   * Those and the fields of earlier releases, which each process hands on so that they outlast a
+   * rollback. Absent if the process has brought a migration, or runs 0.3.0.
+   */
+  readonly givenFields?: readonly string[]
   /** The version of the JavaScript engine, on which the last digits of `**` and `Math` depend. */
   readonly engine: string
   readonly maxResultBytes: number
