@@ -125,6 +125,26 @@ test('a start does not log the alarms that have ended in its log', async () => {
   expect(logged).toContain('state-large')
 })
 
+test('a call that fails after its command has run says so by its code', async () => {
+  const results = {
+    url: () => new URL('https://example.com'),
+    getter: () => Object.defineProperty({}, 'a', { enumerable: true, get: () => JSON.parse('') }),
+    large: () => 'x'.repeat(2_000),
+  }
+  const machine = defineMachine({
+    initial: counter.initial,
+    commands: { run: ({ state }, name: keyof typeof results) => (state.count++, results[name]()) },
+  })
+  const run = clusterOf(['a'], { electionTicks: 2, maxResultBytes: 1_000 })
+  const { commands, read } = await run('a', machine)
+  for (const name of ['url', 'getter', 'large', 'url'] as const) {
+    const error = await commands.run(name, { idempotencyKey: name }).catch((it: unknown) => it)
+    expect(error).toBeInstanceOf(TypeError)
+    expect(error).toHaveProperty('code', 'INVALID_RESULT')
+  }
+  expect(await read(({ count }) => count)).toBe(3)
+})
+
 test('an upgrade waits for all members, while new code reads and calls the old version', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
