@@ -77,6 +77,11 @@ describe('a single replica with edited code', () => {
     await expect(run('a', doubling)).rejects.toThrow('add has changed')
   })
 
+  test('is not told to delete the only copy of its data', async () => {
+    const run = await crashAfterCalls(counter)
+    await expect(run('a', doubling)).rejects.toThrow(/^(?!.*delete).*start the previous code/)
+  })
+
   describe('whose command returns nothing', () => {
     const silent = (factor: number) => withAdd(({ state }, by) => void (state.count += factor * by))
     const edited = withAdd(({ state }, by) => void (state.count += by + by))

@@ -99,7 +99,7 @@ export class Standing {
     return new ReplicaError(
       isMissing ? 'VERSION_MISSING' : 'DIVERGED',
       `${why}: start the previous code once more and close() it, or accept the changed state by ` +
-        "starting once with onDivergence: 'alarm', or in development delete the data",
+        "starting once with onDivergence: 'alarm'",
     )
   }
 
