@@ -27,6 +27,27 @@ test('the work of a leader ends with a close, before its calls are refused', asy
   await expect(leading).resolves.toBeUndefined()
 })
 
+/** Three voters, the leader first, and a learner. */
+async function startFour() {
+  const shared = { network: virtualNetwork(), founders: ['a', 'b', 'c'] }
+  const startAt = (address: string) =>
+    start(counter, { ...shared, address, storage: memoryDisk().open() })
+  const voters = await Promise.all(shared.founders.map(startAt))
+  const learner = await startAt('d')
+  const rank = ({ status }: typeof learner) => Number(status().role !== 'leader')
+  const [leader, follower] = voters.toSorted((a, b) => rank(a) - rank(b))
+  return { leader: leader!, follower: follower!, learner }
+}
+
+test('no vote goes to a replica that is draining', async () => {
+  const { leader, follower, learner } = await startFour()
+  const { id } = learner.status()
+  const reading = learner.read(() => 0, { consistency: { atLeast: 1e9 } }).catch(() => {})
+  const closed = learner.close()
+  await Promise.all([follower.close(), closed, reading])
+  expect(leader.status().members.find((each) => each.id === id)).toMatchObject({ isVoter: false })
+})
+
 test('without a majority, a replica can start for local reads, and its calls wait', async () => {
   const shared = { network: virtualNetwork(), founders: ['a', 'b'] }
   const disks = { a: memoryDisk(), b: memoryDisk() }

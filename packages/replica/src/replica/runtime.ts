@@ -189,16 +189,20 @@ export class Runtime {
   }
 
   /** Leaves the next start nothing to replay, so that it can have other code. */
-  close(): Promise<void> {
-    return this.shutDown(async () => {
+  async close(): Promise<void> {
+    // Asked now, since there is none for a moment when a leader hands its vote over.
+    const hasLeader = this.#member.node.status().leader !== null
+    const closed = this.shutDown(async () => {
       try {
         if (!this.#isOpen || this.#isStopped) return
-        await this.#announceClose()
+        if (hasLeader) await this.#announceClose()
         await this.#saveChanges()
       } finally {
         await this.#member.close()
       }
     })
+    // No vote must go to a replica that is draining, or taking its last snapshot.
+    await Promise.all([closed, this.#member.retire?.()])
   }
 
   /** Drains calls and reads, then ends the member. If that fails, the replica serves again. */
@@ -231,9 +235,9 @@ export class Runtime {
   /** Without a majority this fails, and the member then counts as one that has crashed. */
   async #announceClose(): Promise<void> {
     const { environment, electionMs } = this.#settings
-    const { leader, membership } = this.#member.node.status()
+    const { membership } = this.#member.node.status()
     const isShared = this.#local.interpreter.replicated.format === 2 && membership.peers.length > 1
-    if (this.#session === null || !isShared || leader === null) return
+    if (this.#session === null || !isShared) return
     const late = new AbortController()
     const cancel = environment.every(electionMs / 2, () =>
       late.abort(new RaftError('OUTCOME_UNKNOWN', 'no majority has noted the close')),
