@@ -8,7 +8,7 @@ import {
   startServer,
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
-import { StorageError, systemEnvironment } from '@coracle/raft-core'
+import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
@@ -132,10 +132,24 @@ function toEmbedded(server: ClusteredServer<RunningMember<KvResult>>, keys: Keys
   const { client, member, addresses } = server
   // A member that has left, was removed or has failed frees the rest too. `close` reports a failure of that.
   member.stopped.then(close).catch(() => {})
+  const leave = async (waiting?: Waiting): Promise<void> => {
+    // A removed member no longer learns what has become of its writes.
+    using _ = await server.drain()
+    await member.leave(waiting)
+    await close()
+  }
   return {
     client,
     connect: (options) => server.connect(options),
-    member,
+    // However the member is ended, its server drains first.
+    member: {
+      ...member,
+      leave,
+      remove: (id, waiting) =>
+        id === member.node.id ? leave(waiting) : member.remove(id, waiting),
+      close,
+      [Symbol.asyncDispose]: close,
+    },
     addresses,
     close,
     [Symbol.asyncDispose]: close,

@@ -378,3 +378,19 @@ describe('disposal', () => {
     harness.client[Symbol.dispose]()
   })
 })
+
+test('a shutdown waits for the calls of a client in the process, but not for ever', async () => {
+  await using harness = await staged()
+  const { node, server, time } = harness
+  node.hold()
+  const stuck = server.client.put('a', '1')
+  await node.holding(1)
+  const closing = server[Symbol.asyncDispose]()
+  const late = server.client.put('b', '2')
+  time.advance(1)
+  await Promise.all([
+    expect(stuck).rejects.toMatchObject({ outcome: 'unknown' }),
+    expect(late).rejects.toMatchObject({ outcome: 'not-applied' }),
+    closing,
+  ])
+})

@@ -21,6 +21,12 @@ const REPUBLISH_MS = 100
 /** What a server needs of the result of `startMember` in `@coracle/cluster`. */
 export interface StartedMember extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
+  /**
+   * Begins the disposal, which waits for it, while the node serves on. Never rejects.
+   *
+   * @internal
+   */
+  retire?(): Promise<void>
 }
 
 export interface ClusteredServerOptions<Started extends StartedMember>
@@ -73,8 +79,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   let published: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = started
-    clients.end()
-    await server?.close()
+    // First, so that the work of the leader ends, and no vote goes to a member that drains.
+    await Promise.all([started.retire?.(), server?.close().finally(() => clients.end())])
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))
   try {

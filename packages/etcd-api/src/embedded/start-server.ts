@@ -80,7 +80,6 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
   const steps = [() => transport[Symbol.asyncDispose]()]
   if (storage !== givenStorage) steps.push(() => storage[Symbol.asyncDispose]())
   const stop = async (): Promise<void> => {
-    clients.end()
     for (const step of steps) await step()
   }
   try {
@@ -89,7 +88,7 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
       { membership, storage, transport, tickMs: TICK_MS },
       { ...others, cluster: { id: clusterId([id]) }, member: { id }, listen },
     )
-    steps.unshift(() => member.close())
+    steps.unshift(() => member.close().finally(() => clients.end()))
     await publish(member, 'default')
     const slots = [{ name: 'in-process', member }]
     let stopped: Promise<void> | undefined

@@ -13,6 +13,7 @@ import {
 } from '@coracle/grpc-server'
 import { type TaskScheduler, taskScheduler } from '@coracle/kv-state-machine'
 import { checkArray, checkOptional } from '@coracle/raft-core/checks'
+import { CallsUnderWay } from './in-process/calls-under-way.ts'
 import { type InProcessClient, inProcessClient } from './in-process/client.ts'
 import { InProcessCarrier } from './in-process/in-process-carrier.ts'
 import { releasedClient } from './in-process/released-client.ts'
@@ -120,11 +121,19 @@ export interface RunningEtcdServer extends EtcdServer {
    * @internal
    */
   endInitialSync(): void
+  /**
+   * Waits for the calls of clients in this process as disposal does, but only holds new ones back
+   * until the result is disposed.
+   *
+   * @internal
+   */
+  drain(): Promise<Disposable>
   /** The same as disposal. */
   close(): Promise<void>
 }
 
 const METRICS_CONNECTIONS = 50
+const SHUTDOWN_TIMEOUT_MS = 5_000
 
 /** etcd's allowance for the gRPC overhead of a request, on top of its size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024
@@ -157,13 +166,16 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const limits = grpcLimits(options, resolved)
   const servers: GrpcServer[] = []
   const ended = new AbortController()
-  const carrier = new InProcessCarrier(services.rpcs, scheduler, ended.signal)
+  const underWay = new CallsUnderWay(environment, options.shutdownTimeoutMs ?? SHUTDOWN_TIMEOUT_MS)
+  const carrier = new InProcessCarrier(services.rpcs, scheduler, underWay, ended.signal)
   let stopped: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     services.endStreams()
     for (const server of [http, endpointsOnly]) server.close()
-    await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()))
-    ended.abort(serverStopped)
+    await Promise.all([
+      underWay.drain().then(() => ended.abort(serverStopped)),
+      ...servers.map((server) => server[Symbol.asyncDispose]()),
+    ])
     await services[Symbol.asyncDispose]()
   }
   const dispose = (): Promise<void> => (stopped ??= stop())
@@ -213,6 +225,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
       answerForwarded: (path, request) => services.answerForwarded(path, request),
       raiseAlarm: (type, about) => services.raiseAlarm(type, about),
       endInitialSync: () => services.endInitialSync(),
+      drain: () => underWay.drain(),
       setSecureContext(tls) {
         for (const server of servers) server.setSecureContext(tls)
       },
@@ -259,6 +272,6 @@ function grpcLimits(options: EtcdServerOptions, { limits }: ResolvedOptions): Pa
     keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? 20_000,
     keepaliveMinTimeMs,
     secureKeepaliveMinTimeMs: listenHttp.length === 0 ? 0 : keepaliveMinTimeMs,
-    shutdownTimeoutMs: options.shutdownTimeoutMs ?? 5_000,
+    shutdownTimeoutMs: options.shutdownTimeoutMs ?? SHUTDOWN_TIMEOUT_MS,
   }
 }

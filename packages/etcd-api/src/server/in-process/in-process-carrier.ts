@@ -14,6 +14,7 @@ import type { Rpc } from '../../services/context/method.ts'
 import { isEncoded } from '../../protocol/encoded.ts'
 import { canceled, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
+import type { CallsUnderWay } from './calls-under-way.ts'
 import { InProcessCall, InProcessStream } from './in-process-call.ts'
 import { copyOfLong } from './long-copy.ts'
 
@@ -23,10 +24,17 @@ export class InProcessCarrier implements Carrier, Connection {
   readonly ended: AbortSignal
   readonly #rpcs: ReadonlyMap<string, Rpc>
   readonly #scheduler: IoScheduler
+  readonly #underWay: CallsUnderWay
   /** As over a socket, the async context of a caller does not reach the services. */
   readonly #inServer = captureContext()
 
-  constructor(rpcs: ReadonlyMap<string, Rpc>, scheduler: IoScheduler, ended: AbortSignal) {
+  constructor(
+    rpcs: ReadonlyMap<string, Rpc>,
+    scheduler: IoScheduler,
+    underWay: CallsUnderWay,
+    ended: AbortSignal,
+  ) {
+    this.#underWay = underWay
     this.#rpcs = rpcs
     this.#scheduler = scheduler
     this.ended = ended
@@ -45,16 +53,30 @@ export class InProcessCarrier implements Carrier, Connection {
   call(method: Method, request: Uint8Array, metadata: Metadata): PendingCall {
     const rpc = this.#findRpc(method)
     if (rpc.kind !== 'unary') return firstResponse(this.open(method, metadata), request)
+    this.#underWay.checkOpen()
     const call = new InProcessCall(metadata)
     const respond = async (): Promise<object> =>
       this.#copy(method, await rpc.call(method.requests.decode(request), call))
     const cancel = (): void => call.finish()
-    return { response: this.#inServer(respond).catch(rethrow).finally(cancel), cancel }
+    const response = this.#inServer(respond).catch(rethrow).finally(cancel)
+    // Not when the call is over: the end of the server could then overtake the response.
+    const release = this.#underWay.add()
+    response.then(release, release)
+    return {
+      response,
+      cancel() {
+        cancel()
+        release()
+      },
+    }
   }
 
   open(method: Method, metadata: Metadata): Stream {
     const rpc = this.#findRpc(method)
+    this.#underWay.checkOpen()
     const stream = new InProcessStream(metadata)
+    // A client cancels a stream after its last message. A duplex one has no end to wait for.
+    const release = rpc.kind === 'server-stream' ? this.#underWay.add() : null
     if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))
     const next = (): Promise<object | null> =>
@@ -65,7 +87,10 @@ export class InProcessCarrier implements Carrier, Connection {
     return {
       send: (request) => this.#inServer(() => stream.send(method.requests.decode(request))),
       next: () => this.#inServer(next),
-      cancel: () => this.#inServer(() => stream.finish()),
+      cancel: () => {
+        this.#inServer(() => stream.finish())
+        release?.()
+      },
     }
   }
 
