@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export type { BackupInfo, BackupSource } from './data/backup-format.ts'
+export { loggedDiskSpace } from './data/disk-space.ts'
 export {
   type DataOptions,
   readBackup,

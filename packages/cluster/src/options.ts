@@ -14,6 +14,7 @@ import {
   checkOptional,
   checkString,
 } from '@coracle/raft-core/checks'
+import type { DiskSpace } from '@coracle/storage-file'
 import { resolveNumbers } from '@coracle/raft-core/transport'
 import { consoleLog, guardLog, type Log } from './log.ts'
 import type { SocketOptions } from './network/sockets.ts'
@@ -86,6 +87,12 @@ export interface MemberOptions<Result>
    * @internal
    */
   readonly wrapStorage?: (storage: Storage) => Storage
+  /**
+   * Lets the files of the state machine wait for space together with the log. The member disposes it.
+   *
+   * @internal
+   */
+  readonly space?: DiskSpace
 }
 
 export interface Settings {
@@ -133,6 +140,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   network: true,
   wrapNetwork: true,
   wrapStorage: true,
+  space: true,
   voters: true,
   preferred: true,
   replaceAfterMs: true,

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
 import { RaftError, systemEnvironment } from '@coracle/raft-core'
 import { checkString } from '@coracle/raft-core/checks'
-import { fileStateFiles, isFileStorage } from '@coracle/storage-file'
+import { fileStateFiles, isFileStorage, type WaitForSpace } from '@coracle/storage-file'
 
 export interface Keys extends AsyncDisposable {
   readonly stateMachine: DurableKvStateMachine
@@ -41,8 +41,8 @@ export async function locateLog(location: string): Promise<string> {
 }
 
 /** The folder is created, and locked, at the first use. */
-export function openKeys(location: string): Keys {
-  const files = fileStateFiles({ location: join(location, KEYS) })
+export function openKeys(location: string, waitForSpace?: WaitForSpace): Keys {
+  const files = fileStateFiles({ location: join(location, KEYS), waitForSpace })
   const stateMachine = durableKvStateMachine(files, {
     eventLoop: systemEnvironment(),
     deferValues: true,

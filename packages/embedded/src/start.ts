@@ -1,6 +1,13 @@
 /** Composes a member of a cluster, a key-value store on disk and etcd's services. */
 import { setTimeout } from 'node:timers/promises'
-import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
+import {
+  type ClusterOptions,
+  consoleLog,
+  guardLog,
+  loggedDiskSpace,
+  type RunningMember,
+  startMember,
+} from '@coracle/cluster'
 import {
   type ClusteredServer,
   etcdMetrics,
@@ -81,7 +88,8 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
   checkArray('listenClients', listenClients)
   checkObject('limits', limits)
   const location = await locateLog(member.location)
-  const keys = openKeys(member.location)
+  const space = loggedDiskSpace(guardLog(member.log ?? consoleLog))
+  const keys = openKeys(member.location, space)
   const forwarding = new Forwarding()
   const metrics = etcdMetrics()
   try {
@@ -95,6 +103,7 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
         stateMachine: keys.stateMachine,
         forward: forwarding.forward,
         metrics,
+        isDiskFull: space.isFull,
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },
@@ -106,6 +115,7 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
           ...member,
           ...parts,
           location,
+          space,
           wrapNetwork: forwarding.wrapNetwork,
           wrapStorage: (storage) => metrics.measureStorage(storage),
           trace(event) {

@@ -1,7 +1,10 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 
-/** Lets writes wait while the disk is full, instead of failing. To a node, the disk is stalled then. */
+/**
+ * Lets writes wait while the disk is full or the process has no file descriptor left, instead of
+ * failing. To a node, the disk is stalled then.
+ */
 export interface WaitForSpace {
   /** Called when a write begins to wait. The returned function is called when it no longer does. */
   onFull(error: unknown): () => void
@@ -12,12 +15,13 @@ export interface WaitForSpace {
 }
 
 /**
- * Repeats `work` while it fails for lack of space. It must not repeat an fsync without the write: after
- * a failed one, the system may have dropped the data.
+ * Repeats `work` while it fails with an error that `mayPass`. It must not repeat an fsync without the
+ * write: after a failed one, the system may have dropped the data.
  */
 export async function whenThereIsSpace<Result>(
   waiting: WaitForSpace | undefined,
   work: () => Promise<Result>,
+  mayPass: (error: unknown) => boolean = isShortage,
 ): Promise<Result> {
   let end: (() => void) | undefined
   try {
@@ -25,7 +29,7 @@ export async function whenThereIsSpace<Result>(
       try {
         return await work()
       } catch (error) {
-        if (waiting === undefined || !isFull(error)) throw error
+        if (waiting === undefined || !mayPass(error)) throw error
         const { retryMs = 500, signal } = waiting
         end ??= waiting.onFull(error)
         await setTimeout(retryMs, null, { signal }).catch(() => Promise.reject(error))
@@ -50,9 +54,13 @@ export function isFull(error: unknown): boolean {
   return hasCode(error, ['ENOSPC', 'EDQUOT'])
 }
 
+export function lacksDescriptors(error: unknown): boolean {
+  return hasCode(error, ['EMFILE', 'ENFILE'])
+}
+
 /** Whether space or file descriptors have run out, which may pass. */
 export function isShortage(error: unknown): boolean {
-  return isFull(error) || hasCode(error, ['EMFILE', 'ENFILE'])
+  return isFull(error) || lacksDescriptors(error)
 }
 
 function hasCode(error: unknown, codes: readonly unknown[]): boolean {

@@ -10,6 +10,7 @@ import { SEGMENT_SIZES } from './write-ahead-log.ts'
 
 export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { isFileStorage } from './directory.ts'
+export { type DiskSpace, diskSpace, type ShortageLog } from './disk-space.ts'
 export type { OnError } from './errors.ts'
 export { syncDirectory, syncPath } from './sync-directory.ts'
 export type { WaitForSpace } from './full-disk.ts'
@@ -39,7 +40,8 @@ export interface FileStorageOptions {
   readonly blocking?: boolean
   /**
    * Waits if the next segment of the log cannot be allocated. That is tried when the current one is
-   * half full, so appends succeed for a while after `onFull`. Default: the append that needs it fails.
+   * half full, so appends succeed for a while after `onFull`. Snapshots wait too. Default: the
+   * call that needs the space fails.
    */
   readonly waitForSpace?: WaitForSpace | undefined
   /** Receives the failures of background work, which no call waits for. Default: `process.emitWarning`. */

@@ -10,6 +10,7 @@ import {
 import { checkBytes } from '@coracle/raft-core/checks'
 import { attempt, type OnError } from './errors.ts'
 import { BackgroundSync, readFully, writeFully } from './files.ts'
+import { lacksDescriptors, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import type { Manifest, SnapshotInfo } from './manifest.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -23,6 +24,7 @@ export interface SnapshotParts {
   readonly location: string
   readonly manifest: Manifest
   readonly fsync: boolean
+  readonly waitForSpace?: WaitForSpace | undefined
   readonly onError: OnError
 }
 
@@ -73,7 +75,7 @@ export class SnapshotFiles {
     chunks: AsyncIterable<Uint8Array>,
     { after }: { readonly after: number },
   ): Promise<void> {
-    const { location, manifest } = this.#parts
+    const { location, manifest, waitForSpace } = this.#parts
     const aside = this.#unfinished?.bytes ?? 0
     if (after !== 0 && after !== aside)
       throw new RangeError(`${aside} bytes were kept, not ${after}`)
@@ -88,7 +90,8 @@ export class SnapshotFiles {
     await attempt(location, () => draft.finish(), name)
     this.#unfinished = null
     const old = this.#newest
-    await manifest.update({ snapshot: { file: draft.number, bytes: draft.bytes, meta } })
+    const snapshot = { file: draft.number, bytes: draft.bytes, meta }
+    await whenThereIsSpace(waitForSpace, () => manifest.update({ snapshot }))
     if (old !== null) await this.#removeUnlessRead(old.file)
   }
 
@@ -123,10 +126,12 @@ export class SnapshotFiles {
     { file, bytes }: SnapshotInfo,
     release: () => Promise<void>,
   ): AsyncGenerator<Uint8Array> {
-    const { location } = this.#parts
+    const { location, waitForSpace } = this.#parts
     const name = snapshotName(file)
     try {
-      const handle = await attempt(location, () => open(join(location, name), 'r'))
+      const handle = await attempt(location, () =>
+        whenThereIsSpace(waitForSpace, () => open(join(location, name), 'r')),
+      )
       try {
         let checksum = 0
         for (let read = 0, position = 0; read < bytes;) {
@@ -185,7 +190,8 @@ class Draft {
 
   static async create(parts: SnapshotParts, number: number): Promise<Draft> {
     const path = join(parts.location, snapshotName(number))
-    return new Draft(parts, { number, path, handle: await open(path, 'w', 0o600) })
+    const handle = await whenThereIsSpace(parts.waitForSpace, () => open(path, 'w', 0o600))
+    return new Draft(parts, { number, path, handle })
   }
 
   async add(chunk: Uint8Array): Promise<void> {
@@ -204,7 +210,8 @@ class Draft {
     if (this.#filled > 0) await this.#writePiece()
     await this.#sync?.finish()
     await this.#handle.close()
-    if (this.#parts.fsync) await syncDirectory(this.#parts.location)
+    const { fsync, location, waitForSpace } = this.#parts
+    if (fsync) await whenThereIsSpace(waitForSpace, () => syncDirectory(location), lacksDescriptors)
   }
 
   async remove(): Promise<void> {
@@ -217,7 +224,10 @@ class Draft {
     const piece = this.#piece.subarray(0, CHECKSUM_BYTES + this.#filled)
     this.#checksum = crc32(piece.subarray(CHECKSUM_BYTES), this.#checksum)
     piece.writeUInt32LE(this.#checksum)
-    await writeFully(this.#handle, piece, this.#pieces * this.#piece.byteLength)
+    const position = this.#pieces * this.#piece.byteLength
+    await whenThereIsSpace(this.#parts.waitForSpace, () =>
+      writeFully(this.#handle, piece, position),
+    )
     this.#filled = 0
     this.#pieces += 1
     if (this.#pieces % PIECES_PER_SYNC === 0) await this.#sync?.begin()

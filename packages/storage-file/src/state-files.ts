@@ -5,7 +5,7 @@ import { checkBytes, checkInteger } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
 import { attempt, ioFailed } from './errors.ts'
 import { BackgroundSync, writeFully } from './files.ts'
-import { type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
+import { isShortage, lacksDescriptors, type WaitForSpace, whenThereIsSpace } from './full-disk.ts'
 import { Latency } from './latency.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'
 import { OpenFile } from './open-file.ts'
@@ -59,7 +59,7 @@ class DirectoryFiles implements StateFiles {
 
   async names(): Promise<readonly string[]> {
     await this.#use()
-    const names = await attempt(this.location, () => readdir(this.location))
+    const names = await this.#withSpace(undefined, () => readdir(this.location))
     return names.filter((name) => isStateFile(name))
   }
 
@@ -86,9 +86,14 @@ class DirectoryFiles implements StateFiles {
     this.#checkOpen()
     checkRange(offset, length)
     const nowMs = performance.now()
-    if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
-      return this.#readTimed(name, offset, length, nowMs, into)
-    return attempt(this.location, () => this.#file(name).read(offset, length, into), name)
+    try {
+      if (length < MIN_POOL_BYTES && this.#latency.usesEventLoop(nowMs))
+        return this.#readTimed(name, offset, length, nowMs, into)
+    } catch (error) {
+      // Only a read in the thread pool can wait for a descriptor.
+      if (!isShortage(error)) throw error
+    }
+    return this.#withSpace(name, () => this.#file(name).read(offset, length, into))
   }
 
   readNow(name: string, offset: number, length: number): Uint8Array {
@@ -190,13 +195,18 @@ class DirectoryFiles implements StateFiles {
       async () => {
         await file.close()
         await this.#withSpace(name, () => rename(unfinished, path))
-        if (this.#fsync) await syncDirectory(location)
+        if (this.#fsync)
+          await whenThereIsSpace(
+            this.#waitForSpace,
+            () => syncDirectory(location),
+            lacksDescriptors,
+          )
       },
       name,
     )
   }
 
-  #withSpace<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+  #withSpace<Result>(name: string | undefined, work: () => Promise<Result>): Promise<Result> {
     return attempt(this.location, () => whenThereIsSpace(this.#waitForSpace, work), name)
   }
 

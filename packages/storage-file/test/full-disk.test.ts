@@ -1,10 +1,15 @@
-import type { StatsFs } from 'node:fs'
+import { openSync, type StatsFs } from 'node:fs'
 import { open, statfs } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { eventually } from '@coracle/tooling-test-support'
 import { afterEach, expect, test, vi } from 'vitest'
 import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
+import { fileStateFiles } from '../src/index.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
+vi.mock('node:fs', { spy: true })
 vi.mock('node:fs/promises', { spy: true })
 
 const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
@@ -91,4 +96,30 @@ test.each(['EMFILE', 'ENFILE'])('%s in the background does not end the log', asy
   await eventually(() => expect(onError).toHaveBeenCalled())
   await storage.append(batchOf(2, 3, 1, 3_000))
   expect(await storage.entries(1, 3, ALL)).toHaveLength(2)
+})
+
+test.each(['ENOSPC', 'EMFILE', 'ENFILE'])('every kind of file waits out %s', async (code) => {
+  const shortage = Object.assign(new Error('a shortage'), { code })
+  const onFull = vi.fn(() => () => {})
+  const waitForSpace = { onFull, signal: new AbortController().signal, retryMs: 1 }
+  await using storage = smallStorage(directory.data, { waitForSpace })
+  await using files = fileStateFiles({ location: `${directory.root}/state`, waitForSpace })
+  await Promise.all([storage.load(), files.names()])
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  const content = Buffer.from('content')
+  const steps = [
+    () => storage.writeSnapshot(meta, Readable.from([content])),
+    async () => expect(await buffer((await storage.readSnapshot())!.chunks)).toEqual(content),
+    () => files.write('file', Readable.from([content])),
+    () => storage.append(batchOf(1, 2, 1, 5_000)),
+  ]
+  for (const step of steps) {
+    vi.mocked(open).mockRejectedValueOnce(shortage)
+    await step()
+  }
+  expect(onFull).toHaveBeenCalledTimes(steps.length)
+  vi.mocked(openSync).mockImplementationOnce(() => {
+    throw shortage
+  })
+  expect(Buffer.from(await files.read('file', 0, Infinity))).toEqual(content)
 })

@@ -72,6 +72,7 @@ export class Monitor {
         leader === null ? 0 : progress === undefined ? null : countSpareVotes(membership, progress),
       members,
       warnings: [
+        ...this.#parts.space.warnings(),
         ...(leader === null ? ['this member hears from no leader'] : []),
         ...silent.map((voter) => `the voter ${describePeer(voter)} does not answer`),
         ...survey.strangers.map(describeStranger),

@@ -1,16 +1,29 @@
 import { resolve } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
-import { fileStorage } from '@coracle/storage-file'
+import { type DiskSpace, fileStorage } from '@coracle/storage-file'
+import { loggedDiskSpace } from '../data/disk-space.ts'
 import { MemberData } from '../data/member-data.ts'
-import type { ClusterOptions, Settings } from '../options.ts'
+import type { ClusterOptions, MemberOptions, Settings } from '../options.ts'
 import type { Lifetime } from './lifetime.ts'
 import { WaitingLog } from './waiting-log.ts'
+
+/** The waiting ends before the node is disposed, which waits for its writes. */
+export function openSpace(
+  options: Pick<MemberOptions<unknown>, 'space'>,
+  { log }: Settings,
+  { signal }: Lifetime,
+): DiskSpace {
+  const { space = loggedDiskSpace(log) } = options
+  signal.addEventListener('abort', () => space[Symbol.dispose]())
+  return space
+}
 
 /** A process manager may start the next process while the last one still has the directory. */
 export async function openData(
   { storage, location = '' }: Pick<ClusterOptions, 'storage' | 'location'>,
   settings: Settings,
   lifetime: Lifetime,
+  waitForSpace: DiskSpace,
 ): Promise<MemberData> {
   if (storage !== undefined) return await MemberData.load(storage)
   const { address, environment, lockTimeoutMs } = settings
@@ -18,8 +31,10 @@ export async function openData(
   const waiting = new WaitingLog({ id: location, address }, settings)
   // The working directory may change between two attempts. The storage refuses what is no path.
   const path = typeof location === 'string' && location !== '' ? resolve(location) : location
+  const onError = ({ message }: Error): void =>
+    settings.log({ level: 'warn', type: 'disk-fault', message })
   for (;;) {
-    const files = fileStorage({ location: path })
+    const files = fileStorage({ location: path, waitForSpace, onError })
     try {
       const data = await MemberData.load(files)
       lifetime.own(files)

@@ -1,4 +1,5 @@
 import { type Peer, RaftError } from '@coracle/raft-core'
+import type { DiskSpace } from '@coracle/storage-file'
 import type { MemberData } from '../data/member-data.ts'
 import type { Settings } from '../options.ts'
 import type { Contacts } from './contacts.ts'
@@ -12,6 +13,7 @@ export interface Parts {
   readonly settings: Settings
   readonly lifetime: Lifetime
   readonly data: MemberData
+  readonly space: DiskSpace
   readonly presence: Presence
   readonly contacts: Contacts
   readonly links: Links

@@ -14,7 +14,7 @@ import { startListening } from './listening.ts'
 import type { RunningMember } from './member.ts'
 import { Monitor } from './monitor.ts'
 import { Newcomer } from './newcomer.ts'
-import { openData } from './open-data.ts'
+import { openData, openSpace } from './open-data.ts'
 import type { Parts } from './parts.ts'
 import { Presence } from './presence.ts'
 import { checkData } from './returning.ts'
@@ -65,7 +65,8 @@ async function start<Result>(
   const { signal } = lifetime
   const isAlone = address === NO_ADDRESS
   const network = options.network ?? (isAlone ? noNetwork() : socketNetwork(options, settings))
-  const data = await openData(options, settings, lifetime)
+  const space = openSpace(options, settings, lifetime)
+  const data = await openData(options, settings, lifetime, space)
   const self = { id: await data.identify(environment), address }
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
 
@@ -82,7 +83,7 @@ async function start<Result>(
   )
   const contacts = new Contacts(port, settings, lifetime, presence)
   const links = new Links(await startListening(port.transport), environment)
-  const parts: Parts = { self, settings, lifetime, data, presence, contacts, links }
+  const parts: Parts = { self, settings, lifetime, data, space, presence, contacts, links }
 
   const newcomer = data.isEmpty ? new Newcomer(parts) : null
   stage = newcomer ?? stage

@@ -42,7 +42,7 @@ export interface ClusteredServerOptions<Started extends StartedMember>
    */
   readonly parts?: Pick<
     EtcdServerOptions,
-    'stateMachine' | 'forward' | 'statistics' | 'metrics'
+    'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull'
   > & {
     /** In the member list. Default: the id. */
     readonly name: string | undefined

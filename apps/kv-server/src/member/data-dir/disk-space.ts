@@ -1,32 +1,21 @@
 /** A member with a full disk rejects puts, serves reads, and continues when there is space. */
-import type { WaitForSpace } from '@coracle/storage-file'
+import { type DiskSpace, diskSpace } from '@coracle/storage-file'
 import type { Log } from '../../base/log/log.ts'
 
-export interface DiskSpace extends WaitForSpace, Disposable {
-  /** Whether a write waits for space. */
-  readonly isFull: () => boolean
-}
-
 /** Writes wait until `stop` aborts, or until disposal. */
-export function diskSpace(dataDir: string, log: Log, stop: AbortSignal): DiskSpace {
-  const disposed = new AbortController()
-  const signal = AbortSignal.any([stop, disposed.signal])
-  let waiting = 0
-  return {
-    signal,
-    isFull: () => waiting > 0,
-    onFull(error) {
-      waiting += 1
-      if (waiting === 1)
+export function loggedDiskSpace(dataDir: string, log: Log, stop: AbortSignal): DiskSpace {
+  const space = diskSpace(
+    {
+      began(warning, error) {
+        const effect = space.isFull() ? 'rejects puts until there is space' : 'waits for one'
         log.error(
           { 'data-dir': dataDir, error: String(error) },
-          'the disk is full; this member rejects puts until there is space',
+          `${warning}; this member ${effect}`,
         )
-      return () => {
-        waiting -= 1
-        if (waiting === 0 && !signal.aborted) log.info('the disk has space again')
-      }
+      },
+      ended: (message) => log.info(message),
     },
-    [Symbol.dispose]: () => disposed.abort(),
-  }
+    stop,
+  )
+  return space
 }

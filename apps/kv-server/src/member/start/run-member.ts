@@ -4,7 +4,7 @@ import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
-import { diskSpace } from '../data-dir/disk-space.ts'
+import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import {
   claimDirectory,
   recordMove,
@@ -114,7 +114,7 @@ async function runUntil(
   await clearSockets(config)
   using peers = peerServer()
   const limits = connectionLimits(config)
-  const space = diskSpace(config.dataDir, log, stop)
+  const space = loggedDiskSpace(config.dataDir, log, stop)
   const state = openState(config, { waitForSpace: space, onFault })
   // The log's own writes stop the node if they fail. These are of its work in the background.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>

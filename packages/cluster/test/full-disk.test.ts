@@ -1,0 +1,45 @@
+import { mkdtemp, open, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { LogEvent } from '../src/index.ts'
+import { COMMAND, startInRealTime } from './support.ts'
+
+vi.mock('node:fs/promises', { spy: true })
+
+/** A member whose snapshot cannot open its file. */
+async function startWithout(code: string) {
+  const location = await mkdtemp(join(tmpdir(), 'coracle-cluster-'))
+  onTestFinished(() => rm(location, { recursive: true }))
+  const events: LogEvent[] = []
+  const member = await startInRealTime({ location, log: (event) => events.push(event) })
+  await member.node.propose(COMMAND)
+  vi.mocked(open).mockRejectedValue(Object.assign(new Error(code), { code }))
+  onTestFinished(() => void vi.mocked(open).mockReset())
+  const snapshot = member.node.snapshot()
+  await Promise.race([snapshot, until(() => member.health().warnings.length > 0)])
+  return { member, events, snapshot }
+}
+
+test.each([
+  ['ENOSPC', 'the disk is full'],
+  ['EMFILE', 'the process has run out of file descriptors'],
+])('a member outlasts %s, and tells of it', async (code, warning) => {
+  const { member, events, snapshot } = await startWithout(code)
+  expect(member.health().warnings).toEqual([warning])
+  await member.node.read()
+  vi.mocked(open).mockReset()
+  await snapshot
+  expect(member.health().warnings).toEqual([])
+  expect(events.slice(-2)).toMatchObject([
+    { level: 'error', type: 'shortage' },
+    { level: 'info', type: 'shortage-ended' },
+  ])
+})
+
+test('a member with a full disk closes', async () => {
+  const { member, snapshot } = await startWithout('ENOSPC')
+  await Promise.allSettled([snapshot, member.close()])
+  expect(await member.stopped).toBeNull()
+})
