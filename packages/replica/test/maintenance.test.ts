@@ -1,7 +1,7 @@
 /** The entries of a leader, on a clock that the test moves, and a log that commits at once. */
 import { setImmediate as settled } from 'node:timers/promises'
 import { type NodeStatus, type RaftNode, systemEnvironment } from '@coracle/raft-core'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
 import { type LocalResult, LocalState } from '../src/local/local-state.ts'
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
@@ -203,4 +203,44 @@ test('an upgrade stops waiting for a member that has closed and stays without a 
   learners.push('b')
   expect(await versionAfter(29_999)).toBe(1)
   expect(await versionAfter(1)).toBe(2)
+})
+
+describe('a member that holds up new code is named after a minute', () => {
+  async function warningsOf(machine: Machine, others: Record<string, Machine | '0.2' | 'refused'>) {
+    const { local, append, register, tick } = leaderOf(machine)
+    const all: typeof others = { ...others, a: machine }
+    for (const [member, its] of Object.entries(all)) {
+      if (its === '0.2') await register(member, 1)
+      if (typeof its === 'string') continue
+      const versions = new Versions(its)
+      const release = describeRelease(versions, DEFAULT_LIMITS)
+      const session = { member, version: versions.newest, replaces: 0, ...DEFAULT_LIMITS }
+      await append({ type: 'register', ...session, release })
+    }
+    const members = ['a', ...Object.keys(others)]
+    for (const ms of [0, 59_999]) await tick(ms, members)
+    expect(local.alarms.raised).toEqual([])
+    await tick(1, members)
+    return local.alarms.raised.map(({ message }) => message).join()
+  }
+  const added = defineMachine({ ...counter, commands: { ...counter.commands, reset() {} } })
+
+  test('for a format', async () => {
+    expect(await warningsOf(counter, { b: counter, c: '0.2', d: 'refused' })).toMatch(
+      /^the new format .* is waiting for c \(c\), d \(d\): .*remove\(id\)/,
+    )
+  })
+
+  test('for a version', async () => {
+    expect(await warningsOf(next, { c: counter, b: next })).toMatch(
+      /^version 2 is waiting for c \(c\): .*remove\(id\)/,
+    )
+  })
+
+  test('for a command, by the members that have it', async () => {
+    expect(await warningsOf(added, { b: added, c: counter })).toMatch(
+      /^the command reset is waiting for c \(c\): .*remove\(id\)/,
+    )
+    expect(await warningsOf(counter, { b: added })).toBe('')
+  })
 })

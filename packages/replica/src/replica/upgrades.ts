@@ -1,7 +1,9 @@
 import type { LogIndex, NodeStatus, Peer } from '@coracle/raft-core'
 import type { Reformat, Release } from '../state/entries.ts'
-import { sessionOf } from '../state/sessions.ts'
+import { listLacking, sessionOf } from '../state/sessions.ts'
 import { type Parts, PAUSE_TIMEOUTS, propose } from './tasks.ts'
+
+type Holdup = readonly [what: string, members: readonly Peer[]]
 
 /**
  * Switches to the next format, and to the next version of the machine. All members must have it,
@@ -95,18 +97,44 @@ export class Upgrades {
     return peers.filter(({ id }) => (sessionOf(sessions, id)?.version ?? 0) <= version)
   }
 
+  /** What waits, and for whom. Only code that has a command can tell that it was not removed. */
+  #listHoldups(status: NodeStatus): readonly Holdup[] {
+    const { interpreter, release } = this.#parts.local
+    const { format, version, sessions } = interpreter.replicated
+    const { peers } = status.membership
+    const holdups: Holdup[] = []
+    if (format === 1)
+      holdups.push([
+        'the new format of @coracle/replica, without which no replica heals,',
+        peers.filter(({ id }) => sessionOf(sessions, id)?.release === undefined),
+      ])
+    const behind = this.#listBehind(status)
+    if (behind.length < this.#listNeeded(status).length)
+      holdups.push([`version ${version + 1}`, behind])
+    for (const name of release.code.get(version)?.commands.keys() ?? []) {
+      const lacking = listLacking(sessions, version, name)
+      holdups.push([`the command ${name}`, peers.filter(({ id }) => lacking.includes(id))])
+    }
+    return holdups.filter(([, members]) => members.length > 0)
+  }
+
+  /** Not at once, since every rollout passes through this. */
   #alarmIfWaiting(status: NodeStatus): void {
     const { local, settings } = this.#parts
-    const behind = this.#listBehind(status)
-    if (behind.length === 0 || behind.length === this.#listNeeded(status).length) {
+    const holdups = this.#listHoldups(status)
+    if (holdups.length === 0) {
       this.#waitingSinceMs = null
       return local.alarms.clear('upgrade-waiting')
     }
     const nowMs = settings.environment.now()
     this.#waitingSinceMs ??= nowMs
     if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
-    const names = behind.map(({ id, address }) => `${address} (${id})`).join(', ')
-    const next = local.interpreter.replicated.version + 1
-    local.alarms.raise('upgrade-waiting', `version ${next} is waiting for ${names}`)
+    const remedy = 'start the new code there, or call remove(id) for a member that is gone for good'
+    local.alarms.raise('upgrade-waiting', `${holdups.map(formatHoldup).join('; ')}: ${remedy}`)
   }
+}
+
+function formatHoldup([what, members]: Holdup): string {
+  const names = members.map(({ id, address }) => `${address} (${id})`)
+  return `${what} is waiting for ${names.join(', ')}`
 }
