@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest'
 import { encode } from '../src/codec/encode.ts'
 import { LocalState } from '../src/local/local-state.ts'
+import { type Facts, type Finding, judgeReplay } from '../src/local/verdict.ts'
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
 import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
-import type { Entry, Register } from '../src/state/entries.ts'
+import type { Batch, Entry, Register } from '../src/state/entries.ts'
 import { sumOutcomes } from '../src/state/outcome.ts'
 import { describeRelease } from '../src/state/release.ts'
 import { counter } from './support.ts'
@@ -29,7 +30,7 @@ const FOUNDING: Entry[] = [
   { type: 'reformat', releases: new Map([1, 2].map((session) => [session, release])) },
 ]
 const CLOSE: Entry = { type: 'absence', session: 1, absence: 'closed' }
-const CALL: Entry = {
+const CALL: Batch = {
   type: 'batch',
   session: 2,
   sequence: 0,
@@ -75,4 +76,40 @@ test('a member that has crashed may not', async () => {
 test('a member that has closed does not vouch for what the others answered since', async () => {
   expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
   expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
+})
+
+const FAITHFUL: Facts = {
+  missing: null,
+  differing: null,
+  edited: new Set(),
+  wasAnswered: false,
+  wasClosed: false,
+  wasDivided: false,
+  wasTransferred: false,
+  wasInvalid: false,
+  wasThawed: false,
+  isOtherEngine: false,
+  isErratic: false,
+  isSealed: null,
+}
+const DIFFERING = { differing: CALL.calls }
+const EDITED = { edited: new Set(['add']) }
+
+test.each<[Partial<Facts>, Finding['doubt'] | undefined]>([
+  [{}, undefined],
+  [{ missing: 'add', wasDivided: true, isSealed: true }, 'contradicted'],
+  [{ ...DIFFERING, isSealed: true }, 'contradicted'],
+  [{ ...DIFFERING, isOtherEngine: true }, 'unverified'],
+  [{ ...DIFFERING, wasThawed: true }, 'unverified'],
+  [{ ...DIFFERING, isErratic: true }, 'unverified'],
+  [{ ...DIFFERING, wasDivided: true }, 'unverified'],
+  [{ ...DIFFERING, ...EDITED, isErratic: true }, 'contradicted'],
+  [EDITED, 'contradicted'],
+  [{ ...EDITED, isSealed: true }, undefined],
+  [{ ...EDITED, wasInvalid: true }, 'unverified'],
+  [{ ...EDITED, wasDivided: true }, 'unverified'],
+  [{ wasTransferred: true, isSealed: true }, 'unverified'],
+  [{ isSealed: false }, 'unverified'],
+])('the verdict on %o is %s', (facts, doubt) => {
+  expect(judgeReplay({ ...FAITHFUL, ...facts })?.doubt).toBe(doubt)
 })

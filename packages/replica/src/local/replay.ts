@@ -8,15 +8,10 @@ import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
 import { withSystemClock } from '../state/system-clock.ts'
-import { formatCalls } from './receipts.ts'
+import { type Facts, type Finding, judgeReplay } from './verdict.ts'
 
-/** Why a replayed state may not be the one that the cluster had. */
-export interface Finding {
-  readonly doubt: 'unverified' | 'contradicted'
-  readonly why: string
-  /** The code lacks a command. */
-  readonly isMissing?: true
-}
+/** The facts that are known before the conclusion. */
+type Gathered = { -readonly [Name in Exclude<keyof Facts, 'wasThawed' | 'isErratic'>]: Facts[Name] }
 
 /** The snapshot from which a replay begins. */
 interface Origin {
@@ -32,28 +27,24 @@ export class Replay {
   readonly #versions: Versions
   readonly #release: Release
   readonly #snapshot: Origin | null
+  readonly #facts: Gathered = {
+    missing: null,
+    differing: null,
+    edited: new Set(),
+    wasAnswered: false,
+    wasClosed: false,
+    wasDivided: false,
+    wasTransferred: false,
+    wasInvalid: false,
+    isOtherEngine: false,
+    isSealed: null,
+  }
   readonly #commands: Command[] = []
   /** Of all outcomes. */
   #sum = 0
-  /** The commands, and `onTimer`, whose source text is not the one that first ran the entry. */
-  readonly #edited = new Set<string>()
-  /** The batches with calls of those commands, by `formatBatchId`. */
+  /** The batches with calls of edited commands, by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
-  /** The log has a receipt for one of them, so its callers rely on what the previous code did. */
-  #wasAnswered = false
-  /** The previous process of this member has ended by `close`. */
-  #wasClosed = false
-  #missing: string | null = null
-  #differing: readonly Call[] | null = null
-  /** The members differed among themselves, so no code can give all that their callers were told. */
-  #wasDivided = false
-  #wasTransferred = false
-  #isOtherEngine = false
-  /** The state could not be encoded, so the code that wrote the log cannot leave a snapshot. */
-  #wasInvalid = false
   #seal: Seal | null = null
-  /** Whether the replay has ended in the state that was sealed; null if the log has no seal of it. */
-  #isSealed: boolean | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -64,8 +55,8 @@ export class Replay {
 
   /** Nothing so far casts doubt on the state. */
   get isFaithful(): boolean {
-    const isSameCode = this.#edited.size === 0 && this.#missing === null
-    return isSameCode && this.#differing === null && !this.#wasTransferred
+    const { edited, missing, differing, wasTransferred } = this.#facts
+    return edited.size === 0 && missing === null && differing === null && !wasTransferred
   }
 
   applied(command: Command, entry: Entry): void {
@@ -73,9 +64,10 @@ export class Replay {
     if (entry.type === 'register') this.#registered.add(entry.member)
     if (entry.type === 'batch' || entry.type === 'receipt') this.#noteReceipts(entry)
     if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
-    this.#wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
-    this.#wasTransferred ||= entry.type === 'transfer'
-    this.#wasDivided ||= entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
+    this.#facts.wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
+    this.#facts.wasTransferred ||= entry.type === 'transfer'
+    this.#facts.wasDivided ||=
+      entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
   }
 
   ran(batch: Batch, caller: Session, outcomes: readonly Outcome[], replicated: Replicated): void {
@@ -88,16 +80,16 @@ export class Replay {
         format === 1
           ? caller.version === version
           : listLacking(sessions, version, name).length === 0
-      if (wasRun && findSource(this.#release) === undefined) this.#missing ??= name
+      if (wasRun && findSource(this.#release) === undefined) this.#facts.missing ??= name
       if (!wasRun || format === 1) continue
       const source = findSource(caller.release)
       if (source !== findSource(this.#release)) {
-        this.#edited.add(name)
+        this.#facts.edited.add(name)
         this.#editedBatches.add(formatBatchId(batch.session, batch.sequence))
       }
       for (const { release } of listPresent(sessions))
-        this.#wasDivided ||= findSource(release) !== source
-      this.#isOtherEngine ||= caller.release?.engine !== this.#release.engine
+        this.#facts.wasDivided ||= findSource(release) !== source
+      this.#facts.isOtherEngine ||= caller.release?.engine !== this.#release.engine
     }
   }
 
@@ -105,66 +97,37 @@ export class Replay {
     const own = this.#release.code.get(version)?.onTimer
     const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
     if (format === 1 || known.includes(own)) return
-    this.#edited.add('onTimer')
-    this.#wasDivided ||= new Set(known).size > 1
+    this.#facts.edited.add('onTimer')
+    this.#facts.wasDivided ||= new Set(known).size > 1
   }
 
   /** These calls gave their callers other outcomes than here. */
   differed(calls: readonly Call[]): void {
-    this.#differing ??= calls
+    this.#facts.differing ??= calls
   }
 
   /** Call before the own registration. Only the last seal counts, so a start encodes the state once. */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
     // A close at rest takes no snapshot, and one without a majority is not in the log.
-    this.#wasClosed =
+    this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
     const seal = this.#seal
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
-    this.#isSealed = isCurrent ? computeDigest() === seal.digest : null
+    this.#facts.isSealed = isCurrent ? computeDigest() === seal.digest : null
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {
-    if (this.isFaithful && this.#isSealed !== false) return null
-    if (this.#missing !== null) {
-      const why = `the log has calls of ${this.#missing}, a command that this code lacks`
-      return { doubt: 'contradicted', why, isMissing: true }
-    }
-    const ifUnited = this.#wasDivided ? 'unverified' : 'contradicted'
-    const isEdited = this.#edited.size > 0
-    if (this.#differing !== null) {
-      const why = `replaying ${formatCalls(this.#differing)} gives another outcome than its caller got`
-      // A refusal must have a way out, and no code would give these outcomes again.
-      const isExcused = !isEdited && (this.#isOtherEngine || wasThawed || (yield* this.#varies()))
-      const cause = this.#isOtherEngine
-        ? 'the version of Node has changed'
-        : 'it is not deterministic'
-      if (isExcused) return { doubt: 'unverified', why: `${why}: ${cause}` }
-      return { doubt: ifUnited, why }
-    }
-    if (isEdited && this.#isSealed !== true) {
-      const state = this.#isSealed === null ? 'cannot be shown to give the same' : 'gives another'
-      const why = `${[...this.#edited].join(', ')} has changed, and replaying it ${state} state`
-      // The last member to close may leave calls in the log that only the next start commits. A call
-      // that was answered is in the last snapshot of its own member, unless that one has crashed.
-      const isLeftOver = this.#wasClosed && !this.#wasAnswered
-      return { doubt: isLeftOver || this.#wasInvalid ? 'unverified' : ifUnited, why }
-    }
-    if (this.#wasTransferred)
-      return { doubt: 'unverified', why: 'replicas had diverged before this start' }
-    if (this.#isSealed === true) return null
-    // The same text has many innocent ways to another state, and a start never fails on a digest alone.
-    const why =
-      'the replay gives the same results, but another state than before: a command is not ' +
-      'deterministic, or calls a function that has changed'
-    return { doubt: 'unverified', why }
+    const isErratic = this.#facts.differing !== null && (yield* this.#varies())
+    return judgeReplay({ ...this.#facts, wasThawed: wasThawed === true, isErratic })
   }
 
   #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
     for (let at = 0; at < receipts.length; at += 2)
-      this.#wasAnswered ||= this.#editedBatches.has(formatBatchId(session, receipts[at] as number))
+      this.#facts.wasAnswered ||= this.#editedBatches.has(
+        formatBatchId(session, receipts[at] as number),
+      )
   }
 
   /**

@@ -3,7 +3,7 @@ import { ReplicaError } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import { type Comparison, type Doubt, findAgreed, INVALID, verdictOn } from '../state/comparison.ts'
 import type { Alarms } from './alarms.ts'
-import type { Finding } from './replay.ts'
+import type { Finding } from './verdict.ts'
 
 const CAUSES =
   'a command is not deterministic, stores a constant of its module, or differs between members'
