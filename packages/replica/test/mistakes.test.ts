@@ -127,6 +127,14 @@ describe('a single replica with edited code', () => {
     expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
+  test('replays with the Date of the process', async () => {
+    const seen = new Set<unknown>()
+    const watching = (factor: number) => withAdd((_, by) => (seen.add(Date), factor * by))
+    const run = await crashAfterCalls(watching(1))
+    await expect(run('a', watching(2))).rejects.toThrow('another outcome')
+    expect([seen.size, seen.has(Date)]).toEqual([1, true])
+  })
+
   test('starts with a warning if no code could give the outcomes again', async () => {
     const rolling = withAdd(({ state }) => (state.count += Math.random()))
     const run = await crashAfterCalls(rolling)

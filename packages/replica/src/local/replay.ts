@@ -1,14 +1,16 @@
 import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
 import { decodeInSlices } from '../codec/decode.ts'
-import { finish, type Work } from '../codec/work.ts'
+import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
 import type { Batch, Call, Entry, Receipt, Release, Seal } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
 import { type Outcome, sumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
-import { withSystemClock } from '../state/system-clock.ts'
 import { type Facts, type Finding, judgeReplay } from './verdict.ts'
+
+/** In a source text. A minifier drops the parentheses of `new Date()`. */
+const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
 /** The facts that are known before the conclusion. */
 type Gathered = { -readonly [Name in Exclude<keyof Facts, 'wasThawed' | 'isErratic'>]: Facts[Name] }
@@ -40,6 +42,8 @@ export class Replay {
     isSealed: null,
   }
   readonly #commands: Command[] = []
+  /** Those of the machine that have run. */
+  readonly #functions = new Set<unknown>()
   /** Of all outcomes. */
   #sum = 0
   /** The batches with calls of edited commands, by `formatBatchId`. */
@@ -82,6 +86,7 @@ export class Replay {
           : listLacking(sessions, version, name).length === 0
       if (wasRun && findSource(this.#release) === undefined) this.#facts.missing ??= name
       if (!wasRun || format === 1) continue
+      this.#functions.add(this.#versions.get(version).commands[name])
       const source = findSource(caller.release)
       if (source !== findSource(this.#release)) {
         this.#facts.edited.add(name)
@@ -94,6 +99,7 @@ export class Replay {
   }
 
   fired({ format, version, sessions }: Replicated): void {
+    this.#functions.add(Reflect.get(this.#versions.get(version), 'onTimer'))
     const own = this.#release.code.get(version)?.onTimer
     const known = listPresent(sessions).map(({ release }) => release?.code.get(version)?.onTimer)
     if (format === 1 || known.includes(own)) return
@@ -119,7 +125,7 @@ export class Replay {
   }
 
   *conclude({ wasThawed }: Replicated): Work<Finding | null> {
-    const isErratic = this.#facts.differing !== null && (yield* this.#varies())
+    const isErratic = this.#facts.differing !== null && (yield* this.#isErratic())
     return judgeReplay({ ...this.#facts, wasThawed: wasThawed === true, isErratic })
   }
 
@@ -130,11 +136,9 @@ export class Replay {
       )
   }
 
-  /**
-   * Whether a second replay gives other outcomes than the first. It sees the system clock as of each
-   * entry: a result with the date of today would be the same twice in a row.
-   */
-  *#varies(): Work<boolean> {
+  /** A second replay does not show all: a result with the date of today is the same twice in a row. */
+  *#isErratic(): Work<boolean> {
+    if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true
     let sum = 0
     const interpreter = new Interpreter(this.#versions, {
       ran: (_batch, _caller, outcomes) => (sum = addOutcomes(sum, outcomes)),
@@ -144,13 +148,7 @@ export class Replay {
     if (this.#snapshot !== null) yield* interpreter.restore(this.#snapshot.chunks)
     for (const { data, index } of this.#commands) {
       const entry = (yield* decodeInSlices([data])) as Entry
-      const applying = interpreter.apply(entry, index)
-      if ('now' in entry)
-        withSystemClock(
-          () => entry.now,
-          () => finish(applying),
-        )
-      else yield* applying
+      yield* interpreter.apply(entry, index)
       yield
     }
     return sum !== this.#sum

@@ -20,7 +20,7 @@ export interface Facts {
   readonly wasInvalid: boolean
   readonly wasThawed: boolean
   readonly isOtherEngine: boolean
-  /** The replayed code reads the system's clock, or a second replay has given other outcomes. */
+  /** The text of replayed code reads the system's clock, or a second replay has given other outcomes. */
   readonly isErratic: boolean
   /** Whether the replay has ended in the state that was sealed; null if the log has no seal of it. */
   readonly isSealed: boolean | null

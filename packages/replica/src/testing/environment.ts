@@ -1,5 +1,3 @@
-import { withSystemClock } from '../state/system-clock.ts'
-
 const DAY_MS = 86_400_000
 
 /**
@@ -16,13 +14,20 @@ export function withWatchedGlobals<Value>(
     used.add(source)
     return real.Date.now() + skewDays * DAY_MS
   }
+  globalThis.Date = new Proxy(real.Date, {
+    get: (target, name) => (name === 'now' ? () => read('Date.now()') : Reflect.get(target, name)),
+    construct: (target, values, subclass) =>
+      Reflect.construct(target, values.length === 0 ? [read('new Date()')] : values, subclass),
+    apply: () => new real.Date(read('Date()')).toString(),
+  })
   Math.random = () => {
     used.add('Math.random()')
     return real.random()
   }
   try {
-    return withSystemClock(read, work)
+    return work()
   } finally {
+    globalThis.Date = real.Date
     Math.random = real.random
   }
 }
