@@ -83,6 +83,22 @@ test('the history is compacted', async () => {
   await eventually(() => expect(client.get('a', { revision })).rejects.toThrow('compacted'))
 })
 
+test('the history is compacted although no member lives for the retention', async () => {
+  const location = await newDirectory()
+  onTestFinished(() => void vi.restoreAllMocks())
+  const first = await start({ location })
+  const { revision } = await first.client.put('a', '1')
+  await first.client.put('a', '2')
+  await first.close()
+  const second = await start({ location })
+  await second.client.put('a', '3')
+  await second.close()
+  vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000)
+  const { client } = await start({ location })
+  await eventually(() => expect(client.get('a', { revision })).rejects.toThrow('compacted'))
+  expect((await client.get('a', { revision: revision + 1 }))?.text).toBe('2')
+})
+
 test('a member reports on its peers, and a survivor can be recovered', async () => {
   const founders = await freeAddresses(2)
   const locations = [await newDirectory(), await newDirectory()]

@@ -1,9 +1,4 @@
-import {
-  decodeCommand,
-  encodeCommand,
-  kvStateMachine,
-  type KvStateMachine,
-} from '@coracle/kv-state-machine'
+import { encodeCommand, kvStateMachine, type KvStateMachine } from '@coracle/kv-state-machine'
 import { describe, expect, test } from 'vitest'
 import { autoCompactor } from '../src/services/maintenance/auto-compaction.ts'
 import {
@@ -22,6 +17,8 @@ interface Stage extends Disposable {
   /** Whether proposals succeed. */
   isUp: boolean
   put(): void
+  /** Starts the member again after this time by the wall clock, and elects it. */
+  restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
 }
 
@@ -32,16 +29,25 @@ function stage(policy: AutoCompaction): Stage {
   const apply = (data: Uint8Array): unknown =>
     stateMachine.apply([{ index: ++index, term: 1, data }])
   const leadership = { leader: 'a' as string | null }
+  let totalDownMs = 0
+  const auth = { environment: { timeOfDay: () => environment.now() + totalDownMs } }
+  const node = {
+    status: () => ({ id: 'a' }),
+    async *watch() {
+      yield { role: leadership.leader === 'a' ? 'leader' : 'follower', term: 1 }
+    },
+  }
   const context = {
-    options: { environment, stateMachine, node: { status: () => ({ id: 'a' }) } },
+    options: { environment, stateMachine, node, auth },
     leadership,
+    readBarrier: async () => {},
     proposeOwn: async (command: Uint8Array) => {
       if (!staged.isUp) throw new Error('no majority')
-      expect(decodeCommand(command).type).toBe('compact')
       apply(command)
     },
   }
-  const compactor = autoCompactor(context as unknown as ServiceContext, policy)
+  const start = (): Disposable => autoCompactor(context as unknown as ServiceContext, policy)
+  let compactor = start()
   const staged: Stage = {
     stateMachine,
     isUp: true,
@@ -55,6 +61,12 @@ function stage(policy: AutoCompaction): Stage {
       const key = new TextEncoder().encode('k')
       const request = { key, value: key }
       apply(encodeCommand({ type: 'put', request }))
+    },
+    async restart(downMs) {
+      compactor[Symbol.dispose]()
+      totalDownMs += downMs
+      compactor = start()
+      await new Promise(setImmediate)
     },
     async pass(ms) {
       for (let passed = 0; passed < ms; passed += HOUR_MS / 60) {
@@ -97,6 +109,39 @@ describe('in periodic mode', () => {
     expect(member.stateMachine.compactRevision).toBe(old)
   })
 
+  test.each([
+    { lifeMs: HOUR_MS / 2, downMs: 0 },
+    { lifeMs: 0, downMs: HOUR_MS / 2 },
+  ])('with %o, history is bounded, and younger history stays', async ({ lifeMs, downMs }) => {
+    using member = stage(policy)
+    const { stateMachine } = member
+    for (let life = 0; life < 30; life++) {
+      member.put()
+      await member.pass(lifeMs)
+      await member.restart(downMs)
+      // Each revision is half an hour older than the next.
+      if (stateMachine.compactRevision > 0)
+        expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
+      expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
+    }
+  })
+
+  test('a clock that jumps by the retention drops no younger history', async () => {
+    using member = stage(policy)
+    member.put()
+    await member.restart(0)
+    await member.pass(HOUR_MS - HOUR_MS / 60)
+    await member.restart(HOUR_MS)
+    expect(member.stateMachine.compactRevision).toBe(-1)
+  })
+
+  test('a clock that was set back does not end compaction', async () => {
+    using member = stage(policy)
+    member.put()
+    for (const downMs of [0, -1_000 * HOUR_MS, 2 * HOUR_MS]) await member.restart(downMs)
+    expect(member.stateMachine.compactRevision).toBe(2)
+  })
+
   test('a failed compaction is retried', async () => {
     using member = stage(policy)
     member.put()
@@ -114,6 +159,13 @@ test('in revision mode, that many revisions remain', async () => {
   for (let count = 0; count < 30; count++) member.put()
   await member.pass(HOUR_MS / 6)
   expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 10)
+})
+
+test('in revision mode, a new leader compacts at once', async () => {
+  using member = stage({ mode: 'revision', retention: 1 })
+  for (let count = 0; count < 3; count++) member.put()
+  await member.restart(0)
+  expect(member.stateMachine.compactRevision).toBe(member.stateMachine.revision - 1)
 })
 
 test.each([

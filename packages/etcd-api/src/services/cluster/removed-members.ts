@@ -4,11 +4,13 @@
  */
 import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
 import type { NodeId } from '@coracle/raft-core'
+import { COMPACTION_NOTE_ID } from '../context/compaction-note.ts'
 import type { ServiceContext } from '../context/context.ts'
 
 const NOT_MEMBERS: ReadonlySet<string> = new Set([
   ...Object.values(MIGRATION_RECORDS),
   FROM_ETCD.id,
+  COMPACTION_NOTE_ID,
 ])
 
 /** Checks once per election timeout for data of former members. */
