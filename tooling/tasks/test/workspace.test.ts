@@ -45,14 +45,18 @@ test('every library says under which terms and for which Node', () => {
   }
 })
 
-test('deprecated names stand in deprecated.ts, except for members of a type', () => {
+test('deprecated names stand in deprecated.ts, except for members of a type and overloads', () => {
   const member = /^(readonly )?\w+\??[:(<]/
+  const isOverload = (line: string, file: string): boolean => {
+    const [head] = /^export function \w+/.exec(line) ?? []
+    return head !== undefined && textOf(file).split(head).length > 2
+  }
   const misplaced = published
     .flatMap(sourcesOf)
     .filter((file) => !file.endsWith(join('src', 'deprecated.ts')))
     .flatMap((file) =>
       [...textOf(file).matchAll(/@deprecated[^]*?\*\/\s*(.*)/g)]
-        .filter(([, line = '']) => !member.test(line))
+        .filter(([, line = '']) => !member.test(line) && !isOverload(line, file))
         .map(([, line]) => `${file}: ${line}`),
     )
   expect(misplaced).toEqual([])

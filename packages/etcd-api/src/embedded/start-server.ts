@@ -42,11 +42,7 @@ const TICK_MS = 10
  * Starts one member of a cluster among a service's own replicas, and resolves when it has caught up.
  * The keys are in memory; the member's storage has the log and the snapshots.
  *
- * @example
- * const server = await startServer({
- *   cluster: (parts) => startMember({ ...parts, address, founders, secret, location: './data' }),
- * })
- * const { lock } = coordination(server.client)
+ * @deprecated Use `startEmbedded` of `@coracle/embedded`, which keeps its keys on disk.
  */
 export function startServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
