@@ -45,6 +45,6 @@ export class CallsUnderWay {
         const stopTimer = this.#environment.every(this.#timeoutMs, wake)
         this.#onIdle.add(wake)
       })
-    return { [Symbol.dispose]: () => void (this.#drains -= 1) }
+    return { [Symbol.dispose]: () => (this.#drains -= 1) }
   }
 }
