@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { isDeepStrictEqual } from 'node:util'
+import { isDeepStrictEqual, types } from 'node:util'
 import { memoryStorage } from '@coracle/storage-memory'
 import { virtualTime } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
@@ -22,6 +22,13 @@ function createState() {
 
 type Selector = (state: ReturnType<typeof createState>) => unknown
 
+const createReadOnly = () => new ReadOnly(() => {})
+
+function select(readOnly: ReadOnly, state: object, selector: Selector): unknown {
+  const { value, resolve } = readOnly.select(state, selector)
+  return unpack(pack(value, 'selection', { resolve }))
+}
+
 test.each<[string, Selector]>([
   ['calls state.scores.sort()', (state) => state.scores.sort((a, b) => a - b)],
   ['calls state.users.get("ada").tags.push()', (state) => state.users.get('ada')!.tags.push('c')],
@@ -31,11 +38,38 @@ test.each<[string, Selector]>([
   ['deletes state.bytes', (state) => Reflect.deleteProperty(state, 'bytes')],
   ['calls state.scores.pop()', ({ scores }) => scores.includes(1) || scores.pop()],
   ['freezes state.users', ({ users }) => Object.freeze(users)],
-])('a selector that %s is refused, and changes nothing', (message, selector) => {
-  const state = createState()
-  expect(() => new ReadOnly().select(state, selector)).toThrow(`the selector ${message}`)
-  assert.deepEqual(pack(state, 'state'), pack(createState(), 'state'))
+  ['calls state.scores.reverse()', ({ scores }) => scores.reverse().splice(0, 3)],
+  [
+    'calls state.users.get("ada").tags.sort()',
+    (state) => {
+      const { tags } = state.users.get('ada')!
+      return [tags.sort() === tags, tags[0], state.admins]
+    },
+  ],
+  [
+    'calls state.admins.add()',
+    ({ admins, users }) => [admins.add(users.get('ada')!).size, admins.delete(users.get('ada')!)],
+  ],
+])('a selector that %s gives its result, with one warning and no change', (change, selector) => {
+  const warnings: string[] = []
+  const [readOnly, state] = [new ReadOnly(({ message }) => warnings.push(message)), createState()]
+  for (let read = 0; read < 2; read++)
+    assert.deepEqual(select(readOnly, state, selector), selector(createState()))
+  assert.deepEqual(state, createState())
+  expect(warnings).toEqual([expect.stringContaining(`a selector ${change}`)])
 })
+
+test.each<(state: { items: { tags: number[] }[] }) => unknown>([
+  ({ items }) => items.reverse().forEach(({ tags }) => tags.reverse()),
+  ({ items }) => [...items, ...items.reverse()].forEach(({ tags }) => tags.push(0)),
+])('selector %# writes to many records, and changes none', (selector) => {
+  const create = () => ({ items: Array.from({ length: 11_000 }, () => ({ tags: [2, 1] })) })
+  const [readOnly, state] = [createReadOnly(), create()]
+  for (let read = 0; read < 3; read++) readOnly.select(state, selector)
+  expect(isDeepStrictEqual(state, create())).toBe(true)
+})
+
+const entriesOf = (value: object) => (types.isMap(value) ? [...value] : Object.entries(value))
 
 test.each<Selector>([
   (state) => ({ ...state, scores: state.scores.slice(0, 2) }),
@@ -53,13 +87,24 @@ test.each<Selector>([
   ({ users }) => [...users.get('ada')!.tags].sort().concat(users.get('ada')!.tags),
   ({ scores }) => scores.reduce((sum, score) => sum + score),
   ({ limits, bytes }) => [limits.nested, bytes.toString('hex')],
+  ({ users, admins }) => [types.isMap(users), types.isSet(admins)],
+  ({ users }) => types.isMap(users) && users.get('ada')!.tags.sort(),
+  ({ users }) => entriesOf(users),
+  ({ users }) => {
+    try {
+      return structuredClone(users.get('ada'))
+    } catch {
+      return null
+    }
+  },
 ])('selector %# gives what it would on the state itself', (selector) => {
-  const { value, resolve } = new ReadOnly().select(createState(), selector)
-  expect(unpack(pack(value, 'selection', { resolve }))).toEqual(selector(createState()))
+  const state = createState()
+  assert.deepEqual(select(createReadOnly(), state, selector), selector(createState()))
+  assert.deepEqual(state, createState())
 })
 
 test('a selector runs once, also if it reads much or throws', () => {
-  const [readOnly, state] = [new ReadOnly(), createState()]
+  const [readOnly, state] = [createReadOnly(), createState()]
   const seen: number[] = []
   const sum: Selector = ({ scores }) => scores.forEach((score) => seen.push(score))
   readOnly.select(state, sum)
@@ -70,7 +115,7 @@ test('a selector runs once, also if it reads much or throws', () => {
 })
 
 test('only the first run of a selector that needs the state itself is repeated', () => {
-  const [readOnly, state] = [new ReadOnly(), createState()]
+  const [readOnly, state] = [createReadOnly(), createState()]
   let runs = 0
   for (let read = 0; read < 3; read++)
     readOnly.select(state, (({ users }) => (++runs, structuredClone(users))) satisfies Selector)
@@ -81,7 +126,7 @@ test('objects keep their identity in a selector that reads much', () => {
   const owners = [{}, {}]
   const items = Array.from({ length: 20_000 }, (_, at) => ({ owner: owners[at % 2] }))
   const state = { first: owners[0], last: owners[1], items }
-  const { value } = new ReadOnly().select(state, (view: typeof state) => {
+  const { value } = createReadOnly().select(state, (view: typeof state) => {
     const { first } = view
     view.items.map(() => 0)
     const late = view.items.filter(({ owner }) => owner === view.last)
@@ -123,4 +168,16 @@ test('watches that select the same each get their own copy', async () => {
   await next()
   const [values] = await Promise.all([next(), replica.commands.add('b')])
   expect([new Set(values).size, values[49]]).toEqual([50, ['a', 'b']])
+})
+
+test('a read that sorts in place runs once, and other reads do not see its order', async () => {
+  const machine = defineMachine({ initial: () => ({ scores: [2, 1] }), commands: {} })
+  const run = clusterOf(['a'], { electionTicks: 2 })
+  const { read } = await run('a', machine)
+  let runs = 0
+  for (let round = 0; round < 2; round++) {
+    expect(await read(({ scores }) => scores)).toEqual([2, 1])
+    expect(await read(({ scores }) => (runs++, scores.sort((a, b) => a - b)))).toEqual([1, 2])
+  }
+  expect([runs, run.logged('selector-writes').length]).toEqual([2, 1])
 })

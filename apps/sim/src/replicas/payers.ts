@@ -105,10 +105,8 @@ export class Payers {
   async #read(replica: BankReplica): Promise<void> {
     const writes = this.#mistake === 'selector that writes'
     const balances = await replica
-      .read((state) => (writes ? state.balances.reverse() : state.balances))
-      .catch((error: unknown) => {
-        if (!(writes && error instanceof TypeError)) unlessOperational(error)
-      })
+      .read((state) => (writes ? state.balances.reverse().toReversed() : state.balances))
+      .catch(unlessOperational)
     this.#world.tally.reads += 1
     balances?.forEach((balance, position) => this.#told([position, balance]))
   }

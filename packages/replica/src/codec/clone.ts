@@ -2,9 +2,12 @@ import { types } from 'node:util'
 import { isObject, setOwn } from './children.ts'
 import { classify } from './kinds.ts'
 import { chooseShard } from './seen.ts'
-import type { Work } from './work.ts'
+import { finish, type Work } from './work.ts'
 
 type Entries = Iterator<readonly [unknown, unknown], undefined>
+
+/** By their originals. One Map of all objects would grow in long steps. */
+type Copies = Map<object, object>[]
 
 const SLICE_VALUES = 8_192
 
@@ -12,9 +15,7 @@ const SLICE_VALUES = 8_192
  * A deep copy of any state, also of one that cannot be encoded, so that a migration can mend it.
  * Functions and instances of classes are not copied, but shared.
  */
-export function* clone<Value>(value: Value): Work<Value> {
-  // One Map of all objects would grow in long steps.
-  const shards: Map<object, object>[] = []
+export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   const open: { readonly made: object; readonly entries: Entries }[] = []
   const copy = (child: unknown): unknown => {
     if (!isObject(child)) return child
@@ -40,6 +41,23 @@ export function* clone<Value>(value: Value): Work<Value> {
     if (count % SLICE_VALUES === 0) yield
   }
   return root
+}
+
+/** Like `clone`, but a field of `state` is copied only when it is read, and then in one step. */
+export function cloneLazily(state: object): object {
+  if (classify(state) !== 'Object') return finish(clone(state))
+  const shards: Copies = []
+  const made = {}
+  for (const [key, value] of Object.entries(state)) {
+    const settle = (own: unknown): unknown => {
+      // Fails if the copy was frozen, and the next read then finds the same in `shards`.
+      Reflect.defineProperty(made, key, { value: own, writable: true })
+      return own
+    }
+    const get = (): unknown => settle(finish(clone(value, shards)))
+    Object.defineProperty(made, key, { get, set: settle, enumerable: true, configurable: true })
+  }
+  return made
 }
 
 function createEmpty(value: object): object {

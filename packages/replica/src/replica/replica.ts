@@ -34,10 +34,9 @@ export interface Replica<State, Own = CommandsIn<State>> extends Omit<Member, 'n
   readonly commands: Calls<Own>
 
   /**
-   * Resolves with a copy of what `selector` returns, which must not change the state. By default
+   * Resolves with a copy of what `selector` returns, which should not change the state. By default
    * the read is linearizable: it sees every call that had resolved, at any replica. Rejects with
-   * `UNAVAILABLE` without a majority, with the error of the selector, or with a TypeError that
-   * names the change that it tried.
+   * `UNAVAILABLE` without a majority, or with the error of the selector.
    */
   read<Value>(selector: (state: StateIn<State>) => Value, options?: ReadOptions): Promise<Value>
 

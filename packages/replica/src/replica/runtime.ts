@@ -63,7 +63,7 @@ export class Runtime {
     this.#checks = new Checks(this.#parts)
     this.#upgrades = new Upgrades(this.#parts)
     this.#reads = new Reads(this.#parts)
-    this.#selections = new Selections(local.interpreter, settings.environment)
+    this.#selections = new Selections(local.interpreter, settings)
     const stopTicking = settings.environment.every(settings.node.tickMs, () => this.#tick())
     this.stopped = member.stopped.then((cause) => {
       stopTicking()

@@ -1,4 +1,4 @@
-/** Views of the state that refuse changes, and name the one that was tried. */
+/** Views of the state that keep changes from it, and name the first one. */
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
@@ -20,14 +20,24 @@ const SET_OPERATIONS = new Set<unknown>(
 
 type Collection = Map<unknown, unknown> | Set<unknown>
 
+interface Place {
+  readonly view: object
+  readonly path: () => string
+}
+
 /** The views of one run. An object has only one, so that identities compare as in the state. */
 export class Guard {
-  /** Kept, since the selector may catch it. */
-  refusal: TypeError | null = null
-  /** Code that asks for the type of a collection, as a deep comparison does, sees that a view is none. */
-  wasInspected = false
+  /** The first that the selector has made, or tried. */
+  change: string | null = null
+  /**
+   * Whether the run counts. It does not after a change that a view cannot show, nor after a question
+   * for the type of a collection, as in a deep comparison, since a view is none.
+   */
+  isFit = true
   readonly #views = new Map<object, object>()
   readonly #originals = new Map<object, object>()
+  /** The arrays that the selector has sorted or reversed, as it sees them. */
+  #reordered: Map<object, object> | null = null
   #steps = 0
 
   get isSlow(): boolean {
@@ -35,7 +45,7 @@ export class Guard {
   }
 
   resolve(value: object): object {
-    return types.isDate(value) ? value : (this.#originals.get(value) ?? value)
+    return types.isDate(value) ? value : this.#asSeen(this.#originals.get(value) ?? value)
   }
 
   view(value: unknown, path: () => string): unknown {
@@ -44,7 +54,8 @@ export class Guard {
     if (!isObject(value) || ArrayBuffer.isView(value) || !Object.isExtensible(value)) return value
     let view = this.#views.get(value)
     if (view === undefined) {
-      if (this.isSlow && this.#deduct(value, RECORD_VALUES) >= 0) return value
+      const maySkip = this.isSlow && this.change === null
+      if (maySkip && this.#deduct(value, RECORD_VALUES) >= 0) return value
       view = types.isDate(value)
         ? structuredClone(value)
         : new Proxy(value, this.#traps(value, path))
@@ -77,11 +88,11 @@ export class Guard {
     const pathTo = (key: string | symbol): string =>
       path() + (isArray && key !== 'length' ? `[${String(key)}]` : stepToProperty(String(key)))
     const assign = (_: object, key: string | symbol): never => this.#refuse(`sets ${pathTo(key)}`)
-    return {
+    const traps: ProxyHandler<object> = {
       get: (_, key, view: object) => {
-        if (changes?.has(key)) return () => this.#refuse(`calls ${path()}.${String(key)}()`)
+        if (changes?.has(key)) return this.#changer(target, key, { view, path })
         if (hasEntries) return this.#member(target, key, { view, path })
-        const child: unknown = Reflect.get(target, key)
+        const child: unknown = Reflect.get(this.#asSeen(target), key)
         return Object.hasOwn(target, key) ? this.view(child, () => pathTo(key)) : child
       },
       set: assign,
@@ -90,15 +101,42 @@ export class Guard {
       setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#refuse(`freezes ${path()}`),
     }
+    // Code that lists the properties of a collection has taken it for a plain object.
+    if (hasEntries)
+      traps.ownKeys = () => {
+        this.isFit = false
+        return Reflect.ownKeys(target)
+      }
+    return traps
+  }
+
+  /** A view can show another order. Not in a slow run, where the selector has records without one. */
+  #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
+    return (compare?: (a: unknown, b: unknown) => number) => {
+      const what = `calls ${path()}.${String(name)}()`
+      if ((name !== 'sort' && name !== 'reverse') || this.isSlow) return this.#refuse(what)
+      this.change ??= what
+      const elements = [...(view as unknown[])]
+      const order = name === 'sort' ? elements.toSorted(compare) : elements.toReversed()
+      this.#reordered ??= new Map()
+      this.#reordered.set(
+        target,
+        order.map((each) => this.#original(each)),
+      )
+      return view
+    }
+  }
+
+  #asSeen(original: object): object {
+    return this.#reordered?.get(original) ?? original
+  }
+
+  #original(value: unknown): unknown {
+    return (isObject(value) && this.#originals.get(value)) || value
   }
 
   /** The methods of a Map or a Set do not work on a proxy. */
-  #member(
-    target: Collection,
-    name: string | symbol,
-    { view, path }: { readonly view: object; readonly path: () => string },
-  ): unknown {
-    const original = (key: unknown): unknown => (isObject(key) && this.#originals.get(key)) || key
+  #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))
     function* each<Item>(pick: (key: unknown, value: unknown) => Item): Generator<Item> {
@@ -110,9 +148,9 @@ export class Guard {
     switch (name) {
       case 'get':
         if (!types.isMap(target)) return undefined
-        return (key: unknown) => child(target.get(original(key)), key)
+        return (key: unknown) => child(target.get(this.#original(key)), key)
       case 'has':
-        return (key: unknown) => target.has(original(key))
+        return (key: unknown) => target.has(this.#original(key))
       case 'keys':
         return () => each((key) => child(key, key))
       case 'values':
@@ -126,7 +164,7 @@ export class Guard {
           for (const [key, value] of entries()) visit.call(self, value, key, view)
         }
       default:
-        this.wasInspected ||= name === Symbol.toStringTag
+        this.isFit &&= name !== Symbol.toStringTag
         if (!SET_OPERATIONS.has(name) || !(name in target)) return Reflect.get(target, name)
         return (other: unknown) =>
           Reflect.apply(Reflect.get(target, name), new Set(values()), [other])
@@ -134,9 +172,9 @@ export class Guard {
   }
 
   #refuse(what: string): never {
-    throw (this.refusal ??= new TypeError(
-      `the selector ${what}, but only commands may change the state: work on a copy, as toSorted() does`,
-    ))
+    this.change ??= what
+    this.isFit = false
+    throw new TypeError(`the selector ${what}, so it is repeated on a copy of the state`)
   }
 }
 

@@ -1,5 +1,7 @@
-/** Runs selectors so that they cannot change the state, and so that each runs once. */
+/** Runs selectors so that they give what they would on the state itself, but cannot change it. */
 import { types } from 'node:util'
+import type { Log } from '@coracle/cluster'
+import { cloneLazily } from '../codec/clone.ts'
 import { Guard } from './guard.ts'
 
 export type Selector = (state: never) => unknown
@@ -8,43 +10,77 @@ export interface Selected {
   readonly value: unknown
   /** The object of the state for which one within `value` stands; any other as it is. */
   readonly resolve: (value: object) => object
+  /** The selector has seen another order than the state has. */
+  readonly isChanged?: boolean
 }
 
+/**
+ * What a selector gets. If a view is too slow or unfit for it, that is the state itself, or a copy
+ * if it is known to make changes.
+ */
+type Access = 'view' | 'state' | 'copy'
+
 /** A program has few source texts, unless it generates them. */
-const MAX_EXEMPT = 1_000
+const MAX_KNOWN = 1_000
 /** How the engine refuses a proxy, as in `structuredClone` or `Map.prototype.get.call`. */
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
+/** These tell a view from the state without touching it, so only the source text shows them. */
+const ASKS_ENGINE = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
+const REORDERS = /\.(?:sort|reverse)\(/
 
 export class ReadOnly {
+  readonly #log: Log
   /**
-   * The selectors that get the state itself, since a guard has proved too slow or unfit for them.
-   * They are known by their source texts: most are closures, and new at every call.
+   * The selectors that are no ordinary ones; those with a view have made a change. They are known by
+   * their source texts: most are closures, and new at every call.
    */
-  readonly #exempt = new Set<string>()
+  readonly #known = new Map<string, Access>()
 
-  /** Throws the error of the selector, or a TypeError if it tries to change the state. */
-  select(state: object, selector: Selector): Selected {
-    const isExempt = this.#exempt.size > 0 && this.#exempt.has(String(selector))
-    const guarded = isExempt ? null : this.#selectGuarded(state, selector)
-    return guarded ?? { value: selector(state as never), resolve: (each) => each }
+  constructor(log: Log) {
+    this.#log = log
   }
 
-  /** Null if the selector has passed a view to code that takes no proxy. Only that run is repeated. */
-  #selectGuarded(state: object, selector: Selector): Selected | null {
+  /** Throws the error of the selector. */
+  select(state: object, selector: Selector): Selected {
+    const source = String(selector)
+    const access = this.#chooseAccess(source)
+    if (access !== 'view') {
+      const value = selector((access === 'copy' ? cloneLazily(state) : state) as never)
+      return { value, resolve: (each) => each }
+    }
     const guard = new Guard()
-    let selected: Selected | null = null
     try {
       const value = selector(guard.view(state, () => 'state') as never)
-      if (!guard.wasInspected) selected = { value, resolve: (each) => guard.resolve(each) }
+      const isChanged = guard.change !== null
+      if (guard.isFit) return { value, resolve: (each) => guard.resolve(each), isChanged }
     } catch (error) {
-      if (!guard.wasInspected && !refusesProxy(error)) throw guard.refusal ?? error
+      guard.isFit &&= !refusesProxy(error)
+      if (guard.isFit) throw error
+    } finally {
+      this.#learn(source, guard)
     }
-    if (guard.refusal !== null) throw guard.refusal
-    if (selected === null || guard.isSlow) {
-      if (this.#exempt.size === MAX_EXEMPT) this.#exempt.clear()
-      this.#exempt.add(String(selector))
+    // Only this run is repeated, and without a view.
+    return this.select(state, selector)
+  }
+
+  #chooseAccess(source: string): Access {
+    const known = this.#known.size > 0 ? this.#known.get(source) : undefined
+    if (known !== undefined || !ASKS_ENGINE.test(source)) return known ?? 'view'
+    return REORDERS.test(source) ? 'copy' : 'state'
+  }
+
+  #learn(source: string, { change, isFit, isSlow }: Guard): void {
+    if (change === null && isFit && !isSlow) return
+    const hasWarned = this.#known.has(source)
+    if (change !== null && !hasWarned) {
+      const message =
+        `a selector ${change}, but only commands change the state, so it gets a copy, which is ` +
+        'slow: make your own, as toSorted() does'
+      this.#log({ level: 'warn', type: 'selector-writes', message })
     }
-    return selected
+    const otherwise = change !== null || hasWarned ? 'copy' : 'state'
+    if (this.#known.size === MAX_KNOWN) this.#known.clear()
+    this.#known.set(source, isFit && !isSlow ? 'view' : otherwise)
   }
 }
 

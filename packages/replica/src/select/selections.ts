@@ -2,6 +2,7 @@ import type { Environment } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { pack, type Packed } from '../codec/packed.ts'
 import { finish } from '../codec/work.ts'
+import type { Settings } from '../options.ts'
 import type { Interpreter } from '../state/interpreter.ts'
 import { ReadOnly, type Selector } from './read-only.ts'
 
@@ -12,15 +13,19 @@ const SLICE_MS = 10
 export class Selections {
   readonly #interpreter: Interpreter
   readonly #environment: Environment
-  readonly #readOnly = new ReadOnly()
+  readonly #readOnly: ReadOnly
   #revision = -1
   /** By the object of the state: the watches of one route are closures that select the same. */
   #byObject = new WeakMap<object, Packed>()
   #slice: { readonly endMs: number; readonly over: Promise<void> } | null = null
 
-  constructor(interpreter: Interpreter, environment: Environment) {
+  constructor(
+    interpreter: Interpreter,
+    { environment, log }: Pick<Settings, 'environment' | 'log'>,
+  ) {
     this.#interpreter = interpreter
     this.#environment = environment
+    this.#readOnly = new ReadOnly(log)
   }
 
   /** Resolves at the next turn of the event loop; null while this one has time for another watch. */
@@ -41,8 +46,9 @@ export class Selections {
   /** Runs the selector for every caller: one function may select by the caller's async context. */
   select(selector: Selector): Packed {
     this.#dropOutdated()
-    const { value, resolve } = this.#readOnly.select(finish(this.#interpreter.view()), selector)
-    const source = isObject(value) ? resolve(value) : null
+    const state = finish(this.#interpreter.view())
+    const { value, resolve, isChanged } = this.#readOnly.select(state, selector)
+    const source = isObject(value) && isChanged !== true ? resolve(value) : null
     if (source === null || source === value) return pack(value, 'selection', { resolve })
     const packed = this.#byObject.get(source) ?? pack(source, 'selection')
     this.#byObject.set(source, packed)
