@@ -38,6 +38,8 @@ export class Runtime {
   readonly #member: RunningMember<LocalResult>
   readonly #local: LocalState
   readonly #settings: Settings
+  /** Whether a file waits for space or for a descriptor. */
+  readonly #hasShortage: () => boolean
   readonly #parts: Parts
   readonly #maintenance: Maintenance
   readonly #checks: Checks
@@ -53,7 +55,13 @@ export class Runtime {
   #isStopped = false
   #failure: Error | null = null
 
-  constructor(member: RunningMember<LocalResult>, local: LocalState, settings: Settings) {
+  constructor(
+    member: RunningMember<LocalResult>,
+    local: LocalState,
+    settings: Settings,
+    hasShortage: () => boolean,
+  ) {
+    this.#hasShortage = hasShortage
     this.#member = member
     this.#local = local
     this.#settings = settings
@@ -196,7 +204,8 @@ export class Runtime {
       try {
         if (!this.#isOpen || this.#isStopped) return
         if (hasLeader) await this.#announceClose()
-        await this.#saveChanges()
+        // The log has the changes too, and a full disk must not hold up the close.
+        await Promise.race([this.#saveChanges(), this.#awaitShortage()])
       } finally {
         await this.#member.close()
       }
@@ -278,6 +287,10 @@ export class Runtime {
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
       : saveState(this.#parts)
     await saving?.catch(unlessOperational)
+  }
+
+  async #awaitShortage(): Promise<void> {
+    while (!this.#isStopped && !this.#hasShortage()) await this.#ticks.next()
   }
 
   get #isBusy(): boolean {

@@ -1,4 +1,4 @@
-import { startMember } from '@coracle/cluster'
+import { loggedDiskSpace, startMember } from '@coracle/cluster'
 import type { Waiting } from '@coracle/raft-core'
 import { callsOf } from '../calls.ts'
 import { LocalState } from '../local/local-state.ts'
@@ -28,8 +28,9 @@ export async function startReplica<State extends object, Own>(
   const newest = versions.get(versions.newest)
   const { settings, cluster } = resolveSettings({ ...options })
   const local = new LocalState(versions, describeRelease(versions, settings), settings)
-  const member = await startMember({ ...cluster, stateMachine: local, copyCommands: false })
-  const runtime = new Runtime(member, local, settings)
+  const space = loggedDiskSpace(settings.log)
+  const member = await startMember({ ...cluster, stateMachine: local, copyCommands: false, space })
+  const runtime = new Runtime(member, local, settings, () => space.warnings().length > 0)
   const close = (): Promise<void> => runtime.close()
   const leave = (waiting?: Waiting): Promise<void> => runtime.shutDown(() => member.leave(waiting))
   try {
