@@ -1,4 +1,4 @@
-import { toSafeInteger } from '@coracle/etcd-protocol'
+import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as errors from '@coracle/etcd-protocol/errors'
 import type { WatchRequest } from '@coracle/etcd-protocol/wire'
 import { describe, expect, test, vi } from 'vitest'
@@ -102,6 +102,16 @@ test.each([
   if (read !== null) await (await next()).answer(read)
   await etcd.close()
   expect([await ended]).toMatchObject([error])
+})
+
+test('a watch resumes between upgraded embedded members and those that name no cluster', async () => {
+  const { stream, reconnect, seen } = await watching()
+  const earlier = await reconnect(stream)
+  const header = { revision: 10, cluster_id: fromBigInt(0xda39a3ee5e6b4b0dn) }
+  await earlier.answer({ header, created: true })
+  const upgraded = await reconnect(earlier)
+  for (const response of [created(10), events(11)]) await upgraded.answer(response)
+  expect(seen).toEqual([11])
 })
 
 test('the revision that a proxy makes up is not held against the cluster', async () => {

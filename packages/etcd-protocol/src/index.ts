@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'
 export { Code } from './code.ts'
 export { recognizeCopies } from './copies.ts'
 export { type Freeze, freezeId, freezeOf } from './freeze.ts'

@@ -1,6 +1,8 @@
 /** A server in each replica of a service. The cluster is handed in, so this package needs no sockets for peers. */
+import { UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
 import {
+  type ClusterId,
   type Environment,
   RaftError,
   type RaftNode,
@@ -10,7 +12,7 @@ import {
 import { checkFunction } from '@coracle/raft-core/checks'
 import { sleep } from '../services/call/sleep.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
-import { clusterId, memberIdOf } from '../protocol/ids.ts'
+import { memberIdOf } from '../protocol/ids.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
@@ -27,6 +29,8 @@ export interface StartedMember extends AsyncDisposable {
    * @internal
    */
   retire?(): Promise<void>
+  /** The id of the cluster is null until the member has learnt it. */
+  health?(): { readonly clusterId: ClusterId | null }
 }
 
 export interface ClusteredServerOptions<Started extends StartedMember>
@@ -93,8 +97,7 @@ export async function startClusteredServer<Started extends StartedMember>(
       metrics,
       listen,
       servesAsLearner: true,
-      // A constant, since a member that joins later does not know the founders.
-      cluster: { id: clusterId([]) },
+      cluster: { id: UNKNOWN_CLUSTER_ID, findId: () => started.health?.().clusterId ?? null },
       member: { id: memberIdOf(node.id) },
       electionTimeoutMs: electionTicks * tickMs,
       tickMs,

@@ -1,5 +1,5 @@
 /** Watches that resume. Each has a stream of its own, and with it its own backpressure and token. */
-import { Code, type Init, toUnsigned } from '@coracle/etcd-protocol'
+import { Code, type Init, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import { EtcdError, invalidAuthToken, permissionDenied } from '@coracle/etcd-protocol/errors'
 import {
   type WatchCreateRequest,
@@ -187,6 +187,7 @@ class Watch {
 
   #checkCluster({ header }: Headed): void {
     const clusterId = toUnsigned(header?.cluster_id)
+    if (clusterId === UNKNOWN_CLUSTER_ID) return
     if (clusterId !== (this.#clusterId ??= clusterId))
       throw historyChanged(
         `the cluster is now ${clusterId.toString(16)}, not ${this.#clusterId.toString(16)}`,

@@ -81,6 +81,7 @@ class Context implements ServiceContext {
   readonly #node: EtcdNode
   readonly #pending: PendingRequests
   readonly #clusterId: Int64
+  #foundClusterId: Int64 | undefined
   readonly #memberId: Int64
 
   constructor(options: ResolvedOptions) {
@@ -103,8 +104,9 @@ class Context implements ServiceContext {
   }
 
   header(revision: number): ResponseHeader {
+    this.#foundClusterId ??= this.options.cluster.findId?.() ?? undefined
     return {
-      cluster_id: this.#clusterId,
+      cluster_id: this.#foundClusterId ?? this.#clusterId,
       member_id: this.#memberId,
       revision,
       raft_term: this.leadership.term,

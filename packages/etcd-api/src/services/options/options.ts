@@ -18,6 +18,12 @@ export interface EtcdServicesOptions {
   readonly cluster: {
     readonly id: EtcdId
     /**
+     * Takes the place of `id` once it returns one.
+     *
+     * @internal
+     */
+    readonly findId?: () => number | null
+    /**
      * Converts a peer's address to the peer URLs that clients see. Default: the address, split at
      * commas, with `http://` where there is no scheme. An added member's address is its URLs, joined
      * by commas.
