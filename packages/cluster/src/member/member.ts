@@ -60,6 +60,7 @@ export interface Operations {
    * A backup with a checksum, for `restoreBackup` and `readBackup`. It has every write that was
    * acknowledged before its first chunk was asked for. Works on every member; without a majority,
    * pass `consistency: { atLeast: 0 }`. The chunks fail as `node.read` and `node.snapshot` do.
+   * The result is also a `Readable` of Node, which a web framework can send.
    *
    * @example
    * await pipeline(member.backup(), createWriteStream('orders.backup'))
