@@ -463,12 +463,18 @@ importers:
       '@coracle/bolt-file':
         specifier: workspace:*
         version: link:../../packages/bolt-file
+      '@coracle/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@coracle/console':
         specifier: workspace:*
         version: link:../console
       '@coracle/coordination':
         specifier: workspace:*
         version: link:../../packages/coordination
+      '@coracle/embedded':
+        specifier: workspace:*
+        version: link:../../packages/embedded
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api
@@ -746,6 +752,9 @@ importers:
         specifier: workspace:^
         version: link:../storage-file
     devDependencies:
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../etcd-client
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support

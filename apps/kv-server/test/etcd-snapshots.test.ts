@@ -6,7 +6,10 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { startMember } from '@coracle/cluster'
+import { restoreEmbedded, startEmbedded } from '@coracle/embedded'
 import { kvStateMachine, type KvStateMachine } from '@coracle/kv-state-machine'
+import { memoryStorage } from '@coracle/storage-memory'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { withSnapshot } from '../src/tools/snapshot/open.ts'
 import { restoreSnapshot } from '../src/tools/snapshot/restore.ts'
@@ -91,5 +94,31 @@ test('a damaged file is refused with the place, and leaves nothing behind', asyn
   await expect(restore(join(directory, 'target'), true)).rejects.toThrow(
     'is corrupted: the file is truncated: it has 60000 bytes of 118784, at byte 60000',
   )
+  expect(await readdir(directory)).toEqual(['snapshot.db'])
+})
+
+test('the keys, leases and users come back from an embedded server', async () => {
+  const expected = await loaded()
+  const location = join(directory, 'embedded')
+  await restoreEmbedded(bytes, { location, bumpRevision: 0 })
+  await using server = await startEmbedded({ location, log() {} })
+  await writeFile(path, server.member.backup())
+  const status = await withSnapshot(path, (file) => file.status())
+  expect(status).toMatchObject({ revision: REVISION, totalKey: 9 })
+  expect(await restore(join(directory, 'target'), false)).toBe(REVISION)
+  const stateMachine = await loaded()
+  expect(stateMachine.hashKv(0)).toMatchObject({ hash: HASH_OF_KEYS })
+  expect(stateMachine.leases()).toEqual(expected.leases())
+  expect(stateMachine.auth.userNames()).toEqual(['root', 'u1'])
+})
+
+test('the backup of a replica is refused by name, and leaves nothing behind', async () => {
+  const stateMachine = kvStateMachine()
+  stateMachine.snapshot = async function* () {
+    yield Buffer.from('\xab\x66format', 'latin1')
+  }
+  await using member = await startMember({ stateMachine, storage: memoryStorage(), log() {} })
+  await writeFile(path, member.backup())
+  await expect(restore(join(directory, 'target'), true)).rejects.toThrow('backup of a replica')
   expect(await readdir(directory)).toEqual(['snapshot.db'])
 })

@@ -3,15 +3,21 @@
  *
  * @packageDocumentation
  */
-export type { BackupInfo, BackupSource } from './data/backup-format.ts'
+export { type BackupInfo, BackupReader } from './data/backup-format.ts'
+export { findFormat, findPacking } from './data/backup-kinds.ts'
+export { type BackupSource, unpackBackup } from './data/backup-source.ts'
 export { loggedDiskSpace } from './data/disk-space.ts'
 export {
+  checkEmpty,
   type DataOptions,
   readBackup,
   recoverMember,
   type RecoverOptions,
   restoreBackup,
+  type RestoreOptions,
+  restoreSnapshot,
 } from './data/offline.ts'
+export { checkBumps, raise } from './data/raise.ts'
 export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
 export { consoleLog, guardLog, type Log, type LogEvent } from './log.ts'
 export type { Leadership } from './member/lead.ts'

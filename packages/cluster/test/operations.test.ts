@@ -3,8 +3,9 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PassThrough, type Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import type { DurableStateMachine, SnapshotMeta } from '@coracle/raft-core'
+import { type DurableStateMachine, type SnapshotMeta, systemEnvironment } from '@coracle/raft-core'
 import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { eventually, until, virtualTime } from '@coracle/tooling-virtual-time'
@@ -195,6 +196,49 @@ test('a backup that outlives its member gets no checksum', async () => {
   await chunks.next()
   await member.close()
   await expect(chunks.next()).rejects.toMatchObject({ code: 'STOPPED' })
+})
+
+test('a restore takes its term from the clock, unless that is behind or a bump is given', async () => {
+  const backup = await buffer((await start({})).backup())
+  const { term } = await readBackup(backup)
+  const restoreAt = async (time: string, options = {}): Promise<number> => {
+    const disk = memoryDisk()
+    const environment = { ...systemEnvironment(), timeOfDay: () => Date.parse(time) }
+    await restoreBackup(backup, { storage: disk.open(), environment, ...options })
+    disk.crash()
+    return (await disk.open().load()).hardState.term
+  }
+  expect(await restoreAt('2025-01-01T00:00:02Z')).toBe(2_000_000)
+  expect(await restoreAt('1970-01-01')).toBe(term + 1e9)
+  expect(await restoreAt('2030-01-01', { bumpTerm: 0 })).toBe(term)
+  await expect(restoreAt('2400-01-01')).rejects.toThrow('check the clock')
+  await expect(restoreAt('2030-01-01', { bumpTerm: -1 })).rejects.toThrow('bumpTerm')
+})
+
+test('a backup is a stream, which gives its snapshot back when its reader hangs up', async () => {
+  let readers = 0
+  const stateMachine = durableCounter({ count: 0 })
+  const { readSnapshot } = stateMachine
+  async function* endless(): AsyncGenerator<Uint8Array> {
+    try {
+      readers += 1
+      for (;;) yield new Uint8Array(1 << 16)
+    } finally {
+      readers -= 1
+    }
+  }
+  stateMachine.readSnapshot = async () => ({ ...(await readSnapshot())!, chunks: endless() })
+  const member = await startInRealTime({ stateMachine })
+  const response = new PassThrough()
+  ;(member.backup() as Readable).pipe(response)
+  await expect.poll(() => readers).toBe(1)
+  response.destroy()
+  await expect.poll(() => readers).toBe(0)
+
+  const cut = new PassThrough()
+  ;(member.backup({ signal: AbortSignal.abort() }) as Readable).pipe(cut)
+  await expect(buffer(cut)).rejects.toThrow('aborted')
+  expect(() => JSON.stringify(member.backup())).toThrow('pipeline')
 })
 
 test('a durable state machine is backed up, restored and recovered', async () => {

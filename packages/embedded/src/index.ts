@@ -3,5 +3,12 @@
  *
  * @packageDocumentation
  */
-export { recoverEmbedded, restoreEmbedded } from './offline.ts'
+export { toFirstContents } from './backups/contents.ts'
+export { type BackupFile, openBackupFile } from './backups/file.ts'
+export {
+  recoverEmbedded,
+  type RecoverEmbeddedOptions,
+  restoreEmbedded,
+  type RestoreEmbeddedOptions,
+} from './offline.ts'
 export { type Embedded, type EmbeddedOptions, startEmbedded } from './start.ts'

@@ -1,32 +1,94 @@
 /** What an operator does with the directory of a member that is not running. */
-import { type BackupInfo, type BackupSource, recoverMember, restoreBackup } from '@coracle/cluster'
-import type { Recovery } from '@coracle/raft-core'
+import {
+  type BackupInfo,
+  type BackupSource,
+  checkBumps,
+  checkEmpty,
+  raise,
+  recoverMember,
+  type RestoreOptions,
+  restoreSnapshot,
+  unpackBackup,
+} from '@coracle/cluster'
+import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { type Recovery, systemEnvironment } from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
+import { fileStorage, isFileStorage } from '@coracle/storage-file'
+import { toFirstContents } from './backups/contents.ts'
+import { openBackupFile } from './backups/file.ts'
+import { skipRevisions } from './backups/skip-revisions.ts'
+import { spool } from './backups/spool.ts'
 import { locateLog, openKeys } from './directory.ts'
 
+export interface RecoverEmbeddedOptions {
+  readonly location: string
+  /**
+   * Added to the revision, up to which the history then counts as compacted; 0 keeps both. By default
+   * the revision is taken from the time of day, so that it exceeds all that were lost.
+   */
+  readonly bumpRevision?: number
+}
+
+export interface RestoreEmbeddedOptions
+  extends RecoverEmbeddedOptions, Pick<RestoreOptions, 'bumpTerm'> {}
+
+/** For a snapshot of a server, which names neither its cluster nor a place in the log. */
+const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
+
 /**
- * Makes an empty directory the only member of a new cluster, with the keys of `member.backup()`. Start
- * the other members empty: they join it. Rejects with a RangeError if the backup is damaged, and with
- * `WRONG_STORAGE` if the directory has data.
+ * Makes an empty directory the only member of a new cluster, with a higher term and revision. Start the
+ * other members empty: they join it. The backup is that of `member.backup()`, or a snapshot of a server
+ * or of etcd.
+ *
+ * Rejects with a RangeError if the backup is damaged or of another state machine, and with
+ * `WRONG_STORAGE` if the directory has data. It restores nothing then.
  *
  * @example
  * await restoreEmbedded(createReadStream('shop.backup'), { location: './data' })
  */
 export async function restoreEmbedded(
   backup: BackupSource,
-  options: { readonly location: string },
+  options: RestoreEmbeddedOptions,
 ): Promise<BackupInfo> {
   checkObject('options', options)
-  return await restoreBackup(backup, { ...options, location: await locateLog(options.location) })
+  const { bumpRevision, ...others } = options
+  checkBumps({ bumpRevision })
+  await using source = await unpackBackup(backup)
+  const location = await locateLog(options.location)
+  // Before the copy takes the space of a member that may be running.
+  if (await isFileStorage(location)) await checkEmpty({ location })
+  await using copy = await spool(source, options.location)
+  const file = await openBackupFile(copy)
+  if (file.digest !== 'present')
+    throw new RangeError('the backup is damaged: it ends too early, or has no checksum')
+  await file.checkDigest()
+  const { info = NO_INFO } = file
+  const saved = await file.contents()
+  const contents = toFirstContents(saved, raise(saved.revision, bumpRevision, systemEnvironment()))
+  await restoreSnapshot(info, encodeSnapshot(contents), { ...others, location })
+  return info
 }
 
 /**
- * After the permanent loss of a majority, makes one stopped survivor the only member. Writes that it
- * lacks are lost, even acknowledged ones. Rejects as `recoverMember` of `@coracle/cluster` does.
+ * After the permanent loss of a majority, makes one stopped survivor the only member, with a higher term
+ * and revision. Writes that it lacks are lost, even acknowledged ones. Rejects as `recoverMember` of
+ * `@coracle/cluster` does. If it is interrupted, call it again.
  */
-export async function recoverEmbedded(options: { readonly location: string }): Promise<Recovery> {
+export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<Recovery> {
   checkObject('options', options)
+  const { bumpRevision, ...others } = options
+  checkBumps({ bumpRevision })
   const location = await locateLog(options.location)
+  const recover = async (): Promise<Recovery> => {
+    await using keys = openKeys(options.location)
+    return await recoverMember({ ...others, location, stateMachine: keys.stateMachine })
+  }
+  const recovery = await recover()
+  if (bumpRevision === 0) return recovery
   await using keys = openKeys(options.location)
-  return await recoverMember({ ...options, location, stateMachine: keys.stateMachine })
+  await using log = fileStorage({ location })
+  await skipRevisions(log, keys.stateMachine, recovery, (revision) =>
+    raise(revision, bumpRevision, systemEnvironment()),
+  )
+  return recovery
 }

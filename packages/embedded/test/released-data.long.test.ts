@@ -98,7 +98,7 @@ async function check({ ids, oldest, contents }: Inventory): Promise<void> {
   await using cluster = await startCluster()
   expect(listIds(cluster)).toEqual(ids)
   const location = join(directory, 'restored')
-  await restoreEmbedded(await readFile(join(directory, 'backup')), { location })
+  await restoreEmbedded(await readFile(join(directory, 'backup')), { location, bumpRevision: 0 })
   await using restored = await startEmbedded({ ...OPTIONS, location })
   const servers = [...cluster.servers, restored]
   for (const server of servers)

@@ -63,6 +63,7 @@ export {
   type EtcdDatabaseStatus,
   readEtcdDatabase,
 } from './database/read-database.ts'
+export { LiveKeys } from './database/live-keys.ts'
 export { ETCD_STORAGE_VERSION, ETCD_VERSION } from './protocol/version.ts'
 export { describeMigration } from './services/context/following.ts'
 export { checkJsonLimits, type JsonLimits } from './server/encoding/json-splitter.ts'

@@ -26,6 +26,7 @@ export {
   salvageKvState,
 } from './salvage/salvage.ts'
 export { crc32c } from './bytes/crc32c.ts'
+export { decodeSnapshot } from './snapshot/decode-snapshot.ts'
 export { encodeSnapshot } from './snapshot/snapshot-codec.ts'
 export type { KvChange, KvContents } from './snapshot/contents.ts'
 export type { Access } from './auth/auth-access.ts'

@@ -5,6 +5,8 @@
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
+  /** Milliseconds since 1970. No node reads it: a restore does, to get ahead of what was lost. */
+  timeOfDay?(): number
   /** Uniform in [0, 1). */
   random(): number
   /** Runs `turn` once, in a later task of the event loop, after all pending input was delivered. */
@@ -17,6 +19,7 @@ export interface Environment {
 export function systemEnvironment(): Environment {
   return {
     now: () => performance.now(),
+    timeOfDay: () => Date.now(),
     random: () => Math.random(),
     schedule: createSchedule(),
     every(intervalMs, beat) {

@@ -10,7 +10,7 @@ export {
   type Health,
   type Leadership,
   recoverMember,
-  restoreBackup,
+  type RestoreOptions,
   toMetrics,
 } from '@coracle/cluster'
 export type { CallOptions, Calls } from './calls.ts'
@@ -35,7 +35,7 @@ export type {
   RunningReplica,
   StateIn,
 } from './replica/replica.ts'
-export { readBackup } from './replica/read-backup.ts'
+export { readBackup, restoreBackup } from './replica/backups.ts'
 export { startReplica } from './replica/start-replica.ts'
 export type { Schema, SchemaResult } from './schema.ts'
 export { type TestOptions, testReplicas, type TestReplicas } from './testing/test-replicas.ts'

@@ -1,4 +1,5 @@
 import { buffer } from 'node:stream/consumers'
+import { startMember } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
 import { until } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
@@ -15,6 +16,24 @@ test('a backup is read without a cluster, and restored with its idempotency keys
   await restoreBackup(backup, { location })
   const { commands } = await startInRealTime(counter, { location })
   expect([await commands.add(5, key), await commands.add(1)]).toEqual([5, 6])
+})
+
+test('the backup of a key-value server is refused by name', async () => {
+  const stateMachine = {
+    durableIndex: 0,
+    apply: (commands: readonly unknown[]) => commands,
+    async *snapshot() {
+      yield Buffer.from('CKVS')
+    },
+    async restore() {},
+  }
+  await using member = await startMember({ stateMachine, location: await directory(), log() {} })
+  const etcdSnapshot = Buffer.from(`${'00'.repeat(16)}edda0ced`, 'hex')
+  const location = await directory()
+  for (const backup of [await buffer(member.backup()), etcdSnapshot]) {
+    await expect(readBackup(counter, backup)).rejects.toThrow('backup of a key-value server')
+    await expect(restoreBackup(backup, { location })).rejects.toThrow('with restoreEmbedded')
+  }
 })
 
 test('the work of a leader ends with a close, before its calls are refused', async () => {

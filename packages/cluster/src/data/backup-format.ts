@@ -4,8 +4,9 @@
  */
 import { createHash } from 'node:crypto'
 import type { ClusterId, LogIndex, Term } from '@coracle/raft-core'
-import { checkBytes, wrongType } from '@coracle/raft-core/checks'
 import { count, name, record } from '../protocol/shape.ts'
+import { findFormat, findStateKind, type StateKind, wrongKind } from './backup-kinds.ts'
+import { type BackupSource, unpackBackup } from './backup-source.ts'
 
 /** Where a backup comes from. */
 export interface BackupInfo {
@@ -16,9 +17,6 @@ export interface BackupInfo {
   readonly index: LogIndex
   readonly term: Term
 }
-
-/** The bytes of a backup, such as `createReadStream(path)`. */
-export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 const SIGNATURE = 'coracle cluster backup 1\n'
 const LENGTH_BYTES = 4
@@ -46,33 +44,33 @@ export async function* encodeBackup(
   yield new Uint8Array(hash.digest())
 }
 
-/** Reads a backup once. Whatever is wrong with its bytes is a RangeError. */
+/**
+ * Reads a backup once. Whatever is wrong with its bytes is a RangeError.
+ *
+ * @internal
+ */
 export class BackupReader implements AsyncDisposable {
   readonly #source: AsyncGenerator<Uint8Array>
   readonly #hash = createHash('sha256')
   #buffered: Uint8Array = new Uint8Array(0)
+  /** The first frame of the snapshot, from when it was looked at until it is read. */
+  #peeked: Uint8Array | null = null
   #isComplete = false
   #failure: Error | null = null
 
   constructor(source: BackupSource) {
-    const isIterable = Symbol.asyncIterator in Object(source) || Symbol.iterator in Object(source)
-    if (!isIterable || typeof source === 'string')
-      throw wrongType('backup', 'bytes or a stream of them', source)
     this.#source = (async function* () {
-      yield* ArrayBuffer.isView(source) ? [source] : source
+      await using chunks = await unpackBackup(source)
+      yield* chunks
     })()
   }
 
-  async readInfo(): Promise<BackupInfo> {
-    const utf8 = new TextDecoder()
-    if (utf8.decode(await this.#take(SIGNATURE.length)) !== SIGNATURE)
-      throw new RangeError('this is not a backup of a member, or one of a later release')
-    const json = utf8.decode(await this.#takeFrame())
-    try {
-      return INFO(JSON.parse(json), 'header')
-    } catch (cause) {
-      throw new RangeError('the backup is damaged: its header is invalid', { cause })
-    }
+  /** With a `kind`, refuses the backup of any other state machine. */
+  async readInfo(kind?: StateKind): Promise<BackupInfo> {
+    await this.#readSignature()
+    const info = parseInfo(await this.#takeFrame())
+    if (kind !== undefined) await this.#checkKind(kind)
+    return info
   }
 
   /** The chunks that have not been read yet. They end only if the checksum is right. */
@@ -80,7 +78,8 @@ export class BackupReader implements AsyncDisposable {
     if (this.#failure !== null) throw this.#failure
     try {
       while (!this.#isComplete) {
-        const frame = await this.#takeFrame()
+        const frame = this.#peeked ?? (await this.#takeFrame())
+        this.#peeked = null
         if (frame.length > 0) yield frame
         else await this.#checkEnd()
       }
@@ -92,6 +91,24 @@ export class BackupReader implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#source.return(undefined)
+  }
+
+  async #readSignature(): Promise<void> {
+    if (!(await this.#fill())) throw new RangeError('the backup is empty')
+    const format = findFormat(this.#buffered)
+    if (format === undefined) throw new RangeError('this is not a backup of a member')
+    if (format !== 'member') throw wrongKind('keys')
+    if (new TextDecoder().decode(await this.#take(SIGNATURE.length)) !== SIGNATURE)
+      throw new RangeError('the backup is damaged, or of a later release')
+  }
+
+  async #checkKind(kind: StateKind): Promise<void> {
+    this.#peeked = await this.#takeFrame()
+    const found = findStateKind(this.#peeked)
+    if (found === kind) return
+    // Damage must not pass for another state machine.
+    if (found === 'other') for await (const _ of this.readSnapshot());
+    throw wrongKind(found)
   }
 
   async #checkEnd(): Promise<void> {
@@ -126,10 +143,17 @@ export class BackupReader implements AsyncDisposable {
     while (this.#buffered.length === 0) {
       const next = await this.#source.next()
       if (next.done === true) return false
-      checkBytes('a chunk of the backup', next.value)
       this.#buffered = next.value
     }
     return true
+  }
+}
+
+function parseInfo(frame: Uint8Array): BackupInfo {
+  try {
+    return INFO(JSON.parse(new TextDecoder().decode(frame)), 'header')
+  } catch (cause) {
+    throw new RangeError('the backup is damaged: its header is invalid', { cause })
   }
 }
 

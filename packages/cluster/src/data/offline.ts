@@ -3,6 +3,7 @@ import {
   bootstrapMembership,
   type DurableStateMachine,
   type Environment,
+  type Position,
   RaftError,
   recoverCluster,
   type Recovery,
@@ -13,16 +14,26 @@ import {
 } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
 import { checkOptionNames, checkLocationOrStorage, NO_ADDRESS } from '../options.ts'
-import { type BackupInfo, BackupReader, type BackupSource } from './backup-format.ts'
+import { type BackupInfo, BackupReader } from './backup-format.ts'
+import type { BackupSource } from './backup-source.ts'
 import { drawId, MemberData } from './member-data.ts'
+import { checkBumps, raise } from './raise.ts'
 
 /** The data of a member that is not running: exactly one of `location` and `storage`. */
 export interface DataOptions {
   readonly location?: string
   /** It is loaded, so open it anew before a member starts with it. The caller disposes it. */
   readonly storage?: Storage
-  /** The source of new ids. Default: the system's. */
+  /** The source of new ids, and the clock. Default: the system's. */
   readonly environment?: Environment
+}
+
+export interface RestoreOptions extends DataOptions {
+  /**
+   * Added to the term of the backup; 0 keeps it. By default the term is taken from the time of day, so
+   * that it exceeds all that followed the backup, also in an earlier restore of it.
+   */
+  readonly bumpTerm?: number
 }
 
 export interface RecoverOptions extends DataOptions {
@@ -60,8 +71,9 @@ export async function readBackup(
 }
 
 /**
- * Makes an empty directory the only member of a new cluster, with the state of a backup. Restore one
- * member, and start the others empty: they join it. The new cluster and the original refuse each other.
+ * Makes an empty directory the only member of a new cluster, with the state of a backup and a higher
+ * term. Restore one member, and start the others empty: they join it. The new cluster and the original
+ * refuse each other.
  *
  * Rejects with a RangeError if the backup is damaged, and with `WRONG_STORAGE` if the directory has
  * data. It restores nothing then.
@@ -71,28 +83,49 @@ export async function readBackup(
  */
 export async function restoreBackup(
   backup: BackupSource,
-  options: DataOptions,
+  options: RestoreOptions,
 ): Promise<BackupInfo> {
-  checkOptionNames(options, DATA_OPTIONS)
-  const { environment = systemEnvironment() } = options
   await using reader = new BackupReader(backup)
   const info = await reader.readInfo()
+  await restoreSnapshot(info, reader.readSnapshot(), options)
+  return info
+}
+
+/**
+ * The work of {@link restoreBackup}, for packages that check or convert the snapshot.
+ *
+ * @internal
+ */
+export async function restoreSnapshot(
+  last: Position,
+  chunks: AsyncIterable<Uint8Array>,
+  options: RestoreOptions,
+): Promise<void> {
+  checkOptionNames(options, [...DATA_OPTIONS, 'bumpTerm'])
+  const { environment = systemEnvironment(), bumpTerm } = options
+  checkBumps({ bumpTerm })
+  // The first two entries are those that found a cluster and give it its id.
+  const position = { term: raise(last.term, bumpTerm, environment), index: Math.max(last.index, 2) }
   await withData(options, async ({ isEmpty, storage }) => {
-    if (!isEmpty)
-      throw new RaftError(
-        'WRONG_STORAGE',
-        'the directory has the data of a member, and is unchanged: restore into an empty one',
-      )
+    if (!isEmpty) throw notEmpty()
     const cluster = 1 + Math.floor(environment.random() * (Number.MAX_SAFE_INTEGER - 1))
     const owner = { node: drawId(environment), cluster }
-    const meta = toSnapshotMeta(info, owner.node)
+    const meta = toSnapshotMeta(position, owner.node)
     // The storage counts as empty until it has the whole snapshot, and as restored from then on.
     await storage.append({ reset: null, entries: [], hardState: null, owner })
-    await storage.writeSnapshot(meta, reader.readSnapshot())
-    const hardState = { term: info.term, votedFor: null, commitIndex: info.index }
-    await storage.append({ reset: meta.position, entries: [], hardState })
+    await storage.writeSnapshot(meta, chunks)
+    const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
+    await storage.append({ reset: position, entries: [], hardState })
   })
-  return info
+}
+
+/**
+ * Rejects as a restore would, for one that has much to do before it writes.
+ *
+ * @internal
+ */
+export async function checkEmpty(options: DataOptions): Promise<void> {
+  if (!(await withData(options, async ({ isEmpty }) => isEmpty))) throw notEmpty()
 }
 
 /**
@@ -132,8 +165,15 @@ async function withData<Value>(
   return await work(await MemberData.load(storage))
 }
 
+function notEmpty(): RaftError {
+  return new RaftError(
+    'WRONG_STORAGE',
+    'the directory has the data of a member, and is unchanged: restore into an empty one',
+  )
+}
+
 /** Without an address, the member waits for its contacts as one that ran alone does. */
-function toSnapshotMeta({ term, index }: BackupInfo, id: string): SnapshotMeta {
+function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])
   return { position: { term, index }, membership, membershipIndex: index }
 }

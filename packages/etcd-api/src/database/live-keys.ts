@@ -7,6 +7,8 @@ const latin1 = new TextDecoder('latin1')
  * Counts the keys that are not deleted, from the changes in order, without remembering them: up to
  * a compaction, each key has one change at most; after it, the version tells whether a key existed
  * before. Only an unfinished compaction leaves keys with several changes, which are remembered.
+ *
+ * @internal
  */
 export class LiveKeys {
   readonly #compacted: number

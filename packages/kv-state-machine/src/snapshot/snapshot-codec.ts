@@ -282,7 +282,7 @@ class BlockWriter {
 }
 
 /** Decodes the chunks, and verifies the checksum of each block before reading it. */
-class Loader {
+export class Loader {
   readonly #queue = new ByteQueue()
   #checksum: number | null = null
   #blockBytes: number | null = null
@@ -293,9 +293,17 @@ class Loader {
   #count = 0
   #ended = false
   readonly #store: Store
+  readonly #history: Pick<Store, 'load'>
 
-  constructor(store: Store) {
+  /** `history` takes the changes in place of the store. */
+  constructor(store: Store, history: Pick<Store, 'load'> = store) {
     this.#store = store
+    this.#history = history
+  }
+
+  /** What has been read so far. */
+  get state(): KvState | null {
+    return this.#state
   }
 
   *take(chunk: Uint8Array): Task<void> {
@@ -348,7 +356,7 @@ class Loader {
   #takeBlock(reader: Reader): void {
     const kind = reader.u8()
     if (kind === STATE_BLOCK && this.#state === null) this.#takeState(reader)
-    else if (kind === CHANGES_BLOCK && this.#state !== null) this.#takeChanges(reader, this.#state)
+    else if (kind === CHANGES_BLOCK && this.#state !== null) this.#takeChanges(reader)
     else if (kind === LEASES_BLOCK && this.#state !== null) this.#takeLeases(reader, this.#state)
     else if (kind === CLUSTER_BLOCK && this.#state !== null) this.#takeCluster(reader, this.#state)
     else if (kind === AUTH_BLOCK && this.#state !== null)
@@ -394,11 +402,11 @@ class Loader {
     }
   }
 
-  #takeChanges(reader: Reader, { store }: KvState): void {
+  #takeChanges(reader: Reader): void {
     while (reader.remaining > 0) {
       const change = readChange(reader)
       this.#order?.check(change)
-      store.load(change)
+      this.#history.load(change)
       this.#count += 1
     }
   }

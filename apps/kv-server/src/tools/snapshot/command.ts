@@ -31,7 +31,7 @@ interface StatusFlags {
 }
 
 const ABOUT_FILE =
-  '\n<file> is a snapshot, also in gzip or zip, or the data directory of a stopped member.'
+  '\n<file> is a snapshot or the backup of an embedded server, also in gzip or zip,\nor the data directory of a stopped member.'
 
 interface RestoreFlags extends MemberFlags {
   readonly bumpRevision: number

@@ -1,4 +1,4 @@
-/** What each format of a snapshot file contains. */
+/** What a snapshot file or a data directory contains. */
 import type { KvContents } from '@coracle/kv-state-machine'
 
 /** With the names of etcdutl. */
@@ -11,18 +11,14 @@ export interface SnapshotStatus {
   readonly version: string
 }
 
-/** The content of a file in one of the formats. */
-export interface SnapshotContent {
-  status(): Promise<SnapshotStatus>
-  contents(): Promise<KvContents>
-}
-
 /** An open file or data directory. */
-export interface SnapshotSource extends SnapshotContent, AsyncDisposable {
+export interface SnapshotSource extends AsyncDisposable {
   /** Sentences about what is damaged, and left out of the contents. A damaged file is refused instead. */
   readonly damage: readonly string[]
   /** A bare database, as of a stopped etcd: nothing shows whether its values are intact. */
   readonly lacksDigest: boolean
   /** Rejects with etcd's message unless a file ends with the SHA-256 of the preceding bytes. */
   checkDigest(): Promise<void>
+  status(): Promise<SnapshotStatus>
+  contents(): Promise<KvContents>
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { toFirstContents } from '@coracle/embedded'
 import type { KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
 import { OperatorError } from '../../base/operator-error.ts'
@@ -135,21 +136,18 @@ async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise
   return revision
 }
 
-/** The first state of the new cluster. Alarms are about members of the old one. */
 function toInitialContents(
   saved: KvContents,
   { bumpRevision, migration }: RestoreOptions,
 ): KvContents {
-  const contents = { ...saved, alarms: [], migration }
-  if (bumpRevision === 0) return contents
-  if (migration !== undefined)
+  if (bumpRevision !== 0 && migration !== undefined)
     throw new OperatorError(
       '--follow needs the revisions of the old cluster: leave out --bump-revision',
     )
-  const revision = contents.revision + bumpRevision
+  const revision = saved.revision + bumpRevision
   if (!Number.isSafeInteger(revision))
     throw new OperatorError(`--bump-revision=${bumpRevision} exceeds the largest revision`)
-  return { ...contents, revision, compactRevision: revision }
+  return { ...toFirstContents(saved, revision), migration }
 }
 
 /** Passes the chunks on. The last one contains a checksum of all of them. */

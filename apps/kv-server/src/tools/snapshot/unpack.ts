@@ -6,20 +6,10 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { crc32, createGunzip } from 'node:zlib'
-import { isBoltFile } from '@coracle/bolt-file'
+import { findFormat, findPacking } from '@coracle/cluster'
 import { SNAPSHOT_BLOCK_BYTES } from '@coracle/etcd-api'
 import yauzl from 'yauzl'
-import { isCoracleSnapshot } from './coracle-format.ts'
 import type { Scratch } from './scratch.ts'
-
-const PACKINGS = [
-  { name: 'gzip', at: 0, magic: '1f8b08' },
-  { name: 'zip', at: 0, magic: '504b0304' },
-  { name: 'zstd', at: 0, magic: '28b52ffd' },
-  { name: 'xz', at: 0, magic: 'fd377a585a' },
-  { name: 'bzip2', at: 0, magic: '425a68' },
-  { name: 'tar', at: 257, magic: '7573746172' },
-] as const
 
 /** Backup jobs compress what is compressed already. An archive may also contain itself. */
 const MAX_LAYERS = 3
@@ -37,9 +27,8 @@ export async function unpack(path: string, scratch: Scratch): Promise<string> {
   for (let layer = 0; ; layer++) {
     const start = await readFirstBlock(file)
     if (start.length === 0) throw new Error('it is empty')
-    const packing = PACKINGS.find(({ at, magic }) => start.toString('hex', at).startsWith(magic))
-    if (packing === undefined) return file
-    const { name } = packing
+    const name = findPacking(start)
+    if (name === undefined) return file
     if ((name !== 'gzip' && name !== 'zip') || layer === MAX_LAYERS)
       throw new Error(`it is packed with ${name}: unpack it first`)
     const to = scratch.makePath(`unpacked-${layer}`)
@@ -75,8 +64,7 @@ async function unzip({ from, to }: Paths): Promise<void> {
     for await (const [entry] of entries) {
       const candidate = `${to}.entry`
       await pipeline(verified(zip, entry), createWriteStream(candidate))
-      const start = await readFirstBlock(candidate)
-      if (isBoltFile(start) || isCoracleSnapshot(start)) {
+      if (findFormat(await readFirstBlock(candidate)) !== undefined) {
         snapshots.push(entry.fileName)
         await rename(candidate, to)
       }

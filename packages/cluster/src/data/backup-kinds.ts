@@ -1,0 +1,71 @@
+/** Tells by their first bytes what a file is and whose state it has, since a backup does not say. */
+
+export type Packing = 'gzip' | 'zip' | 'zstd' | 'xz' | 'bzip2' | 'tar'
+/** That of `member.backup()`, of etcd's snapshots, or of the snapshots of earlier servers. */
+export type Format = 'member' | 'etcd' | 'earlier'
+export type StateKind = 'keys' | 'replica'
+
+interface Signature<Name> {
+  readonly name: Name
+  readonly at: number
+  /** In hexadecimal. */
+  readonly magic: string
+}
+
+/** Enough for every signature. */
+export const HEAD_BYTES = 512
+
+const PACKINGS: readonly Signature<Packing>[] = [
+  { name: 'gzip', at: 0, magic: '1f8b08' },
+  { name: 'zip', at: 0, magic: '504b0304' },
+  { name: 'zstd', at: 0, magic: '28b52ffd' },
+  { name: 'xz', at: 0, magic: 'fd377a585a' },
+  { name: 'bzip2', at: 0, magic: '425a68' },
+  { name: 'tar', at: 257, magic: toHex('ustar') },
+]
+
+const FORMATS: readonly Signature<Format>[] = [
+  { name: 'member', at: 0, magic: toHex('coracle cluster backup ') },
+  { name: 'etcd', at: 16, magic: 'edda0ced' },
+  { name: 'earlier', at: 0, magic: toHex('coracle snapshot\n') },
+]
+
+const STATES: readonly Signature<StateKind>[] = [
+  { name: 'keys', at: 0, magic: toHex('CKVS') },
+  // A map in CBOR, and its first key.
+  { name: 'replica', at: 1, magic: `66${toHex('format')}` },
+]
+
+const OWNERS = {
+  keys: { whose: 'a key-value server', how: 'restoreEmbedded or coracle snapshot restore' },
+  replica: { whose: 'a replica', how: 'restoreBackup of @coracle/replica' },
+  other: { whose: 'another state machine', how: 'restoreBackup of @coracle/cluster' },
+}
+
+/** @internal */
+export function findPacking(head: Uint8Array): Packing | undefined {
+  return find(PACKINGS, head)
+}
+
+/** @internal */
+export function findFormat(head: Uint8Array): Format | undefined {
+  return find(FORMATS, head)
+}
+
+export function findStateKind(firstChunk: Uint8Array): StateKind | 'other' {
+  return find(STATES, firstChunk) ?? 'other'
+}
+
+export function wrongKind(found: StateKind | 'other'): RangeError {
+  const { whose, how } = OWNERS[found]
+  return new RangeError(`this is the backup of ${whose}: restore it with ${how}`)
+}
+
+function find<Name>(signatures: readonly Signature<Name>[], head: Uint8Array): Name | undefined {
+  const hex = Buffer.from(head.subarray(0, HEAD_BYTES)).toString('hex')
+  return signatures.find(({ at, magic }) => hex.startsWith(magic, 2 * at))?.name
+}
+
+function toHex(text: string): string {
+  return Buffer.from(text).toString('hex')
+}

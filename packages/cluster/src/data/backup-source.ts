@@ -1,0 +1,78 @@
+/** Backups as they are kept: in any chunks, and perhaps in gzip. */
+import { pipeline } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { checkBytes, wrongType } from '@coracle/raft-core/checks'
+import { findPacking, HEAD_BYTES } from './backup-kinds.ts'
+
+/** The bytes of a backup, such as `createReadStream(path)`. They may be compressed with gzip. */
+export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
+
+/** Backup jobs compress what is compressed already. An archive may also contain itself. */
+const MAX_LAYERS = 3
+
+/**
+ * The bytes without their compression; the first chunk is long enough to tell what they are. It begins
+ * to read at once, since a stream that fails without a reader ends the process. Disposal ends the source.
+ *
+ * @internal
+ */
+export async function unpackBackup(
+  source: BackupSource,
+): Promise<AsyncIterable<Uint8Array> & AsyncDisposable> {
+  const chunks = toChunks(source)
+  const close = async (): Promise<void> => {
+    await chunks.return(undefined)
+  }
+  try {
+    let [head, all] = await peek(chunks)
+    for (let layer = 0; layer < MAX_LAYERS && findPacking(head) === 'gzip'; layer++)
+      [head, all] = await peek(gunzip(all))
+    const packing = findPacking(head)
+    if (packing !== undefined)
+      throw new RangeError(`the backup is packed with ${packing}: unpack it first`)
+    return { [Symbol.asyncIterator]: () => all, [Symbol.asyncDispose]: close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+async function* toChunks(source: BackupSource): AsyncGenerator<Uint8Array> {
+  const isIterable = Symbol.asyncIterator in Object(source) || Symbol.iterator in Object(source)
+  if (!isIterable || typeof source === 'string')
+    throw wrongType('backup', 'bytes or a stream of them, such as createReadStream(path)', source)
+  for await (const chunk of ArrayBuffer.isView(source) ? [source] : source) {
+    checkBytes('a chunk of the backup', chunk)
+    yield chunk
+  }
+}
+
+/** The first bytes, and all chunks with those as the first. */
+async function peek(
+  chunks: AsyncGenerator<Uint8Array>,
+): Promise<[head: Uint8Array, all: AsyncGenerator<Uint8Array>]> {
+  let head: Uint8Array = new Uint8Array(0)
+  while (head.length < HEAD_BYTES) {
+    const next = await chunks.next()
+    if (next.done === true) break
+    // A first chunk may be the whole backup, which must not be copied.
+    const isEnough = head.length === 0 && next.value.length >= HEAD_BYTES
+    head = isEnough ? next.value : Buffer.concat([head, next.value])
+  }
+  async function* all(): AsyncGenerator<Uint8Array> {
+    yield head
+    yield* chunks
+  }
+  return [head, all()]
+}
+
+async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    // The last stream of a pipeline fails with the error of any.
+    yield* pipeline(chunks, createGunzip(), () => {})
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    if (!String(code).startsWith('Z_')) throw cause
+    throw new RangeError(`the backup is damaged: gzip reports ${message}`, { cause })
+  }
+}

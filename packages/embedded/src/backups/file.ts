@@ -1,0 +1,164 @@
+/** The formats in which a key-value server is backed up. */
+import { createHash } from 'node:crypto'
+import { type BackupInfo, BackupReader, findFormat } from '@coracle/cluster'
+import {
+  decodeSnapshotInfo,
+  describeEtcdDatabase,
+  ETCD_STORAGE_VERSION,
+  type EtcdDatabaseFile,
+  type EtcdDatabaseStatus,
+  LiveKeys,
+  readEtcdDatabase,
+  SNAPSHOT_BLOCK_BYTES,
+  SNAPSHOT_DIGEST_BYTES,
+} from '@coracle/etcd-api'
+import {
+  crc32c,
+  decodeSnapshot,
+  type KvContents,
+  type KvStateMachine,
+  kvStateMachine,
+} from '@coracle/kv-state-machine'
+
+/**
+ * A backup in any format. Its file must stay open while it is used.
+ *
+ * @internal
+ */
+export interface BackupFile {
+  /** Only a backup of a member says where it comes from. */
+  readonly info?: BackupInfo
+  /** `lacking` in the bare database of a stopped etcd, `cut` if the file ends elsewhere. */
+  readonly digest: 'present' | 'lacking' | 'cut'
+  /** Only if one is present. Rejects with a RangeError if it is wrong. */
+  checkDigest(): Promise<void>
+  status(): Promise<EtcdDatabaseStatus>
+  contents(): Promise<KvContents>
+}
+
+const CHUNK_BYTES = 1 << 20
+
+/**
+ * Rejects with a RangeError if the file is not a backup of a key-value server.
+ *
+ * @internal
+ */
+export async function openBackupFile(file: EtcdDatabaseFile): Promise<BackupFile> {
+  const head = await readAt(file, 0, SNAPSHOT_BLOCK_BYTES)
+  switch (findFormat(head)) {
+    case 'member':
+      return await openMemberBackup(file)
+    case 'etcd':
+      return openEtcdSnapshot(file)
+    case 'earlier':
+      return openEarlierSnapshot(file, head)
+    case undefined:
+      throw new RangeError('this is not a snapshot, and not a backup of a member')
+  }
+}
+
+/** What `member.backup()` writes. */
+async function openMemberBackup(file: EtcdDatabaseFile): Promise<BackupFile> {
+  await using first = new BackupReader(readRange(file))
+  const info = await first.readInfo('keys')
+  async function* readSnapshot(): AsyncGenerator<Uint8Array> {
+    await using reader = new BackupReader(readRange(file))
+    await reader.readInfo()
+    yield* reader.readSnapshot()
+  }
+  const checksum = async (): Promise<number> => {
+    let hash = 0
+    for await (const chunk of readSnapshot()) hash = crc32c(chunk, hash)
+    return hash
+  }
+  return {
+    info,
+    digest: 'present',
+    async checkDigest() {
+      for await (const _ of readSnapshot());
+    },
+    async status() {
+      const hash = await checksum()
+      const contents = await decodeSnapshot(readSnapshot)
+      const { revision, compactRevision } = contents
+      const keys = new LiveKeys([compactRevision, compactRevision])
+      for await (const batch of contents.changes()) for (const change of batch) keys.add(change)
+      const { sizeBytes } = file
+      return { hash, revision, totalKeys: keys.count, sizeBytes, version: ETCD_STORAGE_VERSION }
+    },
+    contents: () => decodeSnapshot(readSnapshot),
+  }
+}
+
+/** What `snapshot save` writes, and the database of a stopped etcd. */
+function openEtcdSnapshot(file: EtcdDatabaseFile): BackupFile {
+  const trailer = openTrailer(file)
+  const digestBytes = trailer.digest === 'present' ? SNAPSHOT_DIGEST_BYTES : 0
+  const database = { ...file, sizeBytes: file.sizeBytes - digestBytes }
+  return {
+    ...trailer,
+    status: () => describeEtcdDatabase(database),
+    contents: () => readEtcdDatabase(database),
+  }
+}
+
+/** Snapshots of earlier releases: a header of 512 bytes, then a snapshot of the state machine. */
+function openEarlierSnapshot(file: EtcdDatabaseFile, header: Uint8Array): BackupFile {
+  const { sizeBytes } = file
+  const { payloadBytes, revision, keyCount, version } = decodeSnapshotInfo(header)
+  const end = SNAPSHOT_BLOCK_BYTES + payloadBytes
+  if (sizeBytes < end) throw new RangeError(`it is truncated, at byte ${sizeBytes}`)
+  const load = async (): Promise<KvStateMachine> => {
+    const stateMachine = kvStateMachine()
+    await stateMachine.restore(readRange(file, SNAPSHOT_BLOCK_BYTES, end))
+    return stateMachine
+  }
+  return {
+    ...openTrailer(file),
+    async status() {
+      return { hash: (await load()).hash(), revision, totalKeys: keyCount, sizeBytes, version }
+    },
+    contents: async () => (await load()).contents(),
+  }
+}
+
+/** The SHA-256 after the last block. As in etcd, the size of the file tells whether there is one. */
+function openTrailer(file: EtcdDatabaseFile): Pick<BackupFile, 'digest' | 'checkDigest'> {
+  const rest = file.sizeBytes % SNAPSHOT_BLOCK_BYTES
+  const end = file.sizeBytes - rest
+  return {
+    digest: rest === SNAPSHOT_DIGEST_BYTES ? 'present' : rest === 0 ? 'lacking' : 'cut',
+    async checkDigest() {
+      const hash = createHash('sha256')
+      for await (const chunk of readRange(file, 0, end)) hash.update(chunk)
+      const found = hash.digest('hex')
+      const wanted = Buffer.from(await readAt(file, end, rest)).toString('hex')
+      if (found !== wanted) throw new RangeError(`expected sha256 [${wanted}], got [${found}]`)
+    },
+  }
+}
+
+async function* readRange(
+  file: EtcdDatabaseFile,
+  from = 0,
+  to = file.sizeBytes,
+): AsyncGenerator<Uint8Array> {
+  for (let at = from; at < to; at += CHUNK_BYTES)
+    yield await readAt(file, at, Math.min(CHUNK_BYTES, to - at))
+}
+
+/** Fewer bytes only at the end of the file. */
+async function readAt(
+  { source }: EtcdDatabaseFile,
+  position: number,
+  length: number,
+): Promise<Uint8Array> {
+  const bytes = new Uint8Array(length)
+  let filled = 0
+  while (filled < length) {
+    const { bytesRead } = await source.read(bytes, filled, length - filled, position + filled)
+    if (bytesRead === 0) break
+    filled += bytesRead
+  }
+  return bytes.subarray(0, filled)
+}

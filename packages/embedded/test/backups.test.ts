@@ -1,0 +1,153 @@
+import { createReadStream } from 'node:fs'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { gzipSync } from 'node:zlib'
+import { startMember } from '@coracle/cluster'
+import { verifySnapshot } from '@coracle/etcd-client'
+import { eventually, freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  type Embedded,
+  type EmbeddedOptions,
+  recoverEmbedded,
+  restoreEmbedded,
+  startEmbedded,
+} from '../src/index.ts'
+
+async function newDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-embedded-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+async function start(options: EmbeddedOptions): Promise<Embedded> {
+  const server = await startEmbedded({ log() {}, ...options })
+  onTestFinished(server.close)
+  return server
+}
+
+const FORMATS = {
+  member: ({ member }: Embedded) => buffer(member.backup()),
+  etcd: ({ client }: Embedded) =>
+    buffer(verifySnapshot(client.raw.stream('etcdserverpb.Maintenance/Snapshot', {}))),
+}
+const formats = Object.keys(FORMATS) as (keyof typeof FORMATS)[]
+
+async function restore(backup: Uint8Array, bumps = {}): Promise<Embedded> {
+  const location = await newDirectory()
+  await restoreEmbedded(backup, { location, ...bumps })
+  return await start({ location })
+}
+
+/** What a client is told after a write. */
+async function observe({ client, member }: Embedded) {
+  const { revision } = await eventually(() => client.put('b', '2'))
+  const { clusterId } = await client.members.list()
+  return { revision, clusterId, term: member.node.status().term }
+}
+
+test.for(formats)('each restore in the format of %s is ahead of all before it', async (format) => {
+  const original = await start({ location: await newDirectory() })
+  const lease = await original.client.leases.grant(600)
+  await original.client.put('a', '1', { lease })
+  const backup = await FORMATS[format](original)
+  let before = await observe(original)
+  let server = original
+  for (const next of [() => backup, () => gzipSync(backup), () => FORMATS[format](server)]) {
+    server = await restore(await next())
+    expect(await server.client.get('a')).toMatchObject({
+      text: '1',
+      lease: lease.id,
+      modRevision: 2,
+    })
+    const watch = server.client.watch('b', { startRevision: before.revision + 1 })
+    await expect(watch[Symbol.asyncIterator]().next()).rejects.toThrow('compacted')
+    const after = await observe(server)
+    expect(after.revision).toBeGreaterThan(before.revision)
+    expect(after.term).toBeGreaterThan(before.term)
+    expect(after.clusterId).not.toBe(before.clusterId)
+    before = after
+  }
+  expect(await observe(await restore(backup, { bumpRevision: 10, bumpTerm: 0 }))).toMatchObject({
+    revision: 13,
+    term: expect.toSatisfy((term) => term < 10),
+  })
+})
+
+test.for(formats)('a damaged backup in the format of %s changes nothing', async (format) => {
+  const backup = await FORMATS[format](await start({ location: await newDirectory() }))
+  const parent = await newDirectory()
+  for (const bytes of [
+    backup.subarray(0, -1),
+    backup.subarray(0, -32),
+    backup.map((byte, at) => (at === backup.length - 40 ? byte ^ 1 : byte)),
+    gzipSync(backup).subarray(0, -9),
+    Buffer.from('{}'),
+  ])
+    await expect(restoreEmbedded(bytes, { location: join(parent, 'a') })).rejects.toThrow(
+      RangeError,
+    )
+  expect(await readdir(parent)).toEqual([])
+})
+
+test.for([
+  ['a replica', '\xab\x66format'],
+  ['another state machine', 'count'],
+] as const)('the backup of %s is refused by name', async ([whose, state]) => {
+  const stateMachine = {
+    durableIndex: 0,
+    apply: (commands: readonly unknown[]) => commands,
+    async *snapshot() {
+      yield Buffer.from(state, 'latin1')
+    },
+    async restore() {},
+  }
+  await using member = await startMember({ stateMachine, location: await newDirectory(), log() {} })
+  const location = await newDirectory()
+  await expect(restoreEmbedded(member.backup(), { location })).rejects.toThrow(`backup of ${whose}`)
+  expect(await readdir(location)).toEqual([])
+})
+
+test('a missing file and a path are rejections', async () => {
+  const location = await newDirectory()
+  const path = join(location, 'missing')
+  await expect(restoreEmbedded(createReadStream(path), { location })).rejects.toThrow('ENOENT')
+  await expect(restoreEmbedded(path as never, { location })).rejects.toThrow('createReadStream')
+})
+
+test('a recovery raises the revision, also for a member that joins it', async () => {
+  const founders = await freeAddresses(2)
+  const [first, second] = founders.map((address) => ({
+    ...REAL_TICKS,
+    address,
+    founders,
+    secret: 's'.repeat(32),
+  }))
+  const location = await newDirectory()
+  const survivor = await start({ location })
+  await survivor.client.put('a', '1')
+  const { revision } = await observe(survivor)
+  await survivor.close()
+  await recoverEmbedded({ location, bumpRevision: 10 })
+  await recoverEmbedded({ location })
+  const [a, b] = await Promise.all([
+    start({ ...first, location }),
+    start({ ...second, location: await newDirectory() }),
+  ])
+  const [atA, atB] = [await observe(a), await observe(b)]
+  expect(atA.revision).toBeGreaterThan(revision + 1e9)
+  expect(atB.revision).toBeGreaterThan(atA.revision)
+  expect(atB.clusterId).toBe(atA.clusterId)
+  expect((await b.client.get('a'))?.text).toBe('1')
+})
+
+test('a member that was restored, and never started, can be recovered', async () => {
+  const original = await start({ location: await newDirectory() })
+  await original.client.put('a', '1')
+  const location = await newDirectory()
+  await restoreEmbedded(original.member.backup(), { location, bumpRevision: 10 })
+  await recoverEmbedded({ location, bumpRevision: 100 })
+  expect((await observe(await start({ location }))).revision).toBe(113)
+})
