@@ -6,7 +6,7 @@ export interface Health {
   readonly id: NodeId
   /** The same on all members, and another one after a restore. Null until the first election. */
   readonly clusterId: ClusterId | null
-  /** It has its place in the cluster, hears from a leader, and has nearly applied the entries that it has. */
+  /** A call at this member would succeed: it hears from a leader, its disk works, and it keeps up. */
   readonly isReady: boolean
   /** Null if this member hears from none. */
   readonly leader: NodeId | null
@@ -16,8 +16,8 @@ export interface Health {
   /** How often this process has seen a new leader. */
   readonly leaderChanges: number
   /**
-   * How many more voters can be lost before the cluster stops; 0 without a leader. Null if the
-   * leader was not asked, or did not answer.
+   * How many more voters can be lost before the cluster stops. The voters of one `zone` count as one.
+   * 0 without a leader; null if the leader was not asked, or did not answer.
    */
   readonly tolerance: number | null
   readonly members: readonly MemberHealth[]
@@ -29,8 +29,10 @@ export interface MemberHealth extends Peer {
   readonly role: 'leader' | 'voter' | 'learner'
   /** The entries of the leader that it has not acknowledged. Null whenever the leader's view is missing. */
   readonly lag: number | null
-  /** The time since it last answered the leader. Null whenever `lag` is. */
+  /** The time since it last answered a leader. Null whenever `lag` is. */
   readonly silentMs: number | null
+  /** Its option `zone`, if the leader knows it. */
+  readonly zone?: string
 }
 
 /** One measurement, named by the conventions of Prometheus. */
@@ -69,7 +71,7 @@ export function toMetrics(health: Health): readonly Metric[] {
     ['term', 'The current term.', own(health.term)],
     ['commit_index', 'The last entry known to be committed.', own(health.commitIndex)],
     ['applied_index', 'The last entry that this member has applied.', own(health.appliedIndex)],
-    ['tolerance', 'How many more voters can be lost.', own(health.tolerance)],
+    ['tolerance', 'How many more voters, or zones, can be lost.', own(health.tolerance)],
     ['warnings', 'The problems that need an operator.', own(health.warnings.length)],
     [
       'member_is_voter',

@@ -19,6 +19,7 @@ import { resolveNumbers } from '@coracle/raft-core/transport'
 import { consoleLog, guardLog, type Log } from './log.ts'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
+import { name as nonEmpty, optional } from './protocol/shape.ts'
 
 /** Where a member keeps its data and finds its peers. Includes the options of `startNode`. */
 export interface ClusterOptions
@@ -57,13 +58,18 @@ export interface ClusterOptions
   /** Takes the vote of a member that is not preferred. Default: whether it is one of `founders`. */
   readonly preferred?: boolean
   /**
+   * What fails together with this member, such as an availability zone or a rack: 1 to 255 bytes. The
+   * votes are spread over the zones, even against `preferred`. Default: the member is a zone of its own.
+   */
+  readonly zone?: string | undefined
+  /**
    * If false, a member with data starts as soon as it has applied its own log, and serves local reads
    * until there is a majority. `health().isReady` then tells when it has its place. Default true.
    */
   readonly waitForMajority?: boolean
   /** How long to wait while another process has `location`, before `LOCKED`. Default 0. */
   readonly lockTimeoutMs?: number
-  /** A voter that is silent for this long yields to a learner, if there is one. Default 30 s. */
+  /** A voter that is silent or stores nothing for this long yields to a learner. Default 30 s. */
   readonly replaceAfterMs?: number
   /** A learner that is silent for this long is removed permanently. Default 24 h. */
   readonly removeAfterMs?: number
@@ -104,12 +110,15 @@ export interface Settings {
   /** Undefined if this member leaves it to the others. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
+  readonly zone: string | undefined
   readonly waitForMajority: boolean
   readonly handOver: boolean
   readonly lockTimeoutMs: number
   readonly replaceAfterMs: number
   readonly removeAfterMs: number
   readonly electionMs: number
+  /** Work that makes no progress for this long is stalled: calls that wait for it are about to fail. */
+  readonly stallMs: number
   readonly node: NodeOptions
   readonly environment: Environment
   readonly log: Log
@@ -143,6 +152,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   space: true,
   voters: true,
   preferred: true,
+  zone: true,
   replaceAfterMs: true,
   removeAfterMs: true,
   waitForMajority: true,
@@ -165,6 +175,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
   checkInteger('lockTimeoutMs', lockTimeoutMs)
   checkOptional(options, { preferred: 'boolean', waitForMajority: 'boolean' })
   checkLocationOrStorage(options)
+  const zone = optional(nonEmpty)(options.zone, 'zone')
   const founders = addressList('founders', options.founders ?? [])
   const join = addressList('join', [options.join ?? []].flat())
   const isAlone = address === NO_ADDRESS
@@ -184,6 +195,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     replaceAfterMs: 30_000,
     removeAfterMs: 86_400_000,
   })
+  const electionMs = node.electionTicks * node.tickMs
   return {
     name,
     address,
@@ -191,12 +203,14 @@ export function resolveSettings(options: ClusterOptions): Settings {
     join,
     voters: options.voters === undefined && founders.length === 0 ? undefined : voters,
     isPreferred: options.preferred ?? founders.includes(address),
+    zone,
     waitForMajority: options.waitForMajority ?? true,
     // As for a node: with another environment, a close ends only if its time advances.
     handOver: options.handOver ?? options.environment === undefined,
     lockTimeoutMs,
     ...timeouts,
-    electionMs: node.electionTicks * node.tickMs,
+    electionMs,
+    stallMs: Math.max(electionMs, (node.requestTimeoutTicks * node.tickMs) / 2),
     node,
     environment: options.environment ?? systemEnvironment(),
     log: guardLog(log),

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { resolveSettings } from '../src/options.ts'
-import { awaitedInRollout, nextRepair, type Policy } from '../src/protocol/healing.ts'
+import { nextRepair, type Policy } from '../src/protocol/healing.ts'
 import type { Sender } from '../src/protocol/messages.ts'
+import { awaitedInRollout } from '../src/protocol/rollout.ts'
 import type { Standing } from '../src/protocol/roster.ts'
 
 const policy: Policy = { ...resolveSettings({ location: '.', address: 'a' }), twoVotersMs: 0 }
@@ -19,6 +20,7 @@ function member(id: string, more: Partial<Standing> = {}, voters?: number): Stan
     isPrompt: true,
     isCaughtUp: true,
     isReceivingSnapshot: false,
+    stalledMs: 0,
     sender: { voters, isPreferred: false } as Sender,
     phase: 'serving',
     phaseMs: 0,

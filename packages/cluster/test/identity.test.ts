@@ -26,6 +26,8 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
   awaitedByReturning({
     self: { id: 'a1', address },
     own: replyOf('a', 1),
+    recoveredAt: null,
+    listenedTimeouts: 0,
     founders,
     contacts: founders.filter((each) => each !== address),
     replies: new Map(Object.entries(replies)),

@@ -23,6 +23,7 @@ export class Addresses {
   readonly #world: World
   readonly #listeners = new Map<string, Listener>()
   readonly #cuts = new Set<string>()
+  readonly #stalledUntilMs = new Map<string, number>()
 
   constructor(world: World) {
     this.#world = world
@@ -35,6 +36,11 @@ export class Addresses {
   heal(): void {
     this.#cuts.clear()
     this.staleNames.clear()
+  }
+
+  /** The process at this address takes nothing from its sockets until then. */
+  stall(address: string, untilMs: number): void {
+    this.#stalledUntilMs.set(address, untilMs)
   }
 
   /** The process at this address has ended. */
@@ -86,7 +92,7 @@ export class Addresses {
         arrivalsMs.set(to, atMs + 1e-6)
         clock.afterSync(atMs - clock.now, () => {
           if (receiver === undefined) own.handlers?.onUnreachable(to)
-          else if (this.#isListening(receiver)) receiver.handlers?.onMessage(message)
+          else this.#deliver(receiver, () => receiver.handlers?.onMessage(message))
         })
       },
       sendSnapshot: (message, open, { signal }) =>
@@ -110,19 +116,28 @@ export class Addresses {
     const { clock, plan } = this.#world
     return new Promise((resolve, reject) => {
       const answer = (ms: number, settle: () => void): void =>
-        clock.after(ms, () => this.#isListening(own) && settle())
+        clock.after(ms, () => this.#deliver(own, settle))
       const refuse = (why: string): void => answer(this.#delay(), () => reject(new Error(why)))
       answer(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
       clock.after(this.#delay(), () => {
         const receiver = this.#reach(own, address)
         if (receiver === undefined) return plan.hasBlackHoles ? undefined : refuse('refused')
         this.requests += 1
-        receiver.endpoint.reply(request).then(
-          (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
-          (error: Error) => refuse(error.message),
-        )
+        this.#deliver(receiver, () => {
+          receiver.endpoint.reply(request).then(
+            (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
+            (error: Error) => refuse(error.message),
+          )
+        })
       })
     })
+  }
+
+  #deliver(to: Listener, receive: () => void): void {
+    const { clock } = this.#world
+    const stalledMs = (this.#stalledUntilMs.get(to.endpoint.address) ?? 0) - clock.now
+    if (stalledMs > 0) clock.after(stalledMs + 1e-6, () => this.#deliver(to, receive))
+    else if (this.#isListening(to)) receive()
   }
 
   #reach(from: Listener, name: string): Listener | undefined {

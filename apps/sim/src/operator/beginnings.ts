@@ -1,10 +1,15 @@
-/** The ways in which a deployment comes to have its first three members. */
+/** The ways in which a deployment comes to have its first members. */
 import { restoreBackup } from '@coracle/cluster'
 import { Deployment } from './deployment.ts'
 import { createEnvironment, type Host } from './host.ts'
 
 export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
   found,
+
+  async 'found five'(deployment) {
+    deployment.voters = 5
+    await found(deployment)
+  },
 
   /** The second member must not get a vote before there is a third. */
   async 'grow from one'(deployment) {
@@ -71,7 +76,7 @@ export async function runAlone(host: Host, { world }: Deployment): Promise<void>
 }
 
 function addFounders(deployment: Deployment): readonly Host[] {
-  const hosts = deployment.addHosts(3)
+  const hosts = deployment.addHosts(deployment.voters)
   deployment.founders = hosts.map(({ address }) => address)
   return hosts
 }

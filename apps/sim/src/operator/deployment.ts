@@ -18,6 +18,8 @@ export class Deployment {
   founders: readonly string[] = []
   /** The number of voters that the cluster should come to rest at. */
   voters = 3
+  /** The options of the members that start from now on. */
+  policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null
   /** The highest number that was handed out. */
   tickets = 0
@@ -32,7 +34,8 @@ export class Deployment {
   }
 
   get options(): ClusterOptions {
-    return this.founders.length > 0 ? { founders: this.founders } : { join: this.name }
+    const { founders, name, policy } = this
+    return { ...policy, ...(founders.length > 0 ? { founders } : { join: name }) }
   }
 
   /** The latest that a serving member has. */
@@ -55,6 +58,14 @@ export class Deployment {
     const added = Array.from({ length: count }, () => this.createHost())
     this.hosts.push(...added)
     return added
+  }
+
+  /** Closes these hosts one by one, for good. */
+  async retire(hosts: readonly Host[]): Promise<void> {
+    for (const host of hosts) {
+      await host.close()
+      this.drop(host)
+    }
   }
 
   drop(host: Host): void {

@@ -9,16 +9,22 @@ import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 /** A machine: an address, a directory, and at most one process. */
 export class Host {
   address: string
-  disk: MemoryDisk = memoryDisk()
+  zone: string | undefined
+  disk: MemoryDisk = this.#createDisk()
   /** From the end of its start until it begins to close. */
   member: RunningMember<number> | null = null
   /** The code of the error with which its last process ended. */
   refusal: string | null = null
+  /** What its last process has told the operator: its warnings, and its error. */
+  complaints: string[] = []
   /** The operator has made a mistake here, so a refusal is no violation. */
   mayBeRefused = false
   readonly #world: World
   readonly #addresses: Addresses
   #process: object | null = null
+  #stalledUntilMs = 0
+  /** Pending while the disk hangs. */
+  #sync: Promise<void> = Promise.resolve()
 
   constructor(address: string, world: World, addresses: Addresses) {
     this.address = address
@@ -37,6 +43,7 @@ export class Host {
     const { address } = this
     this.#process = process
     this.refusal = null
+    this.complaints = []
     world.tally.lives += 1
     world.record('operator: start', address)
     const serve = async (): Promise<Error | null> => {
@@ -45,7 +52,8 @@ export class Host {
         storage: this.openDisk(),
         address,
         network: this.#addresses.connect(isAlive),
-        environment: createEnvironment(world, isAlive),
+        zone: this.zone,
+        environment: createEnvironment(world, isAlive, () => this.#stalledUntilMs),
         tickMs: TICK_MS,
         electionTicks: ELECTION_MS / TICK_MS,
         requestTimeoutTicks: 12,
@@ -54,7 +62,10 @@ export class Host {
         // Longer than any seed: a rollout must not depend on it.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
-        log: ({ type, message }) => world.record(`event: ${type}`, `${address}: ${message}`),
+        log: ({ level, type, message }) => {
+          if (level !== 'info') this.complaints.push(message)
+          world.record(`event: ${type}`, `${address}: ${message}`)
+        },
         ...options,
       })
       if (!isAlive()) return null
@@ -75,6 +86,23 @@ export class Host {
     this.kill()
   }
 
+  /** Synchronous work of the service. What the caller does next comes before any timer or message. */
+  async stall(timeouts: number): Promise<void> {
+    const world = this.#world
+    world.record('operator: stall', this.address)
+    this.#stalledUntilMs = world.clock.now + timeouts * ELECTION_MS + 1e-3
+    this.#addresses.stall(this.address, this.#stalledUntilMs)
+    await world.pass(timeouts)
+  }
+
+  /** No write ends until the result is called. */
+  hangDisk(): () => void {
+    this.#world.record('operator: disk hangs', this.address)
+    let resume = (): void => {}
+    this.#sync = new Promise((resolve) => (resume = resolve))
+    return resume
+  }
+
   kill(): void {
     if (this.isRunning) this.#addresses.release(this.address)
     this.#process = null
@@ -85,7 +113,7 @@ export class Host {
   wipe(): void {
     this.kill()
     this.#world.record('operator: wipe', this.address)
-    this.disk = memoryDisk()
+    this.disk = this.#createDisk()
   }
 
   /** Only while no process runs. */
@@ -111,9 +139,14 @@ export class Host {
     return copy
   }
 
+  #createDisk(): MemoryDisk {
+    return memoryDisk({ sync: () => this.#sync })
+  }
+
   #stopped(cause: Error | null): void {
     this.kill()
     if (cause === null) return
+    this.complaints.push(cause.message)
     this.refusal = 'code' in cause ? String(cause.code) : cause.name
     this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
     if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))
@@ -122,19 +155,24 @@ export class Host {
 }
 
 /** Timers keep their interval from the start, as the system's do: some rules rest on timing. */
-export function createEnvironment({ clock, random }: World, isAlive: () => boolean): Environment {
-  const process = { clock, random, isAlive, drift: 1, turnMs: 0.1, stalledUntil: () => 0 }
+export function createEnvironment(
+  { clock, random }: World,
+  isAlive: () => boolean,
+  stalledUntil: () => number = () => 0,
+): Environment {
+  const process = { clock, random, isAlive, drift: 1, turnMs: 0.1, stalledUntil }
   return {
     ...virtualEnvironment({ ...process, ticked() {} }),
     every(intervalMs, beat) {
       let isOver = false
-      const next = (): void =>
-        clock.afterSync(intervalMs, () => {
+      const next = (ms: number): void =>
+        clock.afterSync(ms, () => {
           if (isOver || !isAlive()) return
+          if (stalledUntil() > clock.now) return next(stalledUntil() - clock.now + 1e-6)
           beat()
-          next()
+          next(intervalMs)
         })
-      next()
+      next(intervalMs)
       return () => {
         isOver = true
       }

@@ -70,10 +70,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     for (const host of founders) host.wipe()
     await deployment.startAll(founders)
     await deployment.whole()
-    for (const host of added) {
-      await host.close()
-      deployment.drop(host)
-    }
+    await deployment.retire(added)
     return undefined
   },
 

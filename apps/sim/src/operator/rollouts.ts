@@ -64,10 +64,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       deployment.voters = 3
       const isRolledFirst = world.random.chance(0.3)
       if (isRolledFirst) await restartEach(deployment)
-      for (const host of added) {
-        await host.close()
-        deployment.drop(host)
-      }
+      await deployment.retire(added)
       if (!isRolledFirst) await restartEach(deployment)
     })
     return undefined
@@ -92,10 +89,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         )
           world.violated('idle cost is linear', `an idle cluster has sent ${sent} requests`)
       }
-      for (const host of added) {
-        await host.close()
-        deployment.drop(host)
-      }
+      await deployment.retire(added)
     })
   },
 
@@ -122,7 +116,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
   },
 }
 
-async function restartEach(
+export async function restartEach(
   deployment: Deployment,
   hosts: readonly Host[] = deployment.world.random.shuffle(deployment.hosts),
 ): Promise<void> {

@@ -2,13 +2,15 @@ import type { Report } from '../report.ts'
 import { Addresses } from './addresses.ts'
 import { BEGINNINGS } from './beginnings.ts'
 import { Deployment } from './deployment.ts'
+import { DISASTERS } from './disasters.ts'
+import { MISHAPS } from './mishaps.ts'
 import { MISTAKES } from './mistakes.ts'
 import { ROLLOUTS } from './rollouts.ts'
 import { World } from './world.ts'
 
-const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISTAKES })
+const OPERATIONS = Object.entries({ ...ROLLOUTS, ...MISHAPS, ...MISTAKES, ...DISASTERS })
 
-/** Runs real members through what operators do to them: rollouts, moves, copies and restores. */
+/** Runs real members through what operators do to them: rollouts, mishaps, copies and disasters. */
 export function simulateOperator(options: {
   readonly seed: number
   readonly traceLines: number

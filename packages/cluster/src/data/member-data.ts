@@ -13,6 +13,7 @@ import {
   type StateMachine,
   type Storage,
   type Stored,
+  type Term,
 } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 import { mayBeSameCluster } from '../protocol/identity.ts'
@@ -125,6 +126,19 @@ export class MemberData {
       return { membership: decodeMembership(entry.data), membershipIndex: entry.index, commitIndex }
     const { membership = bootstrapMembership([]), membershipIndex = 0 } = this.#snapshot ?? {}
     return { membership, membershipIndex, commitIndex }
+  }
+
+  /**
+   * If the membership is that of a recovery, where the log had ended before it; otherwise null. Only a
+   * recovery begins a term with a membership: a leader begins with an empty entry (§8).
+   */
+  get recoveredAt(): Position | null {
+    const { termRuns, compacted } = this.#stored
+    const termAt = (index: LogIndex): Term =>
+      termRuns.findLast(({ from }) => from <= index)?.term ?? compacted.term
+    const index = this.atStart.membershipIndex - 1
+    if (index < Math.max(1, compacted.index) || termAt(index) === termAt(index + 1)) return null
+    return { term: termAt(index), index }
   }
 }
 

@@ -11,7 +11,8 @@ import type { Lifetime } from './lifetime.ts'
 import type { Presence } from './presence.ts'
 
 /** A request. By default it is about this member, and meant for the cluster of this member. */
-export type Question = Pick<Request, 'type' | 'clusterId'> & Partial<Pick<Request, 'peer'>>
+export type Question = Pick<Request, 'type' | 'clusterId'> &
+  Partial<Pick<Request, 'peer' | 'absences' | 'claim'>>
 
 export const PROBE: Question = { type: 'probe' }
 
@@ -71,11 +72,11 @@ export class Contacts {
   async send(address: string, question: Question): Promise<Reply> {
     const { name } = this.#settings
     const from = this.#presence.sender
-    const { type, peer = { id: from.id, address: from.address } } = question
+    const { peer = { id: from.id, address: from.address } } = question
     const to = this.#mayBeAlias(address) ? undefined : address
     const clusterId = question.clusterId ?? from.clusterId
     try {
-      const request = formatRequest({ type, cluster: name, clusterId, to, from, peer })
+      const request = formatRequest({ ...question, cluster: name, clusterId, to, from, peer })
       const reply = parseReply(await this.#port.request(address, request))
       return reply.from?.process === from.process ? { state: 'self' } : reply
     } catch (error) {

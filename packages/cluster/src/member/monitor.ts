@@ -1,22 +1,20 @@
-import {
-  bindContext,
-  type Membership,
-  type NodeId,
-  type RaftNode,
-  type Waiting,
-} from '@coracle/raft-core'
+import { bindContext, type NodeId, type RaftNode, type Waiting } from '@coracle/raft-core'
 import type { Health } from '../health.ts'
 import { describePeer } from '../protocol/describe.ts'
-import type { Progress, Report } from '../protocol/messages.ts'
+import type { Report } from '../protocol/messages.ts'
+import { listWarnings } from '../protocol/warnings.ts'
+import { countTolerance } from '../protocol/zones.ts'
 import type { Parts } from './parts.ts'
 import type { Supervisor } from './supervisor.ts'
 import { describeStranger } from './survey.ts'
+import { Vitals } from './vitals.ts'
 
 /** Reports the health of a member, and logs its elections. */
 export class Monitor {
   readonly #node: RaftNode
   readonly #parts: Parts
   readonly #supervisor: Supervisor
+  readonly #vitals: Vitals
   #leaderChanges = 0
   /** Callers share the request in flight. */
   #asking: Promise<Report | undefined> | null = null
@@ -26,6 +24,7 @@ export class Monitor {
     this.#node = node
     this.#parts = parts
     this.#supervisor = supervisor
+    this.#vitals = new Vitals(node, parts)
     parts.lifetime.spawn(this.#logElections())
   }
 
@@ -45,37 +44,40 @@ export class Monitor {
 
   #toHealth(report: Report | undefined): Health {
     const { settings, presence, lifetime } = this.#parts
-    const { survey } = this.#supervisor
+    const { survey, claimants } = this.#supervisor
     const status = this.#node.status()
     const { id, term, commitIndex, appliedIndex, membership } = status
     const leader = lifetime.signal.aborted ? null : survey.findLeader(status)
     const progress = leader === null ? undefined : report?.progress
     const members = membership.peers.map((peer) => {
-      const { lag = null, silentMs = null } = progress?.find((each) => each.id === peer.id) ?? {}
+      const known = progress?.find((each) => each.id === peer.id)
+      const { lag = null, silentMs = null, zone } = known ?? {}
       const part = membership.voters.includes(peer.id) ? 'voter' : 'learner'
-      return { ...peer, role: peer.id === leader ? 'leader' : part, lag, silentMs } as const
+      const role = peer.id === leader ? 'leader' : part
+      return { ...peer, role, lag, silentMs, ...(zone === undefined ? {} : { zone }) } as const
     })
-    const silent = members.filter(
-      ({ role, silentMs }) => role === 'voter' && (silentMs ?? 0) >= settings.electionMs,
-    )
+    const trouble =
+      leader === null ? 'this member hears from no leader' : this.#vitals.findTrouble(status)
     const isApplied = commitIndex - appliedIndex <= settings.node.maxPromotionLag
+    const isServing = presence.phase === 'serving' && isApplied && !claimants.isOutweighed
     return {
       id,
       clusterId: presence.sender.clusterId ?? null,
-      isReady: presence.phase === 'serving' && leader !== null && isApplied,
+      isReady: isServing && trouble === null,
       leader,
       term,
       commitIndex,
       appliedIndex,
       leaderChanges: this.#leaderChanges,
       tolerance:
-        leader === null ? 0 : progress === undefined ? null : countSpareVotes(membership, progress),
+        leader === null ? 0 : progress === undefined ? null : countTolerance(membership, progress),
       members,
       warnings: [
         ...this.#parts.space.warnings(),
-        ...(leader === null ? ['this member hears from no leader'] : []),
-        ...silent.map((voter) => `the voter ${describePeer(voter)} does not answer`),
+        ...(trouble === null ? [] : [trouble]),
+        ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
         ...survey.strangers.map(describeStranger),
+        ...claimants.warnings,
       ],
     }
   }
@@ -102,16 +104,4 @@ export class Monitor {
       })
     }
   }
-}
-
-/** During joint consensus, both sets of voters need their majority (§6). */
-function countSpareVotes({ voters, outgoing }: Membership, progress: readonly Progress[]): number {
-  const spare = [voters, outgoing]
-    .filter(({ length }) => length > 0)
-    .map(
-      (ids) =>
-        progress.filter(({ id, isResponsive }) => isResponsive && ids.includes(id)).length -
-        (Math.floor(ids.length / 2) + 1),
-    )
-  return Math.max(0, Math.min(...spare))
 }

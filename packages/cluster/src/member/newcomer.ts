@@ -6,11 +6,11 @@ import {
   chooseCluster,
   foundingDelayMs,
   foundingMembership,
-  isDeployedWith,
   isSameList,
 } from '../protocol/founding.ts'
 import {
   findAddress,
+  isDeployedWith,
   isSameCluster,
   newestReply,
   throwIfCopy,
@@ -18,6 +18,7 @@ import {
 } from '../protocol/identity.ts'
 import {
   hasData,
+  MAX_CALLERS,
   type MemberReply,
   membersAmong,
   type Replies,
@@ -27,8 +28,6 @@ import {
 import { PROBE, type Question } from './contacts.ts'
 import type { Parts } from './parts.ts'
 import { WaitingLog } from './waiting-log.ts'
-
-const MAX_CALLERS = 16
 
 /**
  * A member with an empty storage. It runs no node until it knows its cluster.
@@ -68,8 +67,9 @@ export class Newcomer {
       const untilMs = settings.environment.now() + ANNOUNCED_TIMEOUTS * settings.electionMs
       this.#callers.set(caller?.address ?? peer.address, untilMs)
     }
-    const isJoining = this.#listAwaited().length > 0
-    return { state: 'empty', from, id: self.id, founders: settings.founders, isJoining }
+    const callers = this.#listAwaited().slice(0, MAX_CALLERS)
+    const isJoining = callers.length > 0
+    return { state: 'empty', from, id: self.id, founders: settings.founders, isJoining, callers }
   }
 
   /** Resolves when this member has founded a cluster, or one lists it. */

@@ -28,7 +28,7 @@ export class Presence {
         ? this.#data.atStart.commitIndex
         : Math.min(status.commitIndex, status.durableIndex)
     const { id, address } = this.#self
-    const { voters, isPreferred } = this.#settings
+    const { voters, isPreferred, zone } = this.#settings
     const clusterId = this.#data.findClusterId(commitIndex)
     return {
       id,
@@ -38,6 +38,7 @@ export class Presence {
       phase: this.phase,
       voters,
       isPreferred,
+      zone,
     }
   }
 
@@ -45,11 +46,12 @@ export class Presence {
     const { membership, membershipIndex, commitIndex } = this.node?.status() ?? this.#data.atStart
     const { founders, join } = this.#settings
     return {
-      state: this.node === null ? 'checking' : 'member',
+      state: this.phase === 'checking' ? 'checking' : 'member',
       from: this.sender,
       membership,
       membershipIndex,
       isCommitted: membershipIndex <= commitIndex,
+      last: this.#data.last,
       contacts: [...founders, ...join],
     }
   }

@@ -17,7 +17,7 @@ import { Newcomer } from './newcomer.ts'
 import { openData, openSpace } from './open-data.ts'
 import type { Parts } from './parts.ts'
 import { Presence } from './presence.ts'
-import { checkData } from './returning.ts'
+import { Returner } from './returner.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** The timeout of a request to another member, in election timeouts. */
@@ -86,9 +86,10 @@ async function start<Result>(
   const parts: Parts = { self, settings, lifetime, data, space, presence, contacts, links }
 
   const newcomer = data.isEmpty ? new Newcomer(parts) : null
-  stage = newcomer ?? stage
+  const returner = data.isEmpty || isAlone ? null : new Returner(parts)
+  stage = newcomer ?? returner ?? stage
   const admission = await newcomer?.admission()
-  const checked: Replies = data.isEmpty || isAlone ? new Map() : await checkData(parts)
+  const checked: Replies = (await returner?.check()) ?? new Map()
   const node = lifetime.own(
     await startNode({
       ...options,

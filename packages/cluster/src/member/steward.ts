@@ -1,27 +1,42 @@
-import type { Membership, MembershipChange, NodeId, NodeStatus, RaftNode } from '@coracle/raft-core'
+import type {
+  Membership,
+  MembershipChange,
+  NodeId,
+  NodeStatus,
+  Peer,
+  RaftNode,
+} from '@coracle/raft-core'
 import { describePeer } from '../protocol/describe.ts'
 import { ANNOUNCED_TIMEOUTS } from '../protocol/founding.ts'
-import {
-  awaitedInRollout,
-  type Changes,
-  nextRepair,
-  type Policy,
-  requestedChange,
-} from '../protocol/healing.ts'
+import { type Changes, nextRepair, type Policy, requestedChange } from '../protocol/healing.ts'
 import type { Phase, Report, Request, Sender } from '../protocol/messages.ts'
-import { type Roster, type Statement, toRoster } from '../protocol/roster.ts'
+import { awaitedInRollout } from '../protocol/rollout.ts'
+import { type History, type Roster, type Statement, toRoster } from '../protocol/roster.ts'
+import { Attendance } from './attendance.ts'
+import type { Question } from './contacts.ts'
 import { type Parts, succeeds } from './parts.ts'
 
 /** Keeps what the members say of themselves, and changes the membership while the node leads. */
 export class Steward {
+  readonly attendance: Attendance
   readonly #node: RaftNode
   readonly #parts: Parts
   readonly #statements = new Map<NodeId, Statement>()
   #twoVotersSinceMs: number | null = null
+  /** The learners that are being asked before their promotion. */
+  readonly #consulted = new Set<NodeId>()
 
   constructor(node: RaftNode, parts: Parts) {
     this.#node = node
     this.#parts = parts
+    this.attendance = new Attendance(parts)
+  }
+
+  /** The probe of this member. That of a leader passes on what its successor must know. */
+  get probe(): Question {
+    const status = this.#node.status()
+    const absences = status.role === 'leader' ? this.attendance.listAbsences(status) : undefined
+    return { type: 'probe', absences }
   }
 
   note(sender: Sender | undefined): void {
@@ -55,17 +70,19 @@ export class Steward {
   }
 
   /** Only the leader is told of every change, so a new one asks anew. */
-  forget(): void {
+  beginTerm(): void {
+    this.attendance.beginTerm()
     this.#statements.clear()
     this.#twoVotersSinceMs = null
   }
 
   /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
   async change(request?: Request): Promise<void> {
+    const successors = listPromoted(this.#plan(this.#node.status(), request))
+    if (successors.length > 0 && !(await this.#consult(successors))) return
     const status = this.#node.status()
-    if (status.role !== 'leader' || isChanging(status)) return
     const changes = this.#plan(status, request)
-    if (changes.length === 0) return
+    if (changes.length === 0 || listPromoted(changes).some((id) => !successors.includes(id))) return
     const expectedIndex = status.membershipIndex
     if (!(await succeeds(this.#node.changeMembership(changes, { expectedIndex })))) return
     const message = changes.map((change) => describeChange(change, status.membership)).join(', ')
@@ -79,11 +96,13 @@ export class Steward {
     const status = this.#node.status()
     if (status.role !== 'leader') return undefined
     const roster = this.#toRoster(status)
-    const progress = roster.map(({ id, lag, silentMs, isResponsive }) => ({
+    const progress = roster.map(({ id, lag, silentMs, isResponsive, stalledMs, zone }) => ({
       id,
       lag,
       silentMs,
       isResponsive,
+      isStalled: stalledMs > 0,
+      zone,
     }))
     if (to === undefined) return { progress, awaited: undefined }
     const awaited = isChanging(status)
@@ -92,7 +111,24 @@ export class Steward {
     return { progress, awaited }
   }
 
+  /** A learner may have begun to close since its last word. False unless all of them have replied. */
+  async #consult(ids: readonly NodeId[]): Promise<boolean> {
+    const { contacts, lifetime, settings } = this.#parts
+    if (ids.some((id) => this.#consulted.has(id))) return false
+    const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
+    const ask = async ({ id, address }: Peer): Promise<boolean> => {
+      this.#consulted.add(id)
+      const reply = await lifetime
+        .within(settings.electionMs, contacts.send(address, this.probe))
+        .finally(() => this.#consulted.delete(id))
+      this.note(reply?.from)
+      return reply?.state === 'member'
+    }
+    return (await Promise.all(learners.map(ask))).every(Boolean)
+  }
+
   #plan(status: NodeStatus, request: Request | undefined): Changes {
+    if (status.role !== 'leader' || isChanging(status)) return []
     const roster = this.#toRoster(status)
     const requested = request === undefined ? [] : requestedChange(request, roster)
     return requested.length > 0 ? requested : nextRepair(roster, this.#toPolicy(status))
@@ -103,7 +139,8 @@ export class Steward {
     this.note(presence.sender)
     for (const id of this.#statements.keys())
       if (!status.membership.peers.some((peer) => peer.id === id)) this.#statements.delete(id)
-    return toRoster(status, this.#statements, settings)
+    const findHistory = (id: NodeId): History => this.attendance.findHistory(id, status)
+    return toRoster(status, this.#statements, findHistory, settings)
   }
 
   #toPolicy({ membership }: NodeStatus): Policy {
@@ -120,6 +157,10 @@ export function isChanging(status: NodeStatus): boolean {
   const { id, role, membership, membershipIndex, commitIndex } = status
   if (membershipIndex > commitIndex || membership.outgoing.length > 0) return true
   return role === 'leader' && !membership.voters.includes(id)
+}
+
+function listPromoted(changes: Changes): readonly NodeId[] {
+  return changes.flatMap((change) => (change.type === 'promote-learner' ? change.id : []))
 }
 
 function describeChange(change: MembershipChange, { peers }: Membership): string {

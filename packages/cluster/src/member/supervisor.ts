@@ -17,13 +17,13 @@ import {
 } from '../protocol/messages.ts'
 import { awaitedByMember } from '../protocol/returning.ts'
 import { PROBE } from './contacts.ts'
+import { Claimants } from './claimants.ts'
+import { handVoteOver } from './hand-over.ts'
 import { type Parts, succeeds } from './parts.ts'
 import { isChanging, Steward } from './steward.ts'
 import { Survey, URGENT_TIMEOUTS } from './survey.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** How long a closing member tries to hand its vote over, in election timeouts. */
-const HAND_OVER_TIMEOUTS = 3
 /** A member says nothing of a wait that is as short as an election. */
 const QUIET_TIMEOUTS = 2
 
@@ -31,6 +31,7 @@ const QUIET_TIMEOUTS = 2
 export class Supervisor {
   readonly steward: Steward
   readonly survey: Survey
+  readonly claimants: Claimants
   readonly #node: RaftNode
   readonly #parts: Parts
   /** What the start waits for once there is a leader; null after the start. */
@@ -41,6 +42,7 @@ export class Supervisor {
     this.#parts = parts
     this.steward = new Steward(node, parts)
     this.survey = new Survey(node, parts, this.steward, checked)
+    this.claimants = new Claimants(parts)
   }
 
   /** Resolves when the node has caught up, and has taken a vote if that makes the cluster safer. */
@@ -60,24 +62,9 @@ export class Supervisor {
 
   /** Gives the vote of this member to a learner. A learner only says that it cannot take one. */
   async resign(): Promise<void> {
-    const { settings, lifetime, presence, links } = this.#parts
-    const { environment, electionMs, node } = settings
+    const { settings, presence } = this.#parts
     presence.phase = 'closing'
-    const deadline = environment.now() + HAND_OVER_TIMEOUTS * electionMs
-    while (settings.handOver && environment.now() < deadline) {
-      const { id, membership } = this.#node.status()
-      const { voters, outgoing, learners, peers } = membership
-      if (learners.length === 0 && voters.length <= DEFAULT_VOTERS) return
-      // Often the whole cluster is closing.
-      if (peers.every((peer) => links.silentMs(peer.id) > electionMs)) return
-      const reply = await this.#sendToLeader()
-      // A leader of release 0.2 takes no votes back.
-      if (hasData(reply) && reply.from === undefined) return
-      const report = hasData(reply) ? reply.report : undefined
-      const isVoter = [...voters, ...outgoing].includes(id)
-      if (report === undefined ? !isVoter : report.awaited === undefined) return
-      await lifetime.sleep(node.tickMs)
-    }
+    if (settings.handOver) await handVoteOver(this.#node, this.#parts, () => this.#sendToLeader())
   }
 
   /** Undefined if there is no leader, if it is of release 0.2, or after an election timeout. */
@@ -89,8 +76,10 @@ export class Supervisor {
   async reply(request: Request): Promise<Reply> {
     const { settings, presence, links } = this.#parts
     const { clusterId } = presence.sender
+    this.claimants.note(request)
     if (clusterId === undefined || (request.clusterId ?? clusterId) === clusterId) {
       this.steward.note(request.from)
+      if (request.absences !== undefined) this.steward.attendance.inherit(request.absences)
       await this.steward.change(request)
     }
     const { membership, durableIndex } = this.#node.status()
@@ -169,7 +158,7 @@ export class Supervisor {
     let wasLeader = false
     for await (const { role, membership } of this.#node.watch()) {
       links.spareLearners(self.id, membership)
-      if (role === 'leader' && !wasLeader) this.steward.forget()
+      if (role === 'leader' && !wasLeader) this.steward.beginTerm()
       if (role === 'leader') this.survey.askWhoIsDue()
       wasLeader = role === 'leader'
     }
@@ -182,6 +171,7 @@ export class Supervisor {
     for (;;) {
       await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
       links.endExpiredDetours()
+      this.steward.attendance.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
       this.survey.askWhoIsDue()
       lifetime.spawn(this.steward.change())
       const awaited = this.#describeAwaited(this.#node.status())

@@ -8,7 +8,7 @@ import {
   throwIfRemoved,
 } from '../protocol/identity.ts'
 import { hasData, type MemberReply, type Replies, type Reply } from '../protocol/messages.ts'
-import { PROBE } from './contacts.ts'
+import { IDLE_TIMEOUTS } from './attendance.ts'
 import type { Parts } from './parts.ts'
 import type { Steward } from './steward.ts'
 
@@ -17,7 +17,6 @@ export const URGENT_TIMEOUTS = 0.5
 /** For a process that may only be slow, since each request costs it a handshake. Founders listen longer. */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
-const IDLE_TIMEOUTS = 30
 
 /** A request to a machine that is gone takes its whole timeout, so one alone could miss its successor. */
 const MAX_PENDING = 2
@@ -102,7 +101,7 @@ export class Survey {
       if (!isDue(this.#askedAtMs.get(address), Math.max(timeouts, least))) continue
       this.#pending.set(address, pending + 1)
       this.#askedAtMs.set(address, nowMs)
-      const reply = contacts.send(address, mayMove ? { type: 'announce' } : PROBE)
+      const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#steward.probe)
       lifetime.spawn(reply.then((each) => this.#receive(address, each)))
     }
   }
@@ -120,10 +119,13 @@ export class Survey {
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    if (isSilent) return PATIENT_TIMEOUTS
+    // A restored member listens only for a short time, too.
+    if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#steward.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
+    const isOutdated = (this.#askedAtMs.get(address) ?? 0) < this.#steward.attendance.changedAtMs
+    if (isOutdated && here.some((id) => membership.voters.includes(id))) return URGENT_TIMEOUTS
     return phases.every((phase) => phase === 'serving') ? IDLE_TIMEOUTS : TROUBLED_TIMEOUTS
   }
 
@@ -172,6 +174,6 @@ export class Survey {
 export function describeStranger(address: string): string {
   return (
     `${address} is in founders or join, but runs in another cluster: correct the options, ` +
-    'or stop the cluster that should not exist and delete its directories'
+    'or stop the cluster that should not exist and move its directories aside'
   )
 }

@@ -1,9 +1,13 @@
 /** The parts of messages for operators. */
-import type { Peer } from '@coracle/raft-core'
+import type { Peer, Position } from '@coracle/raft-core'
 import type { Replies } from './messages.ts'
 
 export function describePeer({ id, address }: Peer): string {
   return `${address} (${id})`.trimStart()
+}
+
+export function describeEnd({ term, index }: Position): string {
+  return `ends in term ${term} at index ${index}`
 }
 
 export function describeUnreachable(replies: Replies): readonly string[] {

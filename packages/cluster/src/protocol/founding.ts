@@ -2,7 +2,7 @@
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
 import { describeUnreachable, listReasons } from './describe.ts'
-import { everyMember, isSameCluster, newestReply } from './identity.ts'
+import { isSameCluster, newestReply } from './identity.ts'
 import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
 
 /** What `startNode` needs for an empty storage. */
@@ -47,17 +47,6 @@ export function foundingMembership(
     peers.push({ id: reply.id, address })
   }
   return bootstrapMembership(peers)
-}
-
-/**
- * Whether a member that calls on an empty one was deployed with it. Another cluster calls, too, if
- * one of its members once had this address.
- */
-export function isDeployedWith(contacts: readonly string[], caller: MemberReply): boolean {
-  const { contacts: theirs = [], membership } = caller
-  const known = new Set([...theirs, ...everyMember(membership).map(({ address }) => address)])
-  if (contacts.every((address) => known.has(address))) return true
-  return theirs.length > 0 && theirs.every((address) => contacts.includes(address))
 }
 
 /** The cluster to enter: the one to which more than half of these members belong. */

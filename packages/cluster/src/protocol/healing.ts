@@ -1,8 +1,22 @@
 /** The membership changes of a leader, as functions of its roster. */
-import type { MembershipChange, NodeId } from '@coracle/raft-core'
+import type { MembershipChange } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
 import type { Roster, Standing } from './roster.ts'
+import {
+  hasMajority,
+  hasOutlasted,
+  isBesideVoter,
+  isClosing,
+  isGone,
+  isPreferred,
+  isReady,
+  isSilent,
+  isUnheard,
+  listCandidates,
+  listVoters,
+} from './standing.ts'
+import { countNeighbours } from './zones.ts'
 
 export interface Policy extends Pick<
   Settings,
@@ -15,6 +29,14 @@ export interface Policy extends Pick<
 /** Steps that take effect together; empty if there is nothing to do. */
 export type Changes = readonly MembershipChange[]
 
+/** A vote that could go from its holder to a spare. */
+interface Move {
+  readonly holder: Standing
+  readonly spare: Standing
+  /** How many fewer voters would share a zone with the vote. */
+  readonly spread: number
+}
+
 /** While a member waits to start, a voter loses its vote after this many election timeouts of silence. */
 const ROLLOUT_TIMEOUTS = 2
 
@@ -22,10 +44,12 @@ const ROLLOUT_TIMEOUTS = 2
 const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
   replaceLostDisk,
   replaceAbsentVoter,
+  replaceClosingVoter,
   keepMajorityAfterClose,
   grow,
   shrink,
   leaveTwoVoters,
+  spreadOverZones,
   returnVoteToPreferred,
   removeAbsentLearner,
 ]
@@ -52,39 +76,6 @@ export function requestedChange({ type, peer }: Request, roster: Roster): Change
   return type === 'announce' && known.address !== peer.address ? [{ type: 'move', peer }] : []
 }
 
-/**
- * What a member must wait for before it completes its start or its close. Until then the cluster
- * tolerates fewer failures than it could, so a rollout must not continue.
- */
-export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
-  const member = roster.find((each) => each.id === id)
-  if (member === undefined) return undefined
-  const repairs = nextRepair(roster, policy).map(({ type }) => type)
-  const hasAnswered = (voter: Standing): boolean => hasOutlasted(voter, member, policy)
-  if (member.phase === 'closing') {
-    if (!member.isVoter) return undefined
-    const isDue = listCandidates(roster).length > 0 || repairs.includes('demote-voter')
-    if (isDue) return 'another member to take its vote'
-    // A leader that was just elected does not know yet which learners run, and which voters are gone.
-    const mayRun = (each: Standing): boolean =>
-      !each.isResponsive && each.silentMs < policy.electionMs
-    if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
-      return 'a learner to answer'
-    const voters = listVoters(roster)
-    const others = voters.filter((voter) => !isClosing(voter))
-    const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
-    const keepsMajority = 2 * others.filter(hasAnswered).length > voters.length
-    return mayShrink && !keepsMajority ? 'a majority of the other voters to answer' : undefined
-  }
-  if (member.isVoter) return undefined
-  if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
-  if (repairs.includes('promote-learner') || isBesideVoter(member, roster)) return 'its promotion'
-  if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
-  return listVoters(roster).every(hasAnswered)
-    ? undefined
-    : 'a voter to answer, or to lose its vote'
-}
-
 /** Another member replies at the address of a voter. */
 function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
   for (const voter of listVoters(roster).filter((each) => isSilent(each, electionMs))) {
@@ -101,24 +92,38 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
     ? ROLLOUT_TIMEOUTS * policy.electionMs
     : Infinity
   const patienceMs = Math.min(policy.replaceAfterMs, rolloutMs)
-  const voters = listVoters(roster)
-  const absent =
-    voters.find((voter) => isGone(voter, patienceMs, roster, policy)) ?? voters.find(isClosing)
-  const [spare] = spares
+  const absent = listVoters(roster).find(
+    (voter) =>
+      isGone(voter, patienceMs, roster, policy) ||
+      (voter.stalledMs > 0 && voter.stalledMs >= patienceMs),
+  )
+  const [spare] = absent === undefined ? [] : chooseSpares(1, spares, listOthers(absent, roster))
   return absent === undefined || spare === undefined ? [] : [promote(spare), demote(absent)]
+}
+
+/** The preferred members are those that start again, so their votes wait for a stop of all. */
+function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
+  for (const voter of listVoters(roster).filter(isClosing)) {
+    const [spare] = chooseSpares(1, listSpares(roster), listOthers(voter, roster))
+    if (spare === undefined) return []
+    if (!isPreferred(voter) || isPreferred(spare) || closesAlone(voter, policy))
+      return [promote(spare), demote(voter)]
+  }
+  return []
 }
 
 /**
  * After a cluster was scaled down, its departed voters still count. Before a close that would cost
  * the majority, they lose their votes.
  */
-function keepMajorityAfterClose(roster: Roster): Changes {
+function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
   const staying = voters.filter((voter) => voter.isResponsive && !isClosing(voter))
   const [closing] = voters
     .filter((voter) => voter.isPrompt && isClosing(voter))
     .sort((a, b) => a.phaseMs - b.phaseMs)
   if (closing === undefined || 2 * staying.length > voters.length) return []
+  if (!closesAlone(closing, policy)) return []
   const kept = [...staying, closing]
   if (kept.length < DEFAULT_VOTERS || 2 * kept.length <= voters.length) return []
   return voters.filter((voter) => !kept.includes(voter)).map(demote)
@@ -126,9 +131,9 @@ function keepMajorityAfterClose(roster: Roster): Changes {
 
 /** From one voter to three in one step: with two, the loss of either would stop the cluster. */
 function grow(roster: Roster, policy: Policy): Changes {
-  const { length } = listVoters(roster)
-  const promoted = listSpares(roster).slice(0, Math.max(0, wantedVoters(roster) - length))
-  if (length + promoted.length === 2 && !mayRestAtTwo(roster, policy)) return []
+  const voters = listVoters(roster)
+  const promoted = chooseSpares(wantedVoters(roster) - voters.length, listSpares(roster), voters)
+  if (voters.length + promoted.length === 2 && !mayRestAtTwo(roster, policy)) return []
   return promoted.map(promote)
 }
 
@@ -148,15 +153,36 @@ function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   return isQuiet ? [demote(surplus)] : []
 }
 
+/** The loss of a zone should cost as few votes as possible. */
+function spreadOverZones(roster: Roster, policy: Policy): Changes {
+  return moveVote(roster, policy, ({ spread }) => spread > 0)
+}
+
 /** Otherwise votes would drift to the members that are the first to go when a cluster is scaled down. */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
+  return moveVote(
+    roster,
+    policy,
+    ({ holder, spare, spread }) =>
+      spread >= 0 && isPreferred(spare) && holder.sender?.isPreferred === false,
+  )
+}
+
+/** Moves the vote of a running member, if there is a better place for one. */
+function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => boolean): Changes {
+  if (roster.some(isUnheard)) return []
   const voters = listVoters(roster)
-  const spare = listSpares(roster).find(isPreferred)
-  const holder = sortByExpendability(voters).find(({ sender }) => sender?.isPreferred === false)
-  if (spare === undefined || holder === undefined) return []
-  // The spare may be the successor of a voter that has just ended, and must then take that vote.
-  const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
-  return isWhole ? [promote(spare), demote(holder)] : []
+  const spares = listSpares(roster)
+  for (const holder of sortByExpendability(voters)) {
+    const others = listOthers(holder, roster)
+    const [spare] = chooseSpares(1, spares, others)
+    if (spare === undefined) return []
+    const spread = countNeighbours(holder, others) - countNeighbours(spare, others)
+    // The spare may be the successor of a voter that has just ended, and must then take that vote.
+    const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
+    if (isWhole && isBetter({ holder, spare, spread })) return [promote(spare), demote(holder)]
+  }
+  return []
 }
 
 function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
@@ -170,10 +196,9 @@ function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
 function removal(member: Standing, roster: Roster): Changes {
   const { id } = member
   if (!member.isVoter) return [{ type: 'remove', id }]
-  const others = listVoters(roster).filter((voter) => voter !== member)
-  const successors = roster
-    .filter((each) => isReady(each) && !isBesideVoter(each, others))
-    .slice(0, others.length < wantedVoters(roster) ? 1 : 0)
+  const others = listOthers(member, roster)
+  const spares = roster.filter((each) => isReady(each) && !isBesideVoter(each, others))
+  const successors = chooseSpares(others.length < wantedVoters(roster) ? 1 : 0, spares, others)
   if (!hasMajority([...others, ...successors])) return []
   return [...successors.map(promote), { type: 'remove', id }]
 }
@@ -202,80 +227,42 @@ function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
   )
 }
 
-function listVoters(roster: Roster): Roster {
-  return roster.filter(({ isVoter }) => isVoter)
-}
-
-/** The learners that could vote. One at the address of a voter replaces it: two votes there would count as one. */
-function listCandidates(roster: Roster): Roster {
-  return roster.filter(
-    (member) =>
-      !member.isVoter &&
-      member.isResponsive &&
-      !isClosing(member) &&
-      !isBesideVoter(member, roster),
-  )
-}
-
-/** The learners that can be promoted now, the preferred ones first. */
-function listSpares(roster: Roster): Roster {
-  return listCandidates(roster)
-    .filter(isReady)
-    .sort((a, b) => Number(isPreferred(b)) - Number(isPreferred(a)))
-}
-
-/** The silent first, then those that are not preferred; the leader last among its equals. */
-function sortByExpendability(voters: Roster): Roster {
-  const worth = (voter: Standing): number =>
-    4 * Number(voter.isResponsive && !isClosing(voter)) +
-    2 * Number(isPreferred(voter)) +
-    Number(voter.isLeader)
-  return voters.toSorted((a, b) => worth(a) - worth(b))
-}
-
-function hasMajority(voters: Roster): boolean {
-  return 2 * voters.filter(({ isResponsive }) => isResponsive).length > voters.length
-}
-
-function isReady(member: Standing): boolean {
-  return !member.isVoter && member.isPrompt && member.isCaughtUp && !isClosing(member)
-}
-
-/** It has been silent for `ms`, or another member replies at its address. */
-function isGone(member: Standing, ms: number, roster: Roster, { electionMs }: Policy): boolean {
-  if (isSilent(member, ms)) return true
-  return (
-    isSilent(member, electionMs) &&
-    roster.some(({ address, isResponsive }) => isResponsive && address === member.address)
-  )
-}
-
 /**
- * The voter has answered since the member began to start, serve or close. One that ended just before
- * that still looks responsive.
+ * If all members are being stopped, the others have said so within an election timeout. Their signals
+ * do not arrive at the same moment.
  */
-function hasOutlasted(voter: Standing, { phaseMs }: Standing, { node }: Policy): boolean {
-  return voter.isResponsive && voter.silentMs + node.tickMs <= phaseMs
+function closesAlone({ phaseMs }: Standing, { electionMs }: Policy): boolean {
+  return phaseMs >= electionMs
 }
 
-function isSilent({ isReceivingSnapshot, silentMs }: Standing, ms: number): boolean {
-  return !isReceivingSnapshot && silentMs >= ms
+function listOthers(voter: Standing, roster: Roster): Roster {
+  return listVoters(roster).filter((each) => each !== voter)
 }
 
-function isBesideVoter(learner: Standing, roster: Roster): boolean {
-  return roster.some(({ isVoter, address }) => isVoter && address === learner.address)
+/** The learners that can be promoted now. */
+function listSpares(roster: Roster): Roster {
+  return listCandidates(roster).filter(isReady)
 }
 
-function isUnheard({ isResponsive, sender }: Standing): boolean {
-  return isResponsive && sender === undefined
+/** One after the other, a spare from the zone with the fewest votes; among those a preferred one. */
+function chooseSpares(count: number, spares: Roster, voters: Roster): Roster {
+  const cost = (spare: Standing): number =>
+    2 * countNeighbours(spare, voters) - Number(isPreferred(spare))
+  const [best, ...others] = spares.toSorted((a, b) => cost(a) - cost(b))
+  if (best === undefined || count <= 0) return []
+  return [best, ...chooseSpares(count - 1, others, [...voters, best])]
 }
 
-function isClosing({ phase }: Standing): boolean {
-  return phase === 'closing'
-}
-
-function isPreferred({ sender }: Standing): boolean {
-  return sender?.isPreferred === true
+/** The silent first, then those of crowded zones, then those that are not preferred; the leader last. */
+function sortByExpendability(voters: Roster): Roster {
+  const isStaying = (voter: Standing): number => Number(voter.isResponsive && !isClosing(voter))
+  const worth = (voter: Standing): number => 2 * Number(isPreferred(voter)) + Number(voter.isLeader)
+  return voters.toSorted(
+    (a, b) =>
+      isStaying(a) - isStaying(b) ||
+      countNeighbours(b, voters) - countNeighbours(a, voters) ||
+      worth(a) - worth(b),
+  )
 }
 
 function promote({ id }: Standing): MembershipChange {

@@ -16,6 +16,17 @@ export function mayBeSameCluster(a: Membership, b: Membership): boolean {
   return ids.size === 0 || others.length === 0 || others.some(({ id }) => ids.has(id))
 }
 
+/**
+ * Whether a member was deployed with the one that has these contacts in its options. Another cluster
+ * calls at an address, too, if one of its members once had it.
+ */
+export function isDeployedWith(contacts: readonly string[], other: MemberReply): boolean {
+  const { contacts: theirs = [], membership } = other
+  const known = new Set([...theirs, ...everyMember(membership).map(({ address }) => address)])
+  if (contacts.every((address) => known.has(address))) return true
+  return theirs.length > 0 && theirs.every((address) => contacts.includes(address))
+}
+
 /** The replies of those that belong to the cluster of `member`. */
 export function repliesOfCluster(member: MemberReply, replies: Replies): readonly MemberReply[] {
   return [...replies.values()].filter(hasData).filter((reply) => isSameCluster(member, reply))
@@ -46,7 +57,7 @@ export function throwIfCopy(self: Peer, listedAddress: string | undefined, repli
   throw new RaftError(
     'WRONG_STORAGE',
     `member ${self.id} also runs at ${original[0]}, so one directory is a copy of the other: ` +
-      'delete this one to join as a new member, or stop the other to move it here. ' +
+      'move this one aside to join as a new member, or stop the other to move it here. ' +
       'For a separate cluster with the same state, restore a backup',
   )
 }
@@ -55,7 +66,8 @@ export function throwIfRemoved({ id }: Peer, replies: Replies): void {
   if (isRemoved(id, replies))
     throw new RaftError(
       'REMOVED',
-      `${id} was removed from the cluster: delete its data to join as a new member`,
+      `${id} was removed from the cluster: move its directory aside to join as a new member. ` +
+        'Keep it if a recovery has removed this member: it may have writes that the cluster lacks',
     )
 }
 

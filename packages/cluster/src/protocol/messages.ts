@@ -6,6 +6,7 @@ import {
   type Membership,
   type NodeId,
   type Peer,
+  type Position,
 } from '@coracle/raft-core'
 import { count, flag, list, name, oneOf, optional, record, text } from './shape.ts'
 
@@ -26,6 +27,7 @@ export interface Sender extends Peer {
   /** The number of voters that its options ask for. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
+  readonly zone?: string | undefined
 }
 
 export interface Request {
@@ -45,6 +47,23 @@ export interface Request {
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
+  /** From the leader, so that its successor need not count from zero. */
+  readonly absences?: readonly Absence[] | undefined
+  /** From a member that is `checking`, to the contacts of its options. */
+  readonly claim?: Claim | undefined
+}
+
+/** For how long a member has not answered any leader. */
+export interface Absence {
+  readonly id: NodeId
+  readonly ms: number
+}
+
+/** What the data of a member is worth, for a contact that may have founded another cluster. */
+export interface Claim {
+  readonly lastIndex: LogIndex
+  /** An operator has chosen this data, by a recovery or a restore. */
+  readonly isChosen: boolean
 }
 
 export type Reply =
@@ -64,6 +83,8 @@ export interface EmptyReply {
   readonly founders: readonly string[]
   /** It has heard of a cluster, and waits to enter it. */
   readonly isJoining?: boolean | undefined
+  /** The addresses from which it has heard of one. */
+  readonly callers?: readonly string[] | undefined
 }
 
 export interface MemberReply {
@@ -73,6 +94,8 @@ export interface MemberReply {
   readonly membership: Membership
   readonly membershipIndex: LogIndex
   readonly isCommitted: boolean
+  /** The end of its log. */
+  readonly last?: Position | undefined
   /** The `founders` and `join` of its options. */
   readonly contacts?: readonly string[] | undefined
   /** The members whose nodes it has heard within an election timeout. */
@@ -93,7 +116,11 @@ export interface Progress {
   /** The entries of the leader's log that it has not acknowledged. */
   readonly lag: number
   readonly silentMs: number
+  /** It answers, and stores what it is sent. */
   readonly isResponsive: boolean
+  /** It lacks entries and stores none of them, as a member does whose disk hangs or is full. */
+  readonly isStalled?: boolean | undefined
+  readonly zone?: string | undefined
 }
 
 /** The replies to one request, by address. */
@@ -101,6 +128,12 @@ export type Replies = ReadonlyMap<string, Reply>
 
 /** Beyond this many, a leader adds no member: each of them costs a connection. */
 export const MAX_MEMBERS = 1_024
+
+/** A member keeps track of this many processes that call on it from outside its cluster. */
+export const MAX_CALLERS = 16
+
+/** The longest absences that fit into a request. */
+export const MAX_ABSENCES = 200
 
 const PEER = record<Peer>({ id: name, address: text })
 const NAMES = list(name, MAX_MEMBERS)
@@ -114,6 +147,7 @@ const SENDER = optional(
     phase: oneOf('empty', 'checking', 'starting', 'serving', 'closing'),
     voters: optional(count),
     isPreferred: flag,
+    zone: optional(name),
   }),
 )
 
@@ -124,6 +158,8 @@ const REQUEST = record<Request>({
   to: optional(name),
   from: SENDER,
   peer: record<Peer>({ id: name, address: name }),
+  absences: optional(list(record<Absence>({ id: name, ms: count }), MAX_ABSENCES)),
+  claim: optional(record<Claim>({ lastIndex: count, isChosen: flag })),
 })
 
 const MEMBER_REPLY = record<MemberReply>({
@@ -138,12 +174,20 @@ const MEMBER_REPLY = record<MemberReply>({
   }),
   membershipIndex: count,
   isCommitted: flag,
+  last: optional(record<Position>({ term: count, index: count })),
   contacts: optional(NAMES),
   heard: optional(NAMES),
   report: optional(
     record<Report>({
       progress: list(
-        record<Progress>({ id: name, lag: count, silentMs: count, isResponsive: flag }),
+        record<Progress>({
+          id: name,
+          lag: count,
+          silentMs: count,
+          isResponsive: flag,
+          isStalled: optional(flag),
+          zone: optional(name),
+        }),
         MAX_MEMBERS,
       ),
       awaited: optional(text),
@@ -158,6 +202,7 @@ const REPLIES = {
     id: name,
     founders: NAMES,
     isJoining: optional(flag),
+    callers: optional(list(name, MAX_CALLERS)),
   }),
   starting: record({ state: oneOf('starting'), from: SENDER }),
   checking: MEMBER_REPLY,

@@ -1,26 +1,37 @@
 /** The rules by which a member with data decides whether to run its node. */
 import { type Membership, type Peer, type Position, RaftError } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
-import { describeUnreachable, listReasons } from './describe.ts'
+import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import {
   findAddress,
+  isDeployedWith,
   isSameCluster,
   newestReply,
   repliesOfCluster,
   throwIfCopy,
   throwIfRemoved,
 } from './identity.ts'
-import { hasData, type MemberReply, type Replies } from './messages.ts'
+import { ANNOUNCED_TIMEOUTS } from './founding.ts'
+import { type Claim, hasData, type MemberReply, type Replies } from './messages.ts'
 
 export interface Return {
   readonly self: Peer
   /** What its own data says. */
   readonly own: MemberReply
+  /** Where its log ended before a recovery, if its membership is that of one. */
+  readonly recoveredAt: Position | null
   readonly founders: readonly string[]
   /** The other founders, and the addresses of the names in `join`. */
   readonly contacts: readonly string[]
   readonly replies: Replies
+  /** For how many election timeouts it has answered requests. */
+  readonly listenedTimeouts: number
 }
+
+/** A recovery has removed the others. Of many, those beyond this number are found when they call. */
+const MAX_OUSTED = 32
+/** A message names this many members of another cluster. */
+const MAX_NAMED = 16
 
 /** For whom the member must wait, or null if it may run. Throws if it must never run with this data. */
 export function awaitedByReturning(situation: Return): string | null {
@@ -30,14 +41,18 @@ export function awaitedByReturning(situation: Return): string | null {
   throwIfCopy(self, findAddress(self.id, newest), replies)
   return (
     awaitedAmongStrangers(situation) ??
+    awaitedBesideRivals(situation) ??
     awaitedAfterRunningAlone(situation) ??
     awaitedAfterMove(situation) ??
-    awaitedAfterRecovery(situation)
+    awaitedAfterRecovery(situation) ??
+    awaitedByListener(situation)
   )
 }
 
 /** Whether the replies that are still missing cannot change the decision. */
-export function isConfirmed({ self, own, founders, contacts, replies }: Return): boolean {
+export function isConfirmed(situation: Return): boolean {
+  const { self, own, founders, contacts, replies } = situation
+  if (isBeginning(situation) || !isRunning(own, replies)) return false
   if (
     findAddress(self.id, own) !== self.address ||
     listFormerAddresses(self, own, replies).length > 0
@@ -49,12 +64,32 @@ export function isConfirmed({ self, own, founders, contacts, replies }: Return):
   return friends.length > 0 && 2 * (friends.length + selves) > contacts.length + selves
 }
 
+/** The members of its cluster, present or ousted, and whoever has called on an empty contact. */
+export function listAsked({
+  self,
+  own,
+  recoveredAt,
+  contacts,
+  replies,
+}: Return): readonly string[] {
+  const members = [own, ...repliesOfCluster(own, replies)].flatMap((each) => each.membership.peers)
+  const ousted = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_OUSTED)
+  return [
+    ...contacts,
+    ...[...members, ...ousted].map(({ address }) => address),
+    ...listFormerAddresses(self, own, replies),
+    ...listHearsay(pick(contacts, replies)),
+  ]
+}
+
+export function toClaim({ self, own, recoveredAt }: Return): Claim {
+  // Data that has only run alone still has the first entry as its membership.
+  const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
+  return { lastIndex: own.last?.index ?? 0, isChosen: isRestored || recoveredAt !== null }
+}
+
 /** The other addresses at which its cluster has known this member. */
-export function listFormerAddresses(
-  self: Peer,
-  own: MemberReply,
-  replies: Replies,
-): readonly string[] {
+function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): readonly string[] {
   return [own, ...repliesOfCluster(own, replies)]
     .map((reply) => findAddress(self.id, reply) ?? NO_ADDRESS)
     .filter((address) => address !== self.address && address !== NO_ADDRESS)
@@ -76,9 +111,9 @@ export function awaitedByMember(
   const obstacles = [...unreachable, ...replaced]
   if (obstacles.length === 0) return 'the election of a leader'
   return (
-    `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ends in term ` +
-    `${last.term} at index ${last.index}. If the majority is lost for good, call recoverMember ` +
-    'for the survivor with the highest term, and among those the highest index'
+    `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
+    'If the majority is lost for good, call recoverMember for the survivor with the highest term, ' +
+    'and among those the highest index, and start that one before the others'
   )
 }
 
@@ -89,12 +124,31 @@ function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Retur
   const selves = Number(founders.includes(self.address))
   if (friends.length > 0 && friends.length + selves > strangers.length) return null
   const conflict = `the data of ${strangers.join(' and ')} belongs to another cluster than its own`
-  const wayOut =
-    'Delete the directory of this member to join that cluster, or correct founders and join'
+  const wayOut = describeChoice(own, pick(strangers, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
     return `its other contacts, since ${conflict}${listReasons(unreachable)}. ${wayOut}`
   throw new RaftError('WRONG_STORAGE', `${self.address} does not start: ${conflict}. ${wayOut}`)
+}
+
+/**
+ * One deployment must not have two clusters, as after a restore that has missed some machines. A
+ * cluster that runs goes on, but none begins to while a machine of another one runs.
+ */
+function awaitedBesideRivals(situation: Return): string | null {
+  const { own, replies } = situation
+  const { contacts: options = [] } = own
+  if (options.length === 0 || isRunning(own, replies)) return null
+  const isRival = (reply: MemberReply): boolean =>
+    !isSameCluster(own, reply) &&
+    isDeployedWith(options, reply) &&
+    (reply.state === 'member' || isBeginning(situation))
+  const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
+  if (rivals.size === 0) return null
+  return (
+    `the end of ${[...rivals.keys()].join(' and ')}, which was deployed with it, ` +
+    `but has the data of another cluster. ${describeChoice(own, rivals)}`
+  )
 }
 
 /** Data that never had an address would found a cluster, so it waits for the others as a founder does. */
@@ -127,8 +181,8 @@ function awaitedAfterMove({ self, own, replies }: Return): string | null {
   )
 }
 
-/** A recovery removes the others. If they still have a majority, it would discard their writes. */
-function awaitedAfterRecovery({ self, own, replies }: Return): string | null {
+/** A recovery removes the others. It would discard their writes if they have more, or a majority. */
+function awaitedAfterRecovery({ self, own, recoveredAt, replies }: Return): string | null {
   const ousted = listOusted(own, replies)
   const { voters = [], peers = [] } = newestReply(ousted)?.membership ?? {}
   const unasked = peers.find(({ address }) => address !== self.address && !replies.has(address))
@@ -136,10 +190,74 @@ function awaitedAfterRecovery({ self, own, replies }: Return): string | null {
   const running = ousted.flatMap(({ from }) =>
     from && voters.includes(from.id) ? from.address : [],
   )
-  if (2 * new Set(running).size <= voters.length) return null
+  const wayOut =
+    'To go on with the data of this member, stop them and move their directories aside. ' +
+    'If it was recovered by mistake, move its own aside'
+  if (2 * new Set(running).size > voters.length)
+    return `the end of ${running.join(' and ')}, which it has removed, but which still are a majority. ${wayOut}`
+  if (recoveredAt === null) return null
+  const ahead = ousted.flatMap(({ from, last }) =>
+    from && last && isAhead(last, recoveredAt)
+      ? `the log of ${from.address} ${describeEnd(last)}`
+      : [],
+  )
+  if (ahead.length === 0) return null
   return (
-    `the end of ${running.join(' and ')}, which it has removed, but which still are a majority. ` +
-    'If this member was recovered by mistake, delete its directory'
+    `the end of members that it has removed, but that have more than it${listReasons(ahead)}. ` +
+    `Its own ${describeEnd(recoveredAt)}. ${wayOut}`
+  )
+}
+
+/** The earlier cluster may live on at addresses that this member does not know, and then calls. */
+function awaitedByListener(situation: Return): string | null {
+  const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
+  if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
+  const unasked = listHearsay(pick(contacts, replies)).find(
+    (address) => address !== self.address && !replies.has(address),
+  )
+  if (unasked !== undefined) return `a reply from ${unasked}`
+  return listenedTimeouts < ANNOUNCED_TIMEOUTS ? 'any member of an earlier cluster' : null
+}
+
+/** The member is about to be a majority by itself: it was recovered or restored, or ran alone. */
+function isBeginning({ self, own, recoveredAt }: Return): boolean {
+  return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
+}
+
+/** Another member of its cluster runs a node. Those that it has removed do not count. */
+function isRunning(own: MemberReply, replies: Replies): boolean {
+  const ousted = listOusted(own, replies)
+  return repliesOfCluster(own, replies).some(
+    (reply) => reply.state === 'member' && !ousted.includes(reply),
+  )
+}
+
+/** As an election compares logs (§5.4.1). */
+function isAhead(a: Position, b: Position): boolean {
+  return a.term === b.term ? a.index > b.index : a.term > b.term
+}
+
+function listHearsay(replies: Replies): readonly string[] {
+  return [...replies.values()].flatMap((reply) =>
+    reply.state === 'empty' ? (reply.callers ?? []) : [],
+  )
+}
+
+/** The logs of two clusters do not tell which one matters, so the operator gets both ways. */
+function describeChoice(own: MemberReply, others: Replies): string {
+  const theirs = [...others.values()].filter(hasData)
+  const members = theirs.flatMap(({ membership }) => membership.peers.map((peer) => peer.address))
+  const addresses = [...new Set([...others.keys(), ...members])].filter(Boolean)
+  const named = addresses.slice(0, MAX_NAMED).join(', ')
+  const entries = (replies: readonly MemberReply[]): number =>
+    Math.max(...replies.map(({ last, membershipIndex }) => last?.index ?? membershipIndex))
+  const sizes = theirs.every(({ last }) => last !== undefined)
+    ? `This member has had ${entries([own])} entries, and the other side ${entries(theirs)}. `
+    : ''
+  return (
+    `${sizes}If founders and join are right, keep one side. To keep the data of this member, as after ` +
+    `a recovery or a restore, stop ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''} ` +
+    'and move their directories aside. To join them, move its own aside'
   )
 }
 

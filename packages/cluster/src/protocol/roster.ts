@@ -10,7 +10,15 @@ export interface Statement {
   readonly sinceMs: number
 }
 
-export interface Standing extends Peer, Progress {
+/** What the status of a leader does not tell of a member. */
+export interface History {
+  /** For how long it had been silent when this leader was elected; 0 once it has answered. */
+  readonly earlierSilentMs: number
+  /** For how long it has lacked entries, and has stored none of them. */
+  readonly stalledMs: number
+}
+
+export interface Standing extends Peer, Omit<Progress, 'isStalled'> {
   readonly isLeader: boolean
   readonly isVoter: boolean
   /** It answers every heartbeat. A responsive member may have ended an election timeout ago. */
@@ -18,6 +26,8 @@ export interface Standing extends Peer, Progress {
   /** Its log is nearly that of the leader (thesis 4.2.1). */
   readonly isCaughtUp: boolean
   readonly isReceivingSnapshot: boolean
+  /** 0 unless it is stalled, as a member is whose disk hangs or is full. */
+  readonly stalledMs: number
   /** Undefined if it has not been asked yet. */
   readonly sender: Sender | null | undefined
   readonly phase: Phase | undefined
@@ -28,11 +38,14 @@ export interface Standing extends Peer, Progress {
 export type Roster = readonly Standing[]
 
 const MAX_MISSED_HEARTBEATS = 2
+/** A member may have just returned, so a leader waits this many election timeouts for it. */
+const CONFIRMING_TIMEOUTS = 4
 
 export function toRoster(
   status: NodeStatus,
   statements: ReadonlyMap<NodeId, Statement>,
-  { node, electionMs, environment }: Settings,
+  findHistory: (id: NodeId) => History,
+  { node, electionMs, stallMs, environment }: Settings,
 ): Roster {
   const { membership, membershipIndex, lastIndex } = status
   const own = { matchIndex: lastIndex, silentTicks: 0, snapshot: null }
@@ -41,9 +54,13 @@ export function toRoster(
   return membership.peers.map(({ id, address }) => {
     const { matchIndex, silentTicks, snapshot } = progress.get(id) ?? own
     const { sender, sinceMs = nowMs } = statements.get(id) ?? {}
-    const silentMs = silentTicks * node.tickMs
+    const history = findHistory(id)
+    const ownSilentMs = silentTicks * node.tickMs
+    const isConfirmed = ownSilentMs >= CONFIRMING_TIMEOUTS * electionMs
+    const silentMs = Math.round(ownSilentMs + (isConfirmed ? history.earlierSilentMs : 0))
+    const stalledMs = history.stalledMs >= stallMs ? history.stalledMs : 0
     // A new leader counts silence from its election, so only an acknowledged entry proves a reply.
-    const isResponsive = matchIndex > 0 && silentMs < electionMs
+    const isResponsive = matchIndex > 0 && silentMs < electionMs && stalledMs === 0
     return {
       id,
       address,
@@ -55,6 +72,8 @@ export function toRoster(
       isPrompt: isResponsive && silentTicks <= MAX_MISSED_HEARTBEATS * node.heartbeatTicks,
       isCaughtUp: matchIndex >= Math.max(membershipIndex, lastIndex - node.maxPromotionLag),
       isReceivingSnapshot: snapshot !== null,
+      stalledMs,
+      zone: sender?.zone,
       sender,
       phase: sender?.phase,
       phaseMs: nowMs - sinceMs,

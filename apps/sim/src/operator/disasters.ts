@@ -1,0 +1,128 @@
+/**
+ * A recovery or a restore in place, by an operator who starts the machines in any order, forgets some,
+ * or chooses two. There must never be two clusters, and the chosen data must come back in the end.
+ */
+import { recoverMember, restoreBackup } from '@coracle/cluster'
+import type { Deployment } from './deployment.ts'
+import { createEnvironment, type Host } from './host.ts'
+import type { Operation } from './rollouts.ts'
+import { TICK_MS } from './world.ts'
+
+export const DISASTERS: Readonly<Record<string, Operation>> = {
+  async 'recover in any order'(deployment) {
+    await survive(deployment, (host) => recoverMember({ storage: host.openDisk() }))
+  },
+
+  async 'restore in any order'(deployment) {
+    const { world, hosts } = deployment
+    const backup: Uint8Array[] = []
+    for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
+    await survive(deployment, async (host) => {
+      host.wipe()
+      const environment = createEnvironment(world, () => true)
+      await restoreBackup(backup, { storage: host.openDisk(), environment })
+    })
+  },
+}
+
+async function survive(
+  deployment: Deployment,
+  choose: (host: Host) => Promise<unknown>,
+): Promise<void> {
+  const { world, founders } = deployment
+  const { random } = world
+  const learners = deployment.addHosts(random.pick([0, 1, 2, 2, 3]))
+  await deployment.startAll(learners)
+  const [chosen, ...others] = random.shuffle(deployment.hosts) as [Host, ...Host[]]
+  const draw = (chance: number): readonly Host[] => others.filter(() => random.chance(chance))
+  const forgotten = random.chance(0.5)
+    ? others.filter((host) => learners.includes(host))
+    : draw(random.pick([0, 0, 0.3, 0.7]))
+  const alsoChosen = draw(random.pick([0, 0, 0.3])).filter((host) => !forgotten.includes(host))
+  const leftRunning = random.chance(0.7) ? forgotten : []
+
+  await stop(
+    deployment,
+    deployment.hosts.filter((host) => !leftRunning.includes(host)),
+  )
+  for (const host of [chosen, ...alsoChosen]) await choose(host)
+  for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
+  const order = await startInAnyOrder(deployment, chosen)
+
+  // Empty founders cannot know of data at another machine that is down.
+  const mayFound = founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
+  if (forgotten.length + alsoChosen.length > 0 || mayFound) await followAdvice(deployment, chosen)
+  for (const host of deployment.hosts) host.mayBeRefused = false
+  await world.eventually('all serve', () => deployment.hosts.every(({ member }) => member !== null))
+  deployment.clusterId = chosen.member?.health().clusterId ?? null
+  deployment.voters = Math.max(3, founders.length)
+  await deployment.whole()
+  await deployment.retire(deployment.hosts.slice(deployment.voters))
+}
+
+/** Members that close one by one leave their votes to those that are forgotten. */
+async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
+  // No ticket may be lost, whichever of them is chosen.
+  for (const { member } of hosts)
+    await world.eventually('a read', async () => {
+      const [read] = await Promise.allSettled([member?.node.read()])
+      return read.status === 'fulfilled'
+    })
+  await world.pass(0.5)
+  const isGentle = world.random.chance(0.7)
+  for (const host of hosts)
+    if (isGentle) await host.close()
+    else host.kill()
+}
+
+async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<readonly Host[]> {
+  const { world, hosts } = deployment
+  const stopped = world.random.shuffle(hosts.filter(({ isRunning }) => !isRunning))
+  const order = world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
+  const watch = async (timeouts: number): Promise<void> => {
+    const progress = { isOver: false }
+    world.spawn(world.pass(timeouts).then(() => (progress.isOver = true)))
+    while (!progress.isOver) {
+      checkOneCluster(deployment)
+      await world.clock.sleep(TICK_MS / 2)
+    }
+  }
+  for (const host of hosts) host.mayBeRefused = true
+  const spread = world.random.pick([0, 1, 8])
+  for (const host of order) {
+    host.start(deployment.options, () => {})
+    await watch(spread * world.random.next())
+  }
+  await watch(20)
+  return order
+}
+
+function checkOneCluster({ world, hosts }: Deployment): void {
+  const leading = hosts.filter(({ member }) => {
+    const { isReady, id, leader } = member?.health() ?? {}
+    return isReady && leader === id
+  })
+  if (leading.some((a) => leading.some((b) => !serveTogether(a, b))))
+    world.violated('one cluster', `${leading.map(({ address }) => address).join(' and ')} lead`)
+}
+
+/** What does not serve with the chosen member is stopped and emptied. */
+async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
+  const { world, hosts } = deployment
+  const others = hosts.filter((host) => host !== chosen)
+  const complaint = chosen.complaints.at(-1) ?? ''
+  const isNamed = others.some(({ address }) => complaint.includes(address))
+  if (chosen.member === null && chosen.refusal !== 'REMOVED' && !isNamed)
+    world.violated('a refusal names a machine', `${chosen.address} says: ${complaint}`)
+  const strays = others.filter((host) => !serveTogether(host, chosen))
+  for (const host of strays) host.wipe()
+  if (!chosen.isRunning) chosen.start(deployment.options, () => {})
+  for (const host of strays) host.start(deployment.options, () => {})
+}
+
+/** A restore changes the id of the cluster, and a recovery removes all other members. */
+function serveTogether({ member: a }: Host, { member: b }: Host): boolean {
+  if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false
+  const removed = [a, b].flatMap(({ node }) => node.status().membership.removed)
+  return !removed.some(({ id }) => id === a.node.id || id === b.node.id)
+}

@@ -1,0 +1,126 @@
+/** What happens to machines without anybody's mistake. The cluster must go on by itself. */
+import type { Deployment } from './deployment.ts'
+import type { Host } from './host.ts'
+import { type Operation, restartEach } from './rollouts.ts'
+import { ELECTION_MS } from './world.ts'
+
+export const MISHAPS: Readonly<Record<string, Operation>> = {
+  /** New machines have joined. The old ones end together, or after work that blocks their process. */
+  async 'switch to new machines'(deployment) {
+    const { world } = deployment
+    if (world.plan.loss > 0) return false
+    const old = deployment.hosts.slice()
+    deployment.founders = []
+    await deployment.startAll(deployment.addHosts(deployment.voters))
+    const end = async (host: Host): Promise<void> => {
+      await host.stall(world.random.pick([0, 1.2, 4]))
+      await deployment.retire([host])
+    }
+    if (world.random.chance(0.5)) await Promise.all(old.map(end))
+    else for (const host of old) await end(host)
+    await deployment.call({ mustSucceed: false })
+    return undefined
+  },
+
+  /** The signals arrive within half an election timeout, and only the founders start again. */
+  async 'stop all at once'(deployment) {
+    const { world, founders, hosts } = deployment
+    if (world.plan.loss > 0 || founders.length !== hosts.length) return false
+    const learners = deployment.addHosts(world.random.pick([1, 2, 4]))
+    await deployment.startAll(learners)
+    await deployment.whole()
+    const stop = async (host: Host): Promise<void> => {
+      await world.pass(world.random.pick([0, 0.5]) * world.random.next())
+      await host.close()
+    }
+    await Promise.all(hosts.map(stop))
+    for (const host of learners) deployment.drop(host)
+    await deployment.startAll(deployment.hosts)
+    return undefined
+  },
+
+  async 'a disk hangs'(deployment) {
+    const { world } = deployment
+    const stuck = world.random.pick(deployment.hosts)
+    await withPolicy(deployment, { replaceAfterMs: 6 * ELECTION_MS }, async () => {
+      const spares = deployment.addHosts(1)
+      await deployment.startAll(spares)
+      await deployment.whole()
+      const resume = stuck.hangDisk()
+      await deployment.call({ mustSucceed: false })
+      await world.eventually(`${stuck.address} is neither ready nor a voter`, () => {
+        const { id = '', isReady } = stuck.member?.health() ?? {}
+        return !isReady && deployment.membership?.voters.includes(id) === false
+      })
+      resume()
+      await deployment.whole()
+      await deployment.retire(spares)
+    })
+  },
+
+  /** Two machines in each of three zones, of which one is down for maintenance. Then a zone fails. */
+  async 'a zone fails'(deployment) {
+    const { world, hosts } = deployment
+    if (hosts.length !== 3) return false
+    const first = hosts.slice()
+    deployment.founders = []
+    const added = deployment.addHosts(3)
+    for (const [at, host] of world.random.shuffle(hosts).entries()) host.zone = `zone ${at % 3}`
+    await deployment.startAll(added)
+    await restartEach(deployment, first)
+    const pickZone = (): readonly Host[] => {
+      const { zone } = world.random.pick(hosts)
+      return hosts.filter((host) => host.zone === zone)
+    }
+    const maintained = pickZone()
+    for (const host of maintained) await host.close()
+    await deployment.startAll(maintained)
+    await world.eventually('the loss of a zone is tolerated', () =>
+      hosts.some(({ member }) => {
+        const { tolerance, members = [] } = member?.health() ?? {}
+        const zones = members.flatMap(({ role, zone }) => (role === 'learner' ? [] : (zone ?? [])))
+        return tolerance === 1 && zones.length === 3
+      }),
+    )
+    const lost = pickZone()
+    for (const host of lost) host.kill()
+    await deployment.call({ mustSucceed: false })
+    await deployment.startAll(lost)
+    await deployment.retire(added)
+    return undefined
+  },
+
+  /** No leader lasts for `removeAfterMs`. */
+  async 'a machine is gone'(deployment) {
+    const { world } = deployment
+    if (world.plan.loss > 0) return false
+    await withPolicy(deployment, { removeAfterMs: 30 * ELECTION_MS }, async () => {
+      const gone = deployment.addHosts(1)
+      await deployment.startAll(gone)
+      const id = gone[0]?.member?.node.id ?? ''
+      await deployment.retire(gone)
+      await world.eventually('the machine is removed', async () => {
+        await world.pass(6)
+        const leaders = deployment.hosts.filter(
+          (each) => each.member?.node.status().role === 'leader',
+        )
+        await restartEach(deployment, leaders)
+        return deployment.membership?.learners.includes(id) === false
+      })
+    })
+    return undefined
+  },
+}
+
+/** The other operations must not depend on these timeouts, so they hold only during `work`. */
+async function withPolicy(
+  deployment: Deployment,
+  policy: Deployment['policy'],
+  work: () => Promise<void>,
+): Promise<void> {
+  deployment.policy = policy
+  await restartEach(deployment)
+  await work()
+  deployment.policy = {}
+  await restartEach(deployment)
+}

@@ -1,0 +1,68 @@
+import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
+import type { Parts } from './parts.ts'
+
+/** A process manager may wait five minutes before it starts a refused member again. */
+const REMEMBERED_MS = 600_000
+
+interface Claimant {
+  readonly message: string
+  readonly isOutweighing: boolean
+  readonly untilMs: number
+}
+
+/**
+ * The members that name this one in their options, and have the data of another cluster. They do not
+ * start, but this cluster may be the wrong one: empty founders cannot know of a survivor that is down.
+ */
+export class Claimants {
+  readonly #parts: Parts
+  readonly #byAddress = new Map<string, Claimant>()
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#current.values()].map(({ message }) => message)
+  }
+
+  /** An operator has recovered or restored more data than this cluster has, so it should get no calls. */
+  get isOutweighed(): boolean {
+    return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
+  }
+
+  note({ from, claim }: Request): void {
+    const { clusterId } = this.#parts.presence.sender
+    if (from === undefined || clusterId === undefined) return
+    if ((from.clusterId ?? clusterId) === clusterId) this.#byAddress.delete(from.address)
+    else if (claim !== undefined) this.#add(from.address, claim)
+  }
+
+  #add(address: string, { lastIndex, isChosen }: Claim): void {
+    const { settings, data } = this.#parts
+    const known = this.#current.get(address)
+    if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
+    const isOutweighing = isChosen && lastIndex > data.last.index
+    const message = describeClaim(address, isOutweighing)
+    const untilMs = settings.environment.now() + REMEMBERED_MS
+    this.#byAddress.set(address, { message, isOutweighing, untilMs })
+    if (message !== known?.message)
+      settings.log({ level: 'error', type: 'other-cluster', message, fields: { address } })
+  }
+
+  get #current(): ReadonlyMap<string, Claimant> {
+    const nowMs = this.#parts.settings.environment.now()
+    for (const [address, { untilMs }] of this.#byAddress)
+      if (untilMs <= nowMs) this.#byAddress.delete(address)
+    return this.#byAddress
+  }
+}
+
+function describeClaim(address: string, isOutweighing: boolean): string {
+  return isOutweighing
+    ? `${address} was recovered or restored with more entries than this cluster has, so this member ` +
+        'is not ready. To go on with that data, stop all members of this cluster, move their ' +
+        `directories aside, and start ${address} first. Otherwise start it with an empty directory`
+    : `${address} names this member in founders or join, but has the data of another cluster, ` +
+        'and does not start: its log tells the ways out'
+}

@@ -1,0 +1,57 @@
+/**
+ * What a member must wait for before it completes its start or its close. Until then the cluster
+ * tolerates fewer failures than it could, so a rollout must not continue.
+ */
+import type { NodeId } from '@coracle/raft-core'
+import { DEFAULT_VOTERS } from '../options.ts'
+import { nextRepair, type Policy } from './healing.ts'
+import type { Roster, Standing } from './roster.ts'
+import {
+  hasOutlasted,
+  isBesideVoter,
+  isClosing,
+  isUnheard,
+  listCandidates,
+  listVoters,
+} from './standing.ts'
+
+/** The hand-over is under way: a successor is catching up, or is about to be promoted. */
+export const SUCCESSOR = 'another member to take its vote'
+
+export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
+  const member = roster.find((each) => each.id === id)
+  if (member === undefined) return undefined
+  return (isClosing(member) ? awaitedByClose : awaitedByStart)(member, roster, policy)
+}
+
+function awaitedByClose(member: Standing, roster: Roster, policy: Policy): string | undefined {
+  if (!member.isVoter) return undefined
+  if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
+  // A leader that was just elected does not know yet which learners run, and which voters are gone.
+  const mayRun = (each: Standing): boolean =>
+    !each.isResponsive && each.silentMs < policy.electionMs
+  if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
+    return 'a learner to answer'
+  const voters = listVoters(roster)
+  const others = voters.filter((voter) => !isClosing(voter))
+  const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
+  const answering = others.filter((voter) => hasOutlasted(voter, member, policy))
+  return mayShrink && 2 * answering.length <= voters.length
+    ? 'a majority of the other voters to answer'
+    : undefined
+}
+
+function awaitedByStart(member: Standing, roster: Roster, policy: Policy): string | undefined {
+  if (member.isVoter) return undefined
+  if (!member.isCaughtUp || !member.isPrompt) return 'the log of the leader'
+  if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))
+    return 'its promotion'
+  if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
+  return listVoters(roster).every((voter) => hasOutlasted(voter, member, policy))
+    ? undefined
+    : 'a voter to answer, or to lose its vote'
+}
+
+function isNext(type: 'promote-learner' | 'demote-voter', roster: Roster, policy: Policy): boolean {
+  return nextRepair(roster, policy).some((change) => change.type === type)
+}

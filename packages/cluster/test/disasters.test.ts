@@ -1,0 +1,95 @@
+import { buffer } from 'node:stream/consumers'
+import { until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { expect, test } from 'vitest'
+import { recoverMember, restoreBackup } from '../src/index.ts'
+import { closeAll, type Machine, startAll, startFleet } from './machines.ts'
+import { COMMAND } from './support.ts'
+
+const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)).result
+const warns = (machine: Machine, words: RegExp) =>
+  until(`${machine.address} warns`, () => words.test(machine.warnings))
+
+/** Five members that have counted to 20. */
+async function startFive() {
+  const { machines, transports } = await startFleet()
+  const [a, b, c, d, e] = machines
+  await startAll([d, e])
+  for (let calls = 0; calls < 20; calls += 1) await count(a)
+  await virtualWorld().clock.sleep(1_000)
+  return { a, b, c, d, e, transports }
+}
+
+test('founders that were founded anew learn of a survivor that starts last', async () => {
+  const { a, b, c, d, e } = await startFive()
+  await closeAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await recoverMember({ storage: d.open() })
+  await startAll([a, b, c])
+  await expect(d.start()).rejects.toThrow(/as after a recovery or a restore, stop a, b, c and move/)
+  expect(a.warnings).toMatch(/d was recovered or restored with more entries/)
+  expect([a, b, c].map(({ member }) => member.health().isReady)).toEqual([false, false, false])
+
+  await closeAll([a, b, c])
+  for (const founder of [a, b, c]) founder.wipe()
+  await startAll([d, a, b, c])
+  expect(await count(a)).toBe(21)
+})
+
+test('an old machine that is refused does not take a restored cluster out of service', async () => {
+  const { a, b, c, d, e } = await startFive()
+  const backup = await buffer(a.member.backup())
+  for (let calls = 0; calls < 20; calls += 1) await count(a)
+  await closeAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await restoreBackup(backup, { storage: a.open() })
+  await startAll([a, b, c])
+  await expect(d.start()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  const warnings = [expect.stringMatching(/^d names this member/)]
+  expect(b.member.health()).toMatchObject({ isReady: true, warnings })
+  d.wipe()
+  await d.start()
+  expect(b.member.health().warnings).toEqual([])
+})
+
+test('a restored founder names the machines that still run the original', async () => {
+  const { a, b, c, d, e } = await startFive()
+  const backup = await buffer(a.member.backup())
+  for (const founder of [a, b, c]) {
+    await founder.member.close()
+    founder.wipe()
+  }
+  await restoreBackup(backup, { storage: a.open() })
+  const restored = a.start()
+  await warns(
+    a,
+    /the end of (d and e|e and d|d|e), which was deployed with it.* stop .*d.* and move/,
+  )
+  await closeAll([d, e])
+  await Promise.all([restored, startAll([b, c])])
+  expect(await count(b)).toBe(21)
+})
+
+test('two restored members that are no founders hear of each other', async () => {
+  const { a, b, c, d, e } = await startFive()
+  const backup = await buffer(a.member.backup())
+  await closeAll([a, b, c, d, e])
+  for (const machine of [a, b, c, d, e]) machine.wipe()
+  for (const machine of [d, e]) await restoreBackup(backup, { storage: machine.open() })
+  const starts = [a, b, c, d, e].map((machine) => machine.start())
+  await Promise.race([Promise.all([warns(d, /the end of e/), warns(e, /the end of d/)]), ...starts])
+  expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
+})
+
+test('a recovered member names a machine with a longer log', async () => {
+  const { a, b, c, d, e } = await startFive()
+  await e.member.close()
+  await count(a)
+  await d.member.node.read()
+  await Promise.all([a, b, c].map(({ member }) => member.node[Symbol.asyncDispose]()))
+  await recoverMember({ storage: e.open() })
+  const recovered = e.start()
+  await warns(e, /that have more than it: the log of d ends in term \d+ at index \d+/)
+  await d.member.close()
+  await recovered
+  expect(await count(e)).toBe(21)
+})

@@ -1,0 +1,104 @@
+import { memoryDisk } from '@coracle/storage-memory'
+import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
+import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
+import { expect } from 'vitest'
+import {
+  type ClusterOptions,
+  inProcessNetwork,
+  type LogEvent,
+  type RunningMember,
+} from '../src/index.ts'
+import { start } from './support.ts'
+
+/** An address with a disk, on which one member after the other runs. */
+export class Machine {
+  readonly address: string
+  readonly events: LogEvent[] = []
+  /** Every write waits for it. */
+  sync: Promise<void> = Promise.resolve()
+  readonly #options: ClusterOptions
+  #disk = memoryDisk({ sync: () => this.sync })
+  #member: RunningMember<number> | undefined
+
+  constructor(address: string, options: ClusterOptions) {
+    this.address = address
+    this.#options = options
+  }
+
+  get member(): RunningMember<number> {
+    if (this.#member === undefined) throw new Error(`${this.address} has not started`)
+    return this.#member
+  }
+
+  get warnings(): string {
+    return this.events.flatMap(({ level, message }) => (level === 'info' ? [] : message)).join('\n')
+  }
+
+  async start(options: ClusterOptions = {}): Promise<RunningMember<number>> {
+    const { address } = this
+    const log = (event: LogEvent): number => this.events.push(event)
+    this.#member = await start({ ...this.#options, address, storage: this.open(), log, ...options })
+    return this.#member
+  }
+
+  open(): NonNullable<ClusterOptions['storage']> {
+    this.#disk.crash()
+    return this.#disk.open()
+  }
+
+  wipe(): void {
+    this.#disk = memoryDisk({ sync: () => this.sync })
+  }
+}
+
+/** The default timeouts, with half as many ticks to compute. */
+const TIMING = { tickMs: 200, electionTicks: 5, requestTimeoutTicks: 35 }
+
+type Five = readonly [Machine, Machine, Machine, Machine, Machine]
+
+interface Fleet {
+  readonly transports: MemoryNetwork
+  readonly machines: readonly [...Five, Machine]
+}
+
+/** The machines a to f, of which the first three are the founders and have started. */
+export async function startFleet(options: ClusterOptions = {}): Promise<Fleet> {
+  const transports = memoryNetwork({ environment: virtualTime() })
+  const shared = {
+    network: inProcessNetwork(transports),
+    founders: ['a', 'b', 'c'],
+    ...TIMING,
+    ...options,
+  }
+  const machines = ['a', 'b', 'c', 'd', 'e', 'f'].map((address) => new Machine(address, shared))
+  await startAll(machines.slice(0, 3))
+  return { transports, machines: machines as [...Five, Machine] }
+}
+
+export async function startAll(
+  machines: readonly Machine[],
+  options?: ClusterOptions,
+): Promise<void> {
+  await Promise.all(machines.map((machine) => machine.start(options)))
+}
+
+export async function closeAll(machines: readonly Machine[]): Promise<void> {
+  await Promise.all(machines.map(({ member }) => member.close()))
+}
+
+/** The addresses of the voters, as this machine knows them. */
+export function votersAt({ member }: Machine): string {
+  const voters = member.health().members.filter(({ role }) => role !== 'learner')
+  return voters
+    .map(({ address }) => address)
+    .sort()
+    .join('')
+}
+
+export function findLeader(machines: readonly Machine[]): Promise<Machine> {
+  return eventually(() => {
+    const leader = machines.find(({ member }) => member.health().leader === member.node.id)
+    expect(leader).toBeDefined()
+    return leader!
+  })
+}

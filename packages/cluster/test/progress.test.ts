@@ -1,0 +1,64 @@
+import { eventually, until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { expect, test } from 'vitest'
+import { findLeader, type Machine, startAll, startFleet, votersAt } from './machines.ts'
+import { COMMAND } from './support.ts'
+
+test('a voter whose disk hangs is not ready, is reported, and yields to a learner', async () => {
+  const [a, b, c, d] = (await startFleet({ replaceAfterMs: 10_000 })).machines
+  await d.start()
+  const leader = await findLeader([a, b, c])
+  const stuck = leader === a ? b : a
+  let resume = (): void => {}
+  stuck.sync = new Promise((resolve) => (resume = resolve))
+  try {
+    await leader.member.node.propose(COMMAND)
+    await until('it is not ready', () => !stuck.member.health().isReady)
+    await until('it has logged that', () => /disk hangs/.test(stuck.warnings))
+    const warnings = [expect.stringMatching(/^the voter .* answers, but stores no entries/)]
+    await eventually(() => expect(leader.member.health()).toMatchObject({ tolerance: 0, warnings }))
+    await until('it is replaced', () => !votersAt(leader).includes(stuck.address))
+  } finally {
+    resume()
+  }
+  await until('it votes again', () => votersAt(leader) === 'abc' && stuck.member.health().isReady)
+})
+
+test('a member that gets heartbeats but no entries is not ready', async () => {
+  const { machines, transports } = await startFleet()
+  const [a, , , d] = machines
+  await d.start()
+  const mend = transports.intercept((message) =>
+    message.to === d.member.node.id && message.type === 'append-entries' ? null : message,
+  )
+  await a.member.node.propose(COMMAND)
+  const warnings = [expect.stringContaining('answers no reads')]
+  await eventually(() => expect(d.member.health()).toMatchObject({ isReady: false, warnings }))
+  mend()
+  await until('it is ready', () => d.member.health().isReady)
+})
+
+test('the absence of a learner adds up over the terms of several leaders', async () => {
+  const [a, b, c, d] = (await startFleet({ removeAfterMs: 45_000 })).machines
+  await (await d.start()).close()
+  const listed = () => a.member.health().members.length
+  for (const expected of [4, 4, 4, 4, 3]) {
+    const leader = await findLeader([a, b, c])
+    await leader.member.close()
+    await leader.start()
+    await virtualWorld().clock.sleep(10_000)
+    expect(listed()).toBe(expected)
+  }
+})
+
+test('votes spread over the zones, and the tolerance counts zones', async () => {
+  const [a, b, c, d, e] = (await startFleet({ zone: 'north' })).machines
+  const healthOf = async ({ member }: Machine) => await member.fetchHealth()
+  const warnings = [expect.stringContaining('the loss of the zone north would stop')]
+  await eventually(async () => expect(await healthOf(a)).toMatchObject({ tolerance: 0, warnings }))
+  await startAll([d], { zone: 'south' })
+  await startAll([e], { zone: 'west' })
+  await eventually(async () =>
+    expect(await healthOf(a)).toMatchObject({ tolerance: 1, warnings: [] }),
+  )
+  expect(votersAt(await findLeader([a, b, c, d, e]))).toMatch(/^[abc]de$/)
+})
