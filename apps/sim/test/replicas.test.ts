@@ -13,7 +13,11 @@ test('a seed replays', async () => {
 })
 
 test('if all replicas refuse the mended code, the way out in their message works', async () => {
-  const { violation, coverage } = await simulateMistakes({ seed: 1313, traceLines: 0 })
-  expect(violation).toBeNull()
-  expect(coverage).toHaveProperty(['scenario: the way out of a refusal'])
+  let wasTaken = false
+  for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
+    const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })
+    expect(violation).toBeNull()
+    wasTaken = 'scenario: the way out of a refusal' in coverage
+  }
+  expect(wasTaken).toBe(true)
 })

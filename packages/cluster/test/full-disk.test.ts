@@ -28,6 +28,7 @@ test.each([
 ])('a member outlasts %s, and tells of it', async (code, warning) => {
   const { member, events, snapshot } = await startWithout(code)
   expect(member.health().warnings).toEqual([warning])
+  expect(member.health().isReady).toBe(code === 'EMFILE')
   await member.node.read()
   vi.mocked(open).mockReset()
   await snapshot

@@ -144,7 +144,7 @@ function toEmbedded(server: ClusteredServer<RunningMember<KvResult>>, keys: Keys
   member.stopped.then(close).catch(() => {})
   const leave = async (waiting?: Waiting): Promise<void> => {
     // A removed member no longer learns what has become of its writes.
-    using _ = await server.drain()
+    using _ = await server.drain?.()
     await member.leave(waiting)
     await close()
   }

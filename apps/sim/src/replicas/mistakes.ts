@@ -82,9 +82,7 @@ class Developer implements Program<BankReplica> {
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
     // If every member had the mistake, none may be left that knows the state without a replay.
     const wasEverywhere = this.#deployed.size === hosts.length
-    const allRefuse = (): boolean =>
-      wasEverywhere &&
-      hosts.every((host) => this.#refusingMended.has(host.address) && !host.replica)
+    const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
@@ -118,7 +116,25 @@ class Developer implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
-    await this.#withdrawEverywhere()
+    const mayCrash =
+      this.#mistake === 'edited everywhere' && !this.#wasRefused && world.random.chance(0.5)
+    await (mayCrash ? this.#crashIntoMendedCode() : this.#withdrawEverywhere())
+  }
+
+  async #crashIntoMendedCode(): Promise<void> {
+    const { hosts } = this.#fleet
+    await this.#stopAll({ isCrash: true })
+    this.#deployed.clear()
+    for (const host of hosts) host.start()
+    const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
+    await this.#world.eventually('all serve, or all refuse', () => serves() || this.#allRefuse)
+    if (this.#allRefuse) await this.#takeWayOut()
+  }
+
+  get #allRefuse(): boolean {
+    return this.#fleet.hosts.every(
+      (host) => this.#refusingMended.has(host.address) && !host.replica,
+    )
   }
 
   #deployEverywhere(): void {

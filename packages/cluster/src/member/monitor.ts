@@ -43,7 +43,7 @@ export class Monitor {
   }
 
   #toHealth(report: Report | undefined): Health {
-    const { settings, presence, lifetime } = this.#parts
+    const { settings, presence, lifetime, space } = this.#parts
     const { survey, claimants } = this.#supervisor
     const status = this.#node.status()
     const { id, term, commitIndex, appliedIndex, membership } = status
@@ -63,7 +63,7 @@ export class Monitor {
     return {
       id,
       clusterId: presence.sender.clusterId ?? null,
-      isReady: isServing && trouble === null,
+      isReady: isServing && trouble === null && !space.isFull(),
       leader,
       term,
       commitIndex,
@@ -73,7 +73,7 @@ export class Monitor {
         leader === null ? 0 : progress === undefined ? null : countTolerance(membership, progress),
       members,
       warnings: [
-        ...this.#parts.space.warnings(),
+        ...space.warnings(),
         ...(trouble === null ? [] : [trouble]),
         ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
         ...survey.strangers.map(describeStranger),

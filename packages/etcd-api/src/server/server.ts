@@ -127,7 +127,7 @@ export interface RunningEtcdServer extends EtcdServer {
    *
    * @internal
    */
-  drain(): Promise<Disposable>
+  drain?(): Promise<Disposable>
   /** The same as disposal. */
   close(): Promise<void>
 }
