@@ -116,8 +116,9 @@ class Developer implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
+    // Several members start at different moments, and so count as divided: they warn, and do not refuse.
     const mayCrash =
-      this.#mistake === 'edited everywhere' && !this.#wasRefused && world.random.chance(0.5)
+      hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
     await (mayCrash ? this.#crashIntoMendedCode() : this.#withdrawEverywhere())
   }
 

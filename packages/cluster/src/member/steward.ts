@@ -113,16 +113,15 @@ export class Steward {
 
   /** A learner may have begun to close since its last word. False unless all of them have replied. */
   async #consult(ids: readonly NodeId[]): Promise<boolean> {
-    const { contacts, lifetime, settings } = this.#parts
+    const { contacts } = this.#parts
     if (ids.some((id) => this.#consulted.has(id))) return false
     const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
     const ask = async ({ id, address }: Peer): Promise<boolean> => {
       this.#consulted.add(id)
-      const reply = await lifetime
-        .within(settings.electionMs, contacts.send(address, this.probe))
-        .finally(() => this.#consulted.delete(id))
-      this.note(reply?.from)
-      return reply?.state === 'member'
+      const reply = await contacts.send(address, this.probe)
+      this.#consulted.delete(id)
+      this.note(reply.from)
+      return reply.state === 'member'
     }
     return (await Promise.all(learners.map(ask))).every(Boolean)
   }
