@@ -1,32 +1,14 @@
 import { createReadStream } from 'node:fs'
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { startMember } from '@coracle/cluster'
 import { verifySnapshot } from '@coracle/etcd-client'
 import { eventually, freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test } from 'vitest'
-import {
-  type Embedded,
-  type EmbeddedOptions,
-  recoverEmbedded,
-  restoreEmbedded,
-  startEmbedded,
-} from '../src/index.ts'
-
-async function newDirectory(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'coracle-embedded-'))
-  onTestFinished(() => rm(directory, { recursive: true }))
-  return directory
-}
-
-async function start(options: EmbeddedOptions): Promise<Embedded> {
-  const server = await startEmbedded({ log() {}, ...options })
-  onTestFinished(server.close)
-  return server
-}
+import { expect, test } from 'vitest'
+import { type Embedded, recoverEmbedded, restoreEmbedded } from '../src/index.ts'
+import { newDirectory, start } from './support.ts'
 
 const FORMATS = {
   member: ({ member }: Embedded) => buffer(member.backup()),
