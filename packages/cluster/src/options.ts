@@ -19,7 +19,7 @@ import { resolveNumbers } from '@coracle/raft-core/transport'
 import { consoleLog, guardLog, type Log } from './log.ts'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
-import { name as nonEmpty, optional } from './protocol/shape.ts'
+import { name as nonEmpty, optional } from './shape.ts'
 
 /** Where a member keeps its data and finds its peers. Includes the options of `startNode`. */
 export interface ClusterOptions

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { ClusterId, LogIndex, Term } from '@coracle/raft-core'
-import { count, name, record } from '../protocol/shape.ts'
+import { count, name, record } from '../shape.ts'
 import { findFormat, findStateKind, type StateKind, wrongKind } from './backup-kinds.ts'
 import { type BackupSource, unpackBackup } from './backup-source.ts'
 

@@ -8,7 +8,7 @@ import {
   type Peer,
   type Position,
 } from '@coracle/raft-core'
-import { count, flag, list, name, oneOf, optional, record, text } from './shape.ts'
+import { count, flag, list, name, oneOf, optional, record, text } from '../shape.ts'
 
 /**
  * - `empty`: it knows no cluster of its own yet.
