@@ -106,6 +106,7 @@ export class Addresses {
             .onSnapshot(message, (held) =>
               this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is gone')),
             )
+            .finally(() => signal.removeEventListener('abort', fail))
             .then(resolve, reject)
         }),
       async [Symbol.asyncDispose]() {},
