@@ -484,6 +484,9 @@ importers:
       '@coracle/etcd-protocol':
         specifier: workspace:*
         version: link:../../packages/etcd-protocol
+      '@coracle/grpc-server':
+        specifier: workspace:*
+        version: link:../../packages/grpc-server
       '@coracle/kv-state-machine':
         specifier: workspace:*
         version: link:../../packages/kv-state-machine
@@ -502,6 +505,9 @@ importers:
       '@coracle/tooling-browser':
         specifier: workspace:*
         version: link:../../tooling/browser
+      '@coracle/tooling-certificates':
+        specifier: workspace:*
+        version: link:../../tooling/certificates
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes

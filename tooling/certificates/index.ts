@@ -27,14 +27,17 @@ export interface Certified {
 const COMMON_NAME = '2.5.4.3'
 const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.3.2' })
 
-/** A new P-256 key, and a certificate for the common name `name` and one IP address. */
-export function certify(name: string, ip: string): Certified {
+/** A new P-256 key, and a certificate for one or more common names and one IP address. */
+export function certify(name: string | readonly string[], ip: string): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const commonName = new AttributeTypeAndValue({
-    type: COMMON_NAME,
-    value: new AttributeValue({ utf8String: name }),
-  })
-  const subject = new Name([new RelativeDistinguishedName([commonName])])
+  const subject = new Name(
+    [name].flat().map((utf8String) => {
+      const value = new AttributeValue({ utf8String })
+      return new RelativeDistinguishedName([
+        new AttributeTypeAndValue({ type: COMMON_NAME, value }),
+      ])
+    }),
+  )
   const altName = new SubjectAlternativeName([new GeneralName({ iPAddress: ip })])
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,

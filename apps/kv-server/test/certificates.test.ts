@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import { certify } from '@coracle/tooling-certificates'
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine, type Settings } from '../src/member/flags/parse.ts'
 import type { Log } from '../src/base/log/log.ts'
@@ -70,6 +71,12 @@ describe('host names and addresses', () => {
     expect(objectionTo(certificate, any)).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b', 'a'] })).toBeNull()
     expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
+  })
+
+  test('of several common names the last counts, as it is written', () => {
+    const certificate = new X509Certificate(certify(['a', 'b, c'], '127.0.0.1').cert)
+    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
+    expect(objectionTo(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()
   })
 
   test('one of the allowed hosts is enough; a common name does not count as one', () => {

@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { grpcServer, type GrpcServer } from './server.ts'
+export { findCommonName } from './common-name.ts'
 export type { GrpcLimits, GrpcServerOptions } from './options.ts'
 export type { Call, DuplexCall, Handler, Receiver, ServerStreamCall } from './grpc/call.ts'
 export type { LongMessage, OutgoingMessage } from './grpc/outgoing-message.ts'

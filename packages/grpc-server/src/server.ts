@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { TLSSocket, type TlsOptions } from 'node:tls'
 import { type ListenAddress, parseListenAddresses, boundAddress } from './listen-addresses.ts'
+import { findCommonName } from './common-name.ts'
 import { Deadlines } from './grpc/deadlines.ts'
 import { routesOf } from './grpc/routes.ts'
 import { Connection, type ConnectionContext, type Identity } from './connection/connection.ts'
@@ -192,8 +193,5 @@ function identityOf(socket: Socket): Identity {
 /** The common name of a verified client certificate. */
 function commonNameOf(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
-  // Against its type, the result is empty without a certificate, and a subject may lack a CN.
-  const { subject } = socket.getPeerCertificate() as { subject?: { CN?: string | string[] } }
-  const name = subject?.CN
-  return typeof name === 'string' ? name : name?.[0]
+  return findCommonName(socket.getPeerCertificate())
 }

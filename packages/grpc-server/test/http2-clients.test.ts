@@ -527,6 +527,16 @@ describe('TLS', () => {
     }
   })
 
+  test('of several common names the last counts, as in etcd', async () => {
+    const both = certify(['root', 'alice'], '127.0.0.1')
+    const { server } = await startServer(
+      {},
+      { tls: { ...identity, ca: both.cert, requestCert: true } },
+    )
+    const { body } = await ask(session(server, { ca: identity.cert, ...both }), 'Who', hello)
+    expect(body.subarray(5).toString()).toBe('alice')
+  })
+
   test('certificates can be changed at run time', async () => {
     const { server } = await startServer({}, { tls: identity })
     expect(await ask(session(server, { ca: identity.cert }), 'Echo', hello)).toMatchObject({

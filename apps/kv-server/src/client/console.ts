@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { EtcdClientOptions } from '@coracle/etcd-client'
+import { findCommonName } from '@coracle/grpc-server'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { toFailure } from '../console/operations/failure.ts'
@@ -63,5 +64,5 @@ function guarded(base: string, routes: Routes): RequestListener {
 
 function findUserName({ user, tls }: EtcdClientOptions): string | undefined {
   if (user !== undefined || typeof tls !== 'object' || tls.cert === undefined) return user?.name
-  return /^CN=(.*)$/m.exec(new X509Certificate(String(tls.cert)).subject)?.[1]
+  return findCommonName(new X509Certificate(String(tls.cert)).toLegacyObject())
 }

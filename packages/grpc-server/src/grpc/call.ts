@@ -8,7 +8,7 @@ export interface Call {
   readonly path: string
   /** `address:port` of the client. */
   readonly peer: string
-  /** The common name (CN) of the client certificate, if one was presented and verified. */
+  /** The common name (CN) of the client certificate, if one was presented and verified. Of several, the last. */
   readonly commonName: string | undefined
   /** Deadline on the clock of `performance.now()`; null if the client sent none. */
   readonly deadline: number | null

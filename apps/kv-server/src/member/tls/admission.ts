@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { lookup, reverse } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { findCommonName } from '@coracle/grpc-server'
 import type { TlsConfig } from '../config/tls.ts'
 
 /** DNS lookups. */
@@ -27,7 +28,7 @@ export function objectionTo(
   }: Pick<TlsConfig, 'allowedCommonNames' | 'allowedHostnames'>,
 ): string | null {
   if (allowedCommonNames.length > 0) {
-    const name = parseCommonName(certificate)
+    const name = findCommonName(certificate.toLegacyObject()) ?? ''
     if (!allowedCommonNames.includes(name))
       return `the certificate's common name ${JSON.stringify(name)} is not allowed`
   }
@@ -78,9 +79,4 @@ function parseAltNames({ subjectAltName = '' }: X509Certificate): {
     names: parts.filter((part) => part.startsWith('DNS:')).map((part) => part.slice(4)),
     hasAddresses: parts.some((part) => part.startsWith('IP Address:')),
   }
-}
-
-function parseCommonName({ subject }: X509Certificate): string {
-  const line = subject.split('\n').find((each) => each.startsWith('CN='))
-  return line?.slice(3) ?? ''
 }
