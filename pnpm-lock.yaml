@@ -696,6 +696,9 @@ importers:
       '@coracle/tooling-certificates':
         specifier: workspace:*
         version: link:../../tooling/certificates
+      '@coracle/tooling-deployments':
+        specifier: workspace:*
+        version: link:../../tooling/deployments
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -761,6 +764,9 @@ importers:
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../etcd-client
+      '@coracle/tooling-deployments':
+        specifier: workspace:*
+        version: link:../../tooling/deployments
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -910,6 +916,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/tooling-deployments':
+        specifier: workspace:*
+        version: link:../../tooling/deployments
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1069,6 +1078,12 @@ importers:
       '@peculiar/asn1-x509':
         specifier: 'catalog:'
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+
+  tooling/deployments:
+    dependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tooling/generators: {}
 

@@ -1,0 +1,30 @@
+/** What the suite needs of a package. It cannot import these types from `cluster`, which runs it. */
+export interface Product<Network> {
+  network(): Network
+  start(options: Options & { readonly network: Network }): Promise<Service>
+  restore(backup: Uint8Array, options: { readonly location: string }): Promise<unknown>
+  recover(options: { readonly location: string }): Promise<unknown>
+  /** Whether the error of a write says that it was not applied. */
+  isRefusal(error: unknown): boolean
+}
+
+export type Contacts = { readonly founders: string[] } | { readonly join: string[] }
+
+type Options = Contacts & {
+  readonly address: string
+  readonly location: string
+  readonly signal: AbortSignal
+  readonly log: (event: { readonly message: string }) => void
+}
+
+/** A running member that keeps a list of words. */
+export interface Service {
+  write(word: string): Promise<unknown>
+  readAll(): Promise<readonly string[]>
+  readonly member: {
+    health(): { readonly members: readonly { readonly address?: string; readonly role: string }[] }
+    lead(work: (leadership: { readonly term: number }) => void): Promise<void>
+    backup(): AsyncIterable<Uint8Array>
+    close(): Promise<void>
+  }
+}
