@@ -35,12 +35,13 @@ test('founders that were founded anew learn of a survivor that starts last', asy
   expect(await count(a)).toBe(21)
 })
 
-test('an old machine that is refused does not take a restored cluster out of service', async () => {
+test('a survivor that was given up does not take a restored cluster out of service', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (let calls = 0; calls < 20; calls += 1) await count(a)
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
+  await recoverMember({ storage: d.open() })
   await restoreBackup(backup, { storage: a.open() })
   await startAll([a, b, c])
   await expect(d.start()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
@@ -86,7 +87,7 @@ test('a recovered member names a machine with a longer log', async () => {
   await count(a)
   await d.member.node.read()
   await Promise.all([a, b, c].map(({ member }) => member.node[Symbol.asyncDispose]()))
-  await recoverMember({ storage: e.open() })
+  for (let calls = 0; calls < 2; calls += 1) await recoverMember({ storage: e.open() })
   const recovered = e.start()
   await warns(e, /that have more than it: the log of d ends in term \d+ at index \d+/)
   await d.member.close()

@@ -215,6 +215,12 @@ test('a restore takes its term from the clock, unless that is behind or a bump i
   await expect(restoreAt('2030-01-01', { bumpTerm: -1 })).rejects.toThrow('bumpTerm')
 })
 
+test('a backup that has read ahead is iterated from its beginning', async () => {
+  const backup = (await startInRealTime({})).backup() as Readable
+  await once(backup, 'readable')
+  expect(await readBackup(backup)).toMatchObject({ name: 'coracle' })
+})
+
 test('a backup is a stream, which gives its snapshot back when its reader hangs up', async () => {
   let readers = 0
   const stateMachine = durableCounter({ count: 0 })

@@ -23,6 +23,18 @@ test('a voter whose disk hangs is not ready, is reported, and yields to a learne
   await until('it votes again', () => votersAt(leader) === 'abc' && stuck.member.health().isReady)
 })
 
+test('no member is ready while the disks of a majority hang', async () => {
+  const [a, b, c] = (await startFleet()).machines
+  const leader = await findLeader([a, b, c])
+  let resume = (): void => {}
+  const hung = new Promise<void>((resolve) => (resume = resolve))
+  for (const machine of [a, b, c]) if (machine !== leader) machine.sync = hung
+  const proposed = leader.member.node.propose(COMMAND)
+  await until('it is not ready', () => !leader.member.health().isReady).finally(resume)
+  await proposed
+  expect(leader.member.health().isReady).toBe(true)
+})
+
 test('a member that gets heartbeats but no entries is not ready', async () => {
   const { machines, transports } = await startFleet()
   const [a, , , d] = machines

@@ -34,6 +34,8 @@ export interface RestoreEmbeddedOptions
 
 /** For a snapshot of a server, which names neither its cluster nor a place in the log. */
 const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
+/** A revision that was raised is far beyond any log. */
+const MAX_FIRST_INDEX = 1_000_000_000
 
 /**
  * Makes an empty directory the only member of a new cluster, with a higher term and revision. Start the
@@ -65,7 +67,9 @@ export async function restoreEmbedded(
   const { info = NO_INFO } = file
   const saved = await file.contents()
   const contents = toFirstContents(saved, raise(saved.revision, bumpRevision, systemEnvironment()))
-  await restoreSnapshot(info, encodeSnapshot(contents), { ...others, location })
+  // Members compare the lengths of their logs, and each revision has taken an entry.
+  const last = file.info ?? { ...NO_INFO, index: Math.min(saved.revision, MAX_FIRST_INDEX) }
+  await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location })
   return info
 }
 

@@ -92,6 +92,13 @@ test.for([
   expect(await readdir(location)).toEqual([])
 })
 
+test('the log after the restore of a snapshot is no shorter than its revision', async () => {
+  const original = await start({ location: await newDirectory() })
+  await Promise.all(Array.from({ length: 30 }, () => original.client.put('a', '1')))
+  const { member } = await restore(await FORMATS.etcd(original))
+  expect(member.health().commitIndex).toBeGreaterThan(30)
+})
+
 test('a missing file and a path are rejections', async () => {
   const location = await newDirectory()
   const path = join(location, 'missing')

@@ -89,6 +89,7 @@ test.each<Selector>([
   ({ limits, bytes }) => [limits.nested, bytes.toString('hex')],
   ({ users, admins }) => [types.isMap(users), types.isSet(admins)],
   ({ users }) => types.isMap(users) && users.get('ada')!.tags.sort(),
+  ({ users }) => types.isMap(users) && users.delete('ada'),
   ({ users }) => entriesOf(users),
   ({ users }) => {
     try {

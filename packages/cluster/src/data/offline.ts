@@ -131,7 +131,8 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
 /**
  * After the permanent loss of a majority, makes one stopped survivor the only member. Choose the one
  * whose log goes furthest, as the `waiting` events tell: writes that it lacks are lost, even
- * acknowledged ones. The others return with empty directories.
+ * acknowledged ones. The others return with empty directories, after this one unless it is a founder.
+ * Before the member has run, a second call changes nothing.
  *
  * Rejects with `RECOVERY_REFUSED` if the directory has no member, and with `LOCKED` if it is in use.
  *
@@ -146,9 +147,18 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const id = await data.identify(environment)
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
+    const { membership, membershipIndex } = data.atStart
+    // A second recovery would hide where the log had ended, which tells whether others have more.
+    if (data.recoveredAt !== null && membershipIndex === data.last.index)
+      return {
+        membership,
+        previous: membership,
+        position: data.last,
+        knownCommitted: membershipIndex,
+      }
     return await recoverCluster(data.storage, {
       id,
-      members: data.atStart.membership.peers.filter((peer) => peer.id === id),
+      members: membership.peers.filter((peer) => peer.id === id),
       commitUncertain: true,
       ...(loaded !== undefined && 'persist' in loaded ? { stateMachine: loaded } : {}),
     })

@@ -4,6 +4,9 @@ import type { Parts } from './parts.ts'
 /** A process manager may wait five minutes before it starts a refused member again. */
 const REMEMBERED_MS = 600_000
 
+/** A recovery raises the term by this, and a restore by more. Elections do not come that far. */
+const RAISED_TERM = 1_000_000
+
 interface Claimant {
   readonly message: string
   readonly isOutweighing: boolean
@@ -26,7 +29,7 @@ export class Claimants {
     return [...this.#current.values()].map(({ message }) => message)
   }
 
-  /** An operator has recovered or restored more data than this cluster has, so it should get no calls. */
+  /** This cluster began empty, and an operator has recovered or restored more data than it has. */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
   }
@@ -42,7 +45,7 @@ export class Claimants {
     const { settings, data } = this.#parts
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    const isOutweighing = isChosen && lastIndex > data.last.index
+    const isOutweighing = isChosen && data.last.term < RAISED_TERM && lastIndex > data.last.index
     const message = describeClaim(address, isOutweighing)
     const untilMs = settings.environment.now() + REMEMBERED_MS
     this.#byAddress.set(address, { message, isOutweighing, untilMs })

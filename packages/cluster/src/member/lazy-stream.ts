@@ -12,6 +12,7 @@ const dropped = new FinalizationRegistry<AbortController>((ended) => ended.abort
 export class LazyStream extends Readable {
   readonly #ended = new AbortController()
   readonly #chunks: AsyncGenerator<Uint8Array, void>
+  #hasReadAhead = false
 
   constructor(open: (ended: AbortSignal) => AsyncGenerator<Uint8Array, void>) {
     super()
@@ -21,7 +22,7 @@ export class LazyStream extends Readable {
 
   /** Past the stream, which reads ahead, and whose ticks are outside of virtual time. */
   override async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
-    yield* this.#chunks
+    yield* this.#hasReadAhead ? this.iterator() : this.#chunks
   }
 
   /** Node's own neither notices a client that hangs up, nor survives an error without a listener. */
@@ -39,6 +40,7 @@ export class LazyStream extends Readable {
   }
 
   override _read(): void {
+    this.#hasReadAhead = true
     this.#chunks.next().then(
       ({ value }) => this.push(value ?? null),
       (error: Error) => this.destroy(error),

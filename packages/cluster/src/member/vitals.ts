@@ -2,7 +2,14 @@ import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
 import { type Parts, succeeds } from './parts.ts'
 
 const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is full'
+const COMMITS_STALLED = 'no write is committed: a majority of the voters stores no entries'
 const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
+
+/** An index that follows the end of the log, and since when it has stood before that. */
+interface Standstill {
+  readonly index: LogIndex
+  readonly sinceMs: number
+}
 
 /** Whether calls at this member make progress. Heartbeats do not tell, since they need no disk. */
 export class Vitals {
@@ -10,23 +17,24 @@ export class Vitals {
   readonly #parts: Parts
   /** Since when no read has succeeded; null if the last one has. */
   #readingSinceMs: number | null = null
-  /** Since when the entry after this one waits for the disk; null if all are durable. */
-  #writing: { readonly durableIndex: LogIndex; readonly sinceMs: number } | null = null
+  #durable: Standstill | null = null
+  #committed: Standstill | null = null
 
   constructor(node: RaftNode, parts: Parts) {
     this.#node = node
     this.#parts = parts
     parts.lifetime.spawn(this.#tryReads())
-    parts.lifetime.spawn(this.#watchDisk())
+    parts.lifetime.spawn(this.#watchWrites())
   }
 
   /** Why a call would fail although there is a leader, or null. */
   findTrouble(status: NodeStatus): string | null {
-    if (this.#isDiskStalled(status)) return DISK_STALLED
+    if (this.#isStalled(this.#durable, status.durableIndex)) return DISK_STALLED
+    if (this.#isStalled(this.#committed, status.commitIndex)) return COMMITS_STALLED
     return this.#isOverdue(this.#readingSinceMs) ? READS_STALLED : null
   }
 
-  /** A read needs all that a call needs but the disk: a leader, its majority, and the log applied. */
+  /** A read needs all that a call needs but the disks: a leader, its majority, and the log applied. */
   async #tryReads(): Promise<never> {
     const { settings, lifetime } = this.#parts
     const { environment, stallMs, node } = settings
@@ -37,24 +45,26 @@ export class Vitals {
     }
   }
 
-  async #watchDisk(): Promise<never> {
+  async #watchWrites(): Promise<never> {
     const { settings, lifetime } = this.#parts
     for (let wasStalled = false; ;) {
       await lifetime.sleep(settings.stallMs / 4)
-      const status = this.#node.status()
-      const { durableIndex, lastIndex } = status
-      if (durableIndex >= lastIndex) this.#writing = null
-      else if (durableIndex !== this.#writing?.durableIndex)
-        this.#writing = { durableIndex, sinceMs: settings.environment.now() }
-      const isStalled = this.#isDiskStalled(status)
+      const { durableIndex, commitIndex, lastIndex } = this.#node.status()
+      const follow = (known: Standstill | null, index: LogIndex): Standstill | null => {
+        if (index >= lastIndex) return null
+        return index === known?.index ? known : { index, sinceMs: settings.environment.now() }
+      }
+      this.#durable = follow(this.#durable, durableIndex)
+      this.#committed = follow(this.#committed, commitIndex)
+      const isStalled = this.#isStalled(this.#durable, durableIndex)
       if (isStalled && !wasStalled)
         settings.log({ level: 'warn', type: 'stalled', message: DISK_STALLED })
       wasStalled = isStalled
     }
   }
 
-  #isDiskStalled({ durableIndex }: NodeStatus): boolean {
-    return durableIndex === this.#writing?.durableIndex && this.#isOverdue(this.#writing.sinceMs)
+  #isStalled(known: Standstill | null, index: LogIndex): boolean {
+    return index === known?.index && this.#isOverdue(known.sinceMs)
   }
 
   #isOverdue(sinceMs: number | null): boolean {

@@ -158,9 +158,9 @@ function awaitedAfterRunningAlone(situation: Return): string | null {
   const absent = describeUnreachable(pick(founders, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (absent.length > 0)
-    return `all founders, since its data is that of a member that ran alone${listReasons(absent)}`
+    return `all founders, since its data is that of a member that was restored or ran alone${listReasons(absent)}`
   return unreachable.length > 0 && unreachable.length === contacts.length
-    ? `a contact, since its data is that of a member that ran alone${listReasons(unreachable)}`
+    ? `a contact, since its data is that of a member that was restored or ran alone${listReasons(unreachable)}`
     : null
 }
 

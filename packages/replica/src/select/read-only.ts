@@ -16,7 +16,7 @@ export interface Selected {
 
 /**
  * What a selector gets. If a view is too slow or unfit for it, that is the state itself, or a copy
- * if it is known to make changes.
+ * if it may make changes.
  */
 type Access = 'view' | 'state' | 'copy'
 
@@ -26,7 +26,6 @@ const MAX_KNOWN = 1_000
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
 /** These tell a view from the state without touching it, so only the source text shows them. */
 const ASKS_ENGINE = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
-const REORDERS = /\.(?:sort|reverse)\(/
 
 export class ReadOnly {
   readonly #log: Log
@@ -65,8 +64,7 @@ export class ReadOnly {
 
   #chooseAccess(source: string): Access {
     const known = this.#known.size > 0 ? this.#known.get(source) : undefined
-    if (known !== undefined || !ASKS_ENGINE.test(source)) return known ?? 'view'
-    return REORDERS.test(source) ? 'copy' : 'state'
+    return known ?? (ASKS_ENGINE.test(source) ? 'copy' : 'view')
   }
 
   #learn(source: string, { change, isFit, isSlow }: Guard): void {
