@@ -25,8 +25,9 @@ test('founders that were founded anew learn of a survivor that starts last', asy
   for (const founder of [a, b, c]) founder.wipe()
   await recoverMember({ storage: d.open() })
   await startAll([a, b, c])
-  await expect(d.start()).rejects.toThrow(/as after a recovery or a restore, stop a, b, c and move/)
-  expect(a.warnings).toMatch(/d was recovered or restored with more entries/)
+  for (let calls = 0; calls < 50; calls += 1) await count(a)
+  await expect(d.start()).rejects.toThrow(/stop all of a, b, c, then move .* before them/)
+  expect(a.warnings).toMatch(/has recovered data of another cluster. This one began empty/)
   expect([a, b, c].map(({ member }) => member.health().isReady)).toEqual([false, false, false])
 
   await closeAll([a, b, c])
@@ -63,7 +64,7 @@ test('a restored founder names the machines that still run the original', async 
   const restored = a.start()
   await warns(
     a,
-    /the end of (d and e|e and d|d|e), which was deployed with it.* stop .*d.* and move/,
+    /the end of .*, where this deployment runs .* stop all of [b-e](, [b-e])+, then move/,
   )
   await closeAll([d, e])
   await Promise.all([restored, startAll([b, c])])

@@ -29,7 +29,7 @@ export class Claimants {
     return [...this.#current.values()].map(({ message }) => message)
   }
 
-  /** This cluster began empty, and an operator has recovered or restored more data than it has. */
+  /** This cluster began empty, and an operator has recovered or restored other data for it. */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
   }
@@ -41,12 +41,15 @@ export class Claimants {
     else if (claim !== undefined) this.#add(from.address, claim)
   }
 
-  #add(address: string, { lastIndex, isChosen }: Claim): void {
+  #add(address: string, { lastIndex, origin }: Claim): void {
     const { settings, data } = this.#parts
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    const isOutweighing = isChosen && data.last.term < RAISED_TERM && lastIndex > data.last.index
-    const message = describeClaim(address, isOutweighing)
+    // A backup may be one of this very cluster, which then has the longer log.
+    const isBetter =
+      origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
+    const isOutweighing = isBetter && data.last.term < RAISED_TERM
+    const message = describeClaim(address, origin, isOutweighing)
     const untilMs = settings.environment.now() + REMEMBERED_MS
     this.#byAddress.set(address, { message, isOutweighing, untilMs })
     if (message !== known?.message)
@@ -61,11 +64,11 @@ export class Claimants {
   }
 }
 
-function describeClaim(address: string, isOutweighing: boolean): string {
+function describeClaim(address: string, origin: Claim['origin'], isOutweighing: boolean): string {
+  const conflict = `${address} names this member in founders or join, but has ${origin ?? 'the'} data of another cluster`
   return isOutweighing
-    ? `${address} was recovered or restored with more entries than this cluster has, so this member ` +
-        'is not ready. To go on with that data, stop all members of this cluster, move their ' +
-        `directories aside, and start ${address} first. Otherwise start it with an empty directory`
-    : `${address} names this member in founders or join, but has the data of another cluster, ` +
-        'and does not start: its log tells the ways out'
+    ? `${conflict}. This one began empty, so this member is not ready. To go on with that data, stop all ` +
+        `members of this cluster, move their directories aside, and start ${address} first. ` +
+        'Otherwise start it with an empty directory'
+    : `${conflict}, and does not start: its log tells the ways out`
 }

@@ -62,8 +62,8 @@ export interface Absence {
 /** What the data of a member is worth, for a contact that may have founded another cluster. */
 export interface Claim {
   readonly lastIndex: LogIndex
-  /** An operator has chosen this data, by a recovery or a restore. */
-  readonly isChosen: boolean
+  /** Set if an operator has chosen this data. */
+  readonly origin: 'recovered' | 'restored' | undefined
 }
 
 export type Reply =
@@ -159,7 +159,9 @@ const REQUEST = record<Request>({
   from: SENDER,
   peer: record<Peer>({ id: name, address: name }),
   absences: optional(list(record<Absence>({ id: name, ms: count }), MAX_ABSENCES)),
-  claim: optional(record<Claim>({ lastIndex: count, isChosen: flag })),
+  claim: optional(
+    record<Claim>({ lastIndex: count, origin: optional(oneOf('recovered', 'restored')) }),
+  ),
 })
 
 const MEMBER_REPLY = record<MemberReply>({

@@ -85,7 +85,8 @@ export function listAsked({
 export function toClaim({ self, own, recoveredAt }: Return): Claim {
   // Data that has only run alone still has the first entry as its membership.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
-  return { lastIndex: own.last?.index ?? 0, isChosen: isRestored || recoveredAt !== null }
+  const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
+  return { lastIndex: own.last?.index ?? 0, origin }
 }
 
 /** The other addresses at which its cluster has known this member. */
@@ -112,8 +113,8 @@ export function awaitedByMember(
   if (obstacles.length === 0) return 'the election of a leader'
   return (
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
-    'If the majority is lost for good, call recoverMember for the survivor with the highest term, ' +
-    'and among those the highest index, and start that one before the others'
+    'Start those voters. If the majority is lost for good, call recoverMember or recoverEmbedded ' +
+    'for the survivor with the highest term, and among those the highest index, and start that one before the others'
   )
 }
 
@@ -124,7 +125,7 @@ function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Retur
   const selves = Number(founders.includes(self.address))
   if (friends.length > 0 && friends.length + selves > strangers.length) return null
   const conflict = `the data of ${strangers.join(' and ')} belongs to another cluster than its own`
-  const wayOut = describeChoice(own, pick(strangers, replies))
+  const wayOut = describeChoice(self, pick(strangers, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
     return `its other contacts, since ${conflict}${listReasons(unreachable)}. ${wayOut}`
@@ -136,7 +137,7 @@ function awaitedAmongStrangers({ self, own, founders, contacts, replies }: Retur
  * cluster that runs goes on, but none begins to while a machine of another one runs.
  */
 function awaitedBesideRivals(situation: Return): string | null {
-  const { own, replies } = situation
+  const { self, own, replies } = situation
   const { contacts: options = [] } = own
   if (options.length === 0 || isRunning(own, replies)) return null
   const isRival = (reply: MemberReply): boolean =>
@@ -146,8 +147,8 @@ function awaitedBesideRivals(situation: Return): string | null {
   const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
   if (rivals.size === 0) return null
   return (
-    `the end of ${[...rivals.keys()].join(' and ')}, which was deployed with it, ` +
-    `but has the data of another cluster. ${describeChoice(own, rivals)}`
+    `the end of ${[...rivals.keys()].join(' and ')}, where this deployment runs ` +
+    `with the data of another cluster. ${describeChoice(self, rivals)}`
   )
 }
 
@@ -243,21 +244,22 @@ function listHearsay(replies: Replies): readonly string[] {
   )
 }
 
-/** The logs of two clusters do not tell which one matters, so the operator gets both ways. */
-function describeChoice(own: MemberReply, others: Replies): string {
-  const theirs = [...others.values()].filter(hasData)
-  const members = theirs.flatMap(({ membership }) => membership.peers.map((peer) => peer.address))
-  const addresses = [...new Set([...others.keys(), ...members])].filter(Boolean)
+/**
+ * The logs of two clusters do not tell which one matters, so the operator gets both ways. The other side
+ * must be gone as a whole: a machine that is emptied while the rest runs joins them again.
+ */
+function describeChoice(self: Peer, others: Replies): string {
+  const members = [...others.values()]
+    .filter(hasData)
+    .flatMap(({ membership }) => membership.peers.map(({ address }) => address))
+  const addresses = [...new Set([...others.keys(), ...members])].filter(
+    (address) => address !== self.address && address !== NO_ADDRESS,
+  )
   const named = addresses.slice(0, MAX_NAMED).join(', ')
-  const entries = (replies: readonly MemberReply[]): number =>
-    Math.max(...replies.map(({ last, membershipIndex }) => last?.index ?? membershipIndex))
-  const sizes = theirs.every(({ last }) => last !== undefined)
-    ? `This member has had ${entries([own])} entries, and the other side ${entries(theirs)}. `
-    : ''
   return (
-    `${sizes}If founders and join are right, keep one side. To keep the data of this member, as after ` +
-    `a recovery or a restore, stop ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''} ` +
-    'and move their directories aside. To join them, move its own aside'
+    'If founders and join are right, keep one side. To keep the data of this member, as after a ' +
+    `recovery or a restore, stop all of ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''}, ` +
+    'then move their directories aside, and start this member before them. To join them, move its own aside'
   )
 }
 
