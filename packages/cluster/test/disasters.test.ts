@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { until, virtualWorld } from '@coracle/tooling-virtual-time'
 import { expect, test } from 'vitest'
-import { recoverMember, restoreBackup } from '../src/index.ts'
+import { type Network, recoverMember, restoreBackup } from '../src/index.ts'
 import { closeAll, type Machine, startAll, startFleet } from './machines.ts'
 import { COMMAND } from './support.ts'
 
@@ -9,14 +9,26 @@ const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)
 const warns = (machine: Machine, words: RegExp) =>
   until(`${machine.address} warns`, () => words.test(machine.warnings))
 
+/** A request to an address without a process takes its whole timeout, as if the machine were down. */
+const withBlackHoles = (network: Network): Network => ({
+  attach(endpoint) {
+    const port = network.attach(endpoint)
+    const timeOut = (error: Error) =>
+      virtualWorld()
+        .clock.sleep(endpoint.timeoutMs)
+        .then(() => Promise.reject(error))
+    return { ...port, request: (address, text) => port.request(address, text).catch(timeOut) }
+  },
+})
+
 /** Five members that have counted to 20. */
 async function startFive() {
-  const { machines, transports } = await startFleet()
+  const { machines, network } = await startFleet()
   const [a, b, c, d, e] = machines
   await startAll([d, e])
   for (let calls = 0; calls < 20; calls += 1) await count(a)
   await virtualWorld().clock.sleep(1_000)
-  return { a, b, c, d, e, transports }
+  return { a, b, c, d, e, network }
 }
 
 test('founders that were founded anew learn of a survivor that starts last', async () => {
@@ -33,6 +45,17 @@ test('founders that were founded anew learn of a survivor that starts last', asy
   await closeAll([a, b, c])
   for (const founder of [a, b, c]) founder.wipe()
   await startAll([d, a, b, c])
+  expect(await count(a)).toBe(21)
+})
+
+test('a survivor that starts first is heard by founders whose machines come up later', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await recoverMember({ storage: d.open() })
+  const recovered = d.start({ network: withBlackHoles(network) })
+  await virtualWorld().clock.sleep(100)
+  await Promise.all([recovered, startAll([a, b, c])])
   expect(await count(a)).toBe(21)
 })
 

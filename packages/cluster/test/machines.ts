@@ -6,6 +6,7 @@ import {
   type ClusterOptions,
   inProcessNetwork,
   type LogEvent,
+  type Network,
   type RunningMember,
 } from '../src/index.ts'
 import { start } from './support.ts'
@@ -58,6 +59,7 @@ type Five = readonly [Machine, Machine, Machine, Machine, Machine]
 
 interface Fleet {
   readonly transports: MemoryNetwork
+  readonly network: Network
   readonly machines: readonly [...Five, Machine]
 }
 
@@ -72,7 +74,7 @@ export async function startFleet(options: ClusterOptions = {}): Promise<Fleet> {
   }
   const machines = ['a', 'b', 'c', 'd', 'e', 'f'].map((address) => new Machine(address, shared))
   await startAll(machines.slice(0, 3))
-  return { transports, machines: machines as [...Five, Machine] }
+  return { transports, network: shared.network, machines: machines as [...Five, Machine] }
 }
 
 export async function startAll(

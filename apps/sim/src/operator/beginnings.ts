@@ -36,7 +36,7 @@ export const BEGINNINGS: Readonly<Record<string, (deployment: Deployment) => Pro
     const isImage = world.random.chance(0.5)
     await runAlone(first, deployment)
     for (const host of others)
-      if (isImage) host.disk = await first.copyDisk()
+      if (isImage) await first.copyDiskTo(host)
       else await runAlone(host, deployment)
     for (const host of hosts) host.mayBeRefused = true
     await deployment.launch(hosts)

@@ -116,7 +116,10 @@ async function followAdvice(deployment: Deployment, chosen: Host): Promise<void>
     world.violated('a refusal names a machine', `${chosen.address} says: ${complaint}`)
   const strays = others.filter((host) => !serveTogether(host, chosen))
   for (const host of strays) host.wipe()
-  if (!chosen.isRunning) chosen.start(deployment.options, () => {})
+  if (chosen.member === null) {
+    chosen.kill()
+    chosen.start(deployment.options, () => {})
+  }
   for (const host of strays) host.start(deployment.options, () => {})
 }
 

@@ -10,7 +10,6 @@ import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 export class Host {
   address: string
   zone: string | undefined
-  disk: MemoryDisk = this.#createDisk()
   /** From the end of its start until it begins to close. */
   member: RunningMember<number> | null = null
   /** The code of the error with which its last process ended. */
@@ -22,6 +21,7 @@ export class Host {
   readonly #world: World
   readonly #addresses: Addresses
   #process: object | null = null
+  #disk: MemoryDisk = this.#createDisk()
   #stalledUntilMs = 0
   /** Pending while the disk hangs. */
   #sync: Promise<void> = Promise.resolve()
@@ -107,27 +107,27 @@ export class Host {
     if (this.isRunning) this.#addresses.release(this.address)
     this.#process = null
     this.member = null
-    this.disk.crash()
+    this.#disk.crash()
   }
 
   wipe(): void {
     this.kill()
     this.#world.record('operator: wipe', this.address)
-    this.disk = this.#createDisk()
+    this.#disk = this.#createDisk()
   }
 
   /** Only while no process runs. */
   openDisk(): Storage {
-    this.disk.crash()
-    return this.disk.open()
+    this.#disk.crash()
+    return this.#disk.open()
   }
 
   /** An image of the directory, while no process runs. */
-  async copyDisk(): Promise<MemoryDisk> {
+  async copyDiskTo(host: Host): Promise<void> {
     const source = this.openDisk()
     const { compacted, lastIndex, hardState, owner } = await source.load()
-    const copy = memoryDisk()
-    await using target = copy.open()
+    host.#disk = host.#createDisk()
+    await using target = host.#disk.open()
     await target.load()
     const snapshot = await source.readSnapshot()
     if (snapshot !== null) await target.writeSnapshot(snapshot.meta, snapshot.chunks)
@@ -136,7 +136,6 @@ export class Host {
         ? await source.entries(compacted.index + 1, lastIndex + 1, { maxBytes: 1 << 30 })
         : []
     await target.append({ reset: compacted, entries, hardState, ...(owner ? { owner } : {}) })
-    return copy
   }
 
   #createDisk(): MemoryDisk {

@@ -12,11 +12,13 @@ export const MISHAPS: Readonly<Record<string, Operation>> = {
     const old = deployment.hosts.slice()
     deployment.founders = []
     await deployment.startAll(deployment.addHosts(deployment.voters))
+    const isAtOnce = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      await host.stall(world.random.pick([0, 1.2, 4]))
+      // A hand-over rightly fails if a majority is paused for longer than it waits.
+      await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
       await deployment.retire([host])
     }
-    if (world.random.chance(0.5)) await Promise.all(old.map(end))
+    if (isAtOnce) await Promise.all(old.map(end))
     else for (const host of old) await end(host)
     await deployment.call({ mustSucceed: false })
     return undefined

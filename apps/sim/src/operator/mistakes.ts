@@ -14,7 +14,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     for (const original of originals) {
       const copy = deployment.createHost()
       await original.close()
-      copy.disk = await original.copyDisk()
+      await original.copyDiskTo(copy)
       await deployment.startAll([original])
       copies.push(copy)
     }
@@ -40,7 +40,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await original.close()
     deployment.drop(original)
     const [copy] = deployment.addHosts(1) as [Host]
-    copy.disk = await original.copyDisk()
+    await original.copyDiskTo(copy)
     deployment.founders = []
     await deployment.startAll([copy])
     await deployment.call({ mustSucceed: false })

@@ -1,4 +1,10 @@
-import { MAX_CALLERS, type Replies, type Reply, type Request } from '../protocol/messages.ts'
+import {
+  type Claim,
+  MAX_CALLERS,
+  type Replies,
+  type Reply,
+  type Request,
+} from '../protocol/messages.ts'
 import {
   awaitedByReturning,
   isConfirmed,
@@ -6,7 +12,9 @@ import {
   type Return,
   toClaim,
 } from '../protocol/returning.ts'
+import type { Question } from './contacts.ts'
 import type { Parts } from './parts.ts'
+import { URGENT_TIMEOUTS } from './survey.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /** A member with data. It runs no node until its contacts, its peers and its callers agree with that. */
@@ -38,14 +46,7 @@ export class Returner {
       await contacts.resolve()
       const before = this.#situate(replies)
       const asked = [...listAsked(before), ...this.#callers]
-      replies = await contacts.broadcast(
-        asked,
-        (at) => ({
-          type: 'probe',
-          claim: contacts.named.includes(at) ? toClaim(before) : undefined,
-        }),
-        (early) => isConfirmed(this.#situate(early)),
-      )
+      replies = await this.#ask(asked, toClaim(before))
       const awaited = awaitedByReturning(this.#situate(replies))
       if (awaited !== null) waiting.report(awaited)
       else if ([...this.#callers].every((address) => asked.includes(address))) break
@@ -54,6 +55,22 @@ export class Returner {
     // In the same turn as the decision: whoever calls from now on must give way.
     presence.phase = 'starting'
     return replies
+  }
+
+  async #ask(addresses: readonly string[], claim: Claim): Promise<Replies> {
+    const { settings, contacts, lifetime } = this.#parts
+    const ask = (address: string): Question => ({
+      type: 'probe',
+      claim: contacts.named.includes(address) ? claim : undefined,
+    })
+    // A request to a machine that is down takes longer than an empty founder listens after its start.
+    const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
+      if (claim.origin === undefined) return
+      for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
+    })
+    return await contacts
+      .broadcast(addresses, ask, (early) => isConfirmed(this.#situate(early)))
+      .finally(stopCalling)
   }
 
   #situate(replies: Replies): Return {
