@@ -88,6 +88,13 @@ test('one of five voters closes only when a majority of the others has answered 
   expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')
 })
 
+test('voters that close together are not just demoted while a learner is catching up', () => {
+  const closing = ['a', 'b', 'c'].map((id) => member(id, { phase: 'closing', phaseMs: 1_000 }))
+  const voters = [...closing, ...asking('de')]
+  expect(repair(voters)).toEqual(['demote-voter b', 'demote-voter c'])
+  expect(repair([...voters, member('F', { isCaughtUp: false })])).toEqual([])
+})
+
 test('a second member of release 0.2 gets the vote for which its start waits', () => {
   expect(repair([member('a'), member('B', { sender: null })])).toEqual(['promote-learner B'])
 })

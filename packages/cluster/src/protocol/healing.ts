@@ -114,7 +114,7 @@ function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
 
 /**
  * After a cluster was scaled down, its departed voters still count. Before a close that would cost
- * the majority, they lose their votes.
+ * the majority, they lose their votes, unless a learner is about to take one.
  */
 function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -123,7 +123,7 @@ function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
     .filter((voter) => voter.isPrompt && isClosing(voter))
     .sort((a, b) => a.phaseMs - b.phaseMs)
   if (closing === undefined || 2 * staying.length > voters.length) return []
-  if (!closesAlone(closing, policy)) return []
+  if (!closesAlone(closing, policy) || listCandidates(roster).length > 0) return []
   const kept = [...staying, closing]
   if (kept.length < DEFAULT_VOTERS || 2 * kept.length <= voters.length) return []
   return voters.filter((voter) => !kept.includes(voter)).map(demote)
