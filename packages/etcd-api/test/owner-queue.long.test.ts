@@ -11,7 +11,11 @@ const STEPS = 60
 const LEASES = [1, 2, 3, 4]
 
 let harness: Harness
-afterEach(() => harness[Symbol.asyncDispose]())
+afterEach(() => {
+  // A shutdown waits for the calls under way, and its timeout would be on the staged time.
+  harness.node.release()
+  return harness[Symbol.asyncDispose]()
+})
 
 interface QueueEntry {
   readonly lease: number
