@@ -13,10 +13,10 @@ const warns = (machine: Machine, words: RegExp) =>
 const withBlackHoles = (network: Network): Network => ({
   attach(endpoint) {
     const port = network.attach(endpoint)
-    const timeOut = (error: Error) =>
-      virtualWorld()
-        .clock.sleep(endpoint.timeoutMs)
-        .then(() => Promise.reject(error))
+    const timeOut = async (reason: unknown): Promise<never> => {
+      await virtualWorld().clock.sleep(endpoint.timeoutMs)
+      throw reason
+    }
     return { ...port, request: (address, text) => port.request(address, text).catch(timeOut) }
   },
 })
