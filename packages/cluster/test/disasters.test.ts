@@ -48,6 +48,18 @@ test('founders that were founded anew learn of a survivor that starts last', asy
   expect(await count(a)).toBe(21)
 })
 
+test('the directory of a survivor is recovered at a founder, which may start last', async () => {
+  const { a, b, c, d, e } = await startFive()
+  await closeAll([a, b, c, d, e])
+  await recoverMember({ storage: d.open() })
+  const storage = d.open()
+  for (const machine of [b, c, d, e]) machine.wipe()
+  const others = startAll([b, c, d, e])
+  await virtualWorld().clock.sleep(10_000)
+  await Promise.all([a.start({ storage }), others])
+  expect(await count(d)).toBe(21)
+})
+
 test('a survivor that starts first is heard by founders whose machines come up later', async () => {
   const { a, b, c, d, e, network } = await startFive()
   await closeAll([a, b, c, d, e])

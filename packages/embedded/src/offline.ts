@@ -18,7 +18,7 @@ import { toFirstContents } from './backups/contents.ts'
 import { openBackupFile } from './backups/file.ts'
 import { skipRevisions } from './backups/skip-revisions.ts'
 import { spool } from './backups/spool.ts'
-import { locateLog, openKeys } from './directory.ts'
+import { locateLog, openKeys, resolveLocation } from './directory.ts'
 
 export interface RecoverEmbeddedOptions {
   readonly location: string
@@ -54,23 +54,23 @@ export async function restoreEmbedded(
 ): Promise<BackupInfo> {
   checkObject('options', options)
   const { bumpRevision, ...others } = options
-  checkBumps({ bumpRevision })
+  checkBumps({ bumpRevision, bumpTerm: others.bumpTerm })
+  const directory = resolveLocation(options.location)
   await using source = await unpackBackup(backup)
-  const location = await locateLog(options.location)
+  const location = await locateLog(directory)
   // Before the copy takes the space of a member that may be running.
   if (await isFileStorage(location)) await checkEmpty({ location })
-  await using copy = await spool(source, options.location)
+  await using copy = await spool(source, directory)
   const file = await openBackupFile(copy)
   if (file.digest !== 'present')
     throw new RangeError('the backup is damaged: it ends too early, or has no checksum')
   await file.checkDigest()
-  const { info = NO_INFO } = file
   const saved = await file.contents()
   const contents = toFirstContents(saved, raise(saved.revision, bumpRevision, systemEnvironment()))
   // Members compare the lengths of their logs, and each revision has taken an entry.
   const last = file.info ?? { ...NO_INFO, index: Math.min(saved.revision, MAX_FIRST_INDEX) }
   await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location })
-  return info
+  return file.info ?? NO_INFO
 }
 
 /**
@@ -82,14 +82,15 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   checkObject('options', options)
   const { bumpRevision, ...others } = options
   checkBumps({ bumpRevision })
-  const location = await locateLog(options.location)
+  const directory = resolveLocation(options.location)
+  const location = await locateLog(directory)
   const recover = async (): Promise<Recovery> => {
-    await using keys = openKeys(options.location)
+    await using keys = openKeys(directory)
     return await recoverMember({ ...others, location, stateMachine: keys.stateMachine })
   }
   const recovery = await recover()
   if (bumpRevision === 0) return recovery
-  await using keys = openKeys(options.location)
+  await using keys = openKeys(directory)
   await using log = fileStorage({ location })
   await skipRevisions(log, keys.stateMachine, recovery, (revision) =>
     raise(revision, bumpRevision, systemEnvironment()),

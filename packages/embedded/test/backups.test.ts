@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import { startMember } from '@coracle/cluster'
 import { verifySnapshot } from '@coracle/etcd-client'
 import { eventually, freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { type Embedded, recoverEmbedded, restoreEmbedded } from '../src/index.ts'
 import { newDirectory, start } from './support.ts'
 
@@ -97,6 +97,17 @@ test('the log after the restore of a snapshot is no shorter than its revision', 
   await Promise.all(Array.from({ length: 30 }, () => original.client.put('a', '1')))
   const { member } = await restore(await FORMATS.etcd(original))
   expect(member.health().commitIndex).toBeGreaterThan(30)
+})
+
+test('a recovery keeps a relative location when the working directory changes', async () => {
+  const [before, home, elsewhere] = [process.cwd(), await newDirectory(), await newDirectory()]
+  await (await start({ location: join(home, 'data') })).close()
+  onTestFinished(() => process.chdir(before))
+  process.chdir(home)
+  const recovering = recoverEmbedded({ location: 'data' })
+  process.chdir(elsewhere)
+  await recovering
+  expect(await readdir(elsewhere)).toEqual([])
 })
 
 test('a missing file and a path are rejections', async () => {

@@ -59,9 +59,20 @@ export async function writeFully(
   }
 }
 
-/** Reads `length` bytes from `position` on, or as many as there are. */
+/**
+ * Reads `length` bytes from `position` on, or as many as there are.
+ *
+ * @internal
+ */
 export async function readFully(
-  file: FileHandle,
+  file: {
+    read(
+      into: Uint8Array,
+      at: number,
+      length: number,
+      position: number,
+    ): Promise<{ readonly bytesRead: number }>
+  },
   position: number,
   length: number,
 ): Promise<Buffer> {

@@ -21,20 +21,22 @@ export class Attendance {
   /** When the leader last found other members absent than before. */
   changedAtMs: number = -Infinity
   readonly #parts: Parts
-  #latest: { readonly absences: readonly Absence[]; readonly atMs: number }
+  #latest: { readonly absences: readonly Absence[]; readonly atMs: number } = {
+    absences: [],
+    atMs: 0,
+  }
   #election = { atMs: 0, absences: new Map<NodeId, number>() }
   #marks = new Map<NodeId, Mark>()
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#latest = { absences: [], atMs: 0 }
   }
 
   inherit(absences: readonly Absence[]): void {
     this.#latest = { absences, atMs: this.#parts.settings.environment.now() }
   }
 
-  /** An old list means that there was no leader, and nobody is absent from a cluster that is down. */
+  /** The absences have gone on since the last list, but a long time without a leader does not count. */
   beginTerm(): void {
     const { environment, electionMs } = this.#parts.settings
     const atMs = environment.now()
@@ -50,7 +52,7 @@ export class Attendance {
     this.#marks = new Map(
       status.peers.map((peer) => {
         const { id, matchIndex, snapshot } = peer
-        const mark = this.#findStanding(id, status)
+        const mark = this.#findUnpassedMark(id, status)
         return [
           id,
           mark === undefined
@@ -67,7 +69,7 @@ export class Attendance {
   }
 
   findHistory(id: NodeId, status: NodeStatus): History {
-    const stalledMs = this.#findStanding(id, status)?.stalledMs ?? 0
+    const stalledMs = this.#findUnpassedMark(id, status)?.stalledMs ?? 0
     return { earlierSilentMs: this.#findEarlierSilentMs(id), stalledMs }
   }
 
@@ -91,7 +93,7 @@ export class Attendance {
   }
 
   /** The mark of a member that lacks entries and has not passed it. */
-  #findStanding(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
+  #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
     const mark = this.#marks.get(id)
     const peer = peers.find((each) => each.id === id)
     if (peer === undefined || mark === undefined || peer.matchIndex >= lastIndex) return undefined

@@ -78,10 +78,14 @@ export class Steward {
 
   /** On the leader, makes one attempt at a change. Its callers repeat until they see the effect. */
   async change(request?: Request): Promise<void> {
-    const successors = listPromoted(this.#plan(this.#node.status(), request))
-    if (successors.length > 0 && !(await this.#consult(successors))) return
-    const status = this.#node.status()
-    const changes = this.#plan(status, request)
+    let status = this.#node.status()
+    let changes = this.#plan(status, request)
+    const successors = listPromoted(changes)
+    if (successors.length > 0) {
+      if (!(await this.#consult(successors))) return
+      status = this.#node.status()
+      changes = this.#plan(status, request)
+    }
     if (changes.length === 0 || listPromoted(changes).some((id) => !successors.includes(id))) return
     const expectedIndex = status.membershipIndex
     if (!(await succeeds(this.#node.changeMembership(changes, { expectedIndex })))) return
@@ -121,7 +125,8 @@ export class Steward {
       const reply = await contacts.send(address, this.probe)
       this.#consulted.delete(id)
       this.note(reply.from)
-      return reply.state === 'member'
+      // Another member may answer at that address. One of release 0.2 does not name itself.
+      return reply.state === 'member' && (reply.from?.id ?? id) === id
     }
     return (await Promise.all(learners.map(ask))).every(Boolean)
   }

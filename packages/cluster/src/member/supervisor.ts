@@ -6,6 +6,7 @@ import {
   type Waiting,
 } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, NO_ADDRESS } from '../options.ts'
+import { awaitedByMember } from '../protocol/advice.ts'
 import { describePeer } from '../protocol/describe.ts'
 import {
   hasData,
@@ -15,7 +16,6 @@ import {
   type Report,
   type Request,
 } from '../protocol/messages.ts'
-import { awaitedByMember } from '../protocol/returning.ts'
 import { PROBE } from './contacts.ts'
 import { Claimants } from './claimants.ts'
 import { handVoteOver } from './hand-over.ts'

@@ -2,6 +2,7 @@
 import type { MembershipChange } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
+import { chooseSpares, listSpares, sortByExpendability } from './placement.ts'
 import type { Roster, Standing } from './roster.ts'
 import {
   hasMajority,
@@ -101,7 +102,10 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
   return absent === undefined || spare === undefined ? [] : [promote(spare), demote(absent)]
 }
 
-/** The preferred members are those that start again, so their votes wait for a stop of all. */
+/**
+ * If the whole cluster is being stopped, perhaps only the preferred members will start again. So such a
+ * vote goes to another member only when it is clear that the others stay.
+ */
 function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
   for (const voter of listVoters(roster).filter(isClosing)) {
     const [spare] = chooseSpares(1, listSpares(roster), listOthers(voter, roster))
@@ -237,32 +241,6 @@ function closesAlone({ phaseMs }: Standing, { electionMs }: Policy): boolean {
 
 function listOthers(voter: Standing, roster: Roster): Roster {
   return listVoters(roster).filter((each) => each !== voter)
-}
-
-/** The learners that can be promoted now. */
-function listSpares(roster: Roster): Roster {
-  return listCandidates(roster).filter(isReady)
-}
-
-/** One after the other, a spare from the zone with the fewest votes; among those a preferred one. */
-function chooseSpares(count: number, spares: Roster, voters: Roster): Roster {
-  const cost = (spare: Standing): number =>
-    2 * countNeighbours(spare, voters) - Number(isPreferred(spare))
-  const [best, ...others] = spares.toSorted((a, b) => cost(a) - cost(b))
-  if (best === undefined || count <= 0) return []
-  return [best, ...chooseSpares(count - 1, others, [...voters, best])]
-}
-
-/** The silent first, then those of crowded zones, then those that are not preferred; the leader last. */
-function sortByExpendability(voters: Roster): Roster {
-  const isStaying = (voter: Standing): number => Number(voter.isResponsive && !isClosing(voter))
-  const worth = (voter: Standing): number => 2 * Number(isPreferred(voter)) + Number(voter.isLeader)
-  return voters.toSorted(
-    (a, b) =>
-      isStaying(a) - isStaying(b) ||
-      countNeighbours(b, voters) - countNeighbours(a, voters) ||
-      worth(a) - worth(b),
-  )
 }
 
 function promote({ id }: Standing): MembershipChange {

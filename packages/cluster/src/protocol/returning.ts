@@ -1,6 +1,7 @@
 /** The rules by which a member with data decides whether to run its node. */
-import { type Membership, type Peer, type Position, RaftError } from '@coracle/raft-core'
+import { type Peer, type Position, RaftError } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
+import { describeChoice } from './advice.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import {
   findAddress,
@@ -30,8 +31,6 @@ export interface Return {
 
 /** A recovery has removed the others. Of many, those beyond this number are found when they call. */
 const MAX_OUSTED = 32
-/** A message names this many members of another cluster. */
-const MAX_NAMED = 16
 
 /** For whom the member must wait, or null if it may run. Throws if it must never run with this data. */
 export function awaitedByReturning(situation: Return): string | null {
@@ -94,28 +93,6 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
   return [own, ...repliesOfCluster(own, replies)]
     .map((reply) => findAddress(self.id, reply) ?? NO_ADDRESS)
     .filter((address) => address !== self.address && address !== NO_ADDRESS)
-}
-
-/** For whom a running member without a leader waits. */
-export function awaitedByMember(
-  { voters, peers }: Membership,
-  last: Position,
-  replies: Replies,
-): string {
-  const unreachable = describeUnreachable(replies)
-  if (voters.length === 0) return `the leader to connect to it${listReasons(unreachable)}`
-  const replaced = peers.flatMap(({ id, address }) => {
-    const reply = replies.get(address)
-    if (reply?.state === 'empty' && reply.id !== id) return [`${address} has lost its data`]
-    return (reply?.from?.id ?? id) === id ? [] : [`another member runs at ${address}`]
-  })
-  const obstacles = [...unreachable, ...replaced]
-  if (obstacles.length === 0) return 'the election of a leader'
-  return (
-    `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
-    'Start those voters. If the majority is lost for good, call recoverMember or recoverEmbedded ' +
-    'for the survivor with the highest term, and among those the highest index, and start that one before the others'
-  )
 }
 
 /** The options name the cluster that the operator means. One stale address does not outweigh the rest. */
@@ -238,28 +215,10 @@ function isAhead(a: Position, b: Position): boolean {
   return a.term === b.term ? a.index > b.index : a.term > b.term
 }
 
+/** The addresses from which empty contacts say that they were called. */
 function listHearsay(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],
-  )
-}
-
-/**
- * The logs of two clusters do not tell which one matters, so the operator gets both ways. The other side
- * must be gone as a whole: a machine that is emptied while the rest runs joins them again.
- */
-function describeChoice(self: Peer, others: Replies): string {
-  const members = [...others.values()]
-    .filter(hasData)
-    .flatMap(({ membership }) => membership.peers.map(({ address }) => address))
-  const addresses = [...new Set([...others.keys(), ...members])].filter(
-    (address) => address !== self.address && address !== NO_ADDRESS,
-  )
-  const named = addresses.slice(0, MAX_NAMED).join(', ')
-  return (
-    'If founders and join are right, keep one side. To keep the data of this member, as after a ' +
-    `recovery or a restore, stop all of ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''}, ` +
-    'then move their directories aside, and start this member before them. To join them, move its own aside'
   )
 }
 

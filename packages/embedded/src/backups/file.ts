@@ -19,6 +19,7 @@ import {
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
+import { readFully } from '@coracle/storage-file'
 
 /**
  * A backup in any format. Its file must stay open while it is used.
@@ -44,7 +45,7 @@ const CHUNK_BYTES = 1 << 20
  * @internal
  */
 export async function openBackupFile(file: EtcdDatabaseFile): Promise<BackupFile> {
-  const head = await readAt(file, 0, SNAPSHOT_BLOCK_BYTES)
+  const head = await readFully(file.source, 0, SNAPSHOT_BLOCK_BYTES)
   switch (findFormat(head)) {
     case 'member':
       return await openMemberBackup(file)
@@ -132,7 +133,7 @@ function openTrailer(file: EtcdDatabaseFile): Pick<BackupFile, 'digest' | 'check
       const hash = createHash('sha256')
       for await (const chunk of readRange(file, 0, end)) hash.update(chunk)
       const found = hash.digest('hex')
-      const wanted = Buffer.from(await readAt(file, end, rest)).toString('hex')
+      const wanted = (await readFully(file.source, end, rest)).toString('hex')
       if (found !== wanted) throw new RangeError(`expected sha256 [${wanted}], got [${found}]`)
     },
   }
@@ -144,21 +145,5 @@ async function* readRange(
   to = file.sizeBytes,
 ): AsyncGenerator<Uint8Array> {
   for (let at = from; at < to; at += CHUNK_BYTES)
-    yield await readAt(file, at, Math.min(CHUNK_BYTES, to - at))
-}
-
-/** Fewer bytes only at the end of the file. */
-async function readAt(
-  { source }: EtcdDatabaseFile,
-  position: number,
-  length: number,
-): Promise<Uint8Array> {
-  const bytes = new Uint8Array(length)
-  let filled = 0
-  while (filled < length) {
-    const { bytesRead } = await source.read(bytes, filled, length - filled, position + filled)
-    if (bytesRead === 0) break
-    filled += bytesRead
-  }
-  return bytes.subarray(0, filled)
+    yield await readFully(file.source, at, Math.min(CHUNK_BYTES, to - at))
 }

@@ -1,0 +1,49 @@
+/** What a member tells its operator to do when it cannot go on by itself. */
+import type { Membership, Peer, Position } from '@coracle/raft-core'
+import { NO_ADDRESS } from '../options.ts'
+import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
+import { hasData, type Replies } from './messages.ts'
+
+/** A message names this many members of another cluster. */
+const MAX_NAMED = 16
+
+/** For whom a running member without a leader waits. */
+export function awaitedByMember(
+  { voters, peers }: Membership,
+  last: Position,
+  replies: Replies,
+): string {
+  const unreachable = describeUnreachable(replies)
+  if (voters.length === 0) return `the leader to connect to it${listReasons(unreachable)}`
+  const replaced = peers.flatMap(({ id, address }) => {
+    const reply = replies.get(address)
+    if (reply?.state === 'empty' && reply.id !== id) return [`${address} has lost its data`]
+    return (reply?.from?.id ?? id) === id ? [] : [`another member runs at ${address}`]
+  })
+  const obstacles = [...unreachable, ...replaced]
+  if (obstacles.length === 0) return 'the election of a leader'
+  return (
+    `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
+    'Start those voters. If the majority is lost for good, call recoverMember or recoverEmbedded ' +
+    'for the survivor with the highest term, and among those the highest index, and start that one before the others'
+  )
+}
+
+/**
+ * The logs of two clusters do not tell which one matters, so the operator gets both ways. The other side
+ * must be gone as a whole: a machine that is emptied while the rest runs joins them again.
+ */
+export function describeChoice(self: Peer, others: Replies): string {
+  const members = [...others.values()]
+    .filter(hasData)
+    .flatMap(({ membership }) => membership.peers.map(({ address }) => address))
+  const addresses = [...new Set([...others.keys(), ...members])].filter(
+    (address) => address !== self.address && address !== NO_ADDRESS,
+  )
+  const named = addresses.slice(0, MAX_NAMED).join(', ')
+  return (
+    'If founders and join are right, keep one side. To keep the data of this member, as after a ' +
+    `recovery or a restore, stop all of ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''}, ` +
+    'then move their directories aside, and start this member before them. To join them, move its own aside'
+  )
+}
