@@ -1,6 +1,7 @@
 /** The public interface. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { OpenDatabase } from './open-database.ts'
+import { Assembly } from './open-database.ts'
+import type { QueryTables, Transaction, TransactionTables, View } from './handles.ts'
 import type {
   CloseOptions,
   DatabaseOptions,
@@ -8,32 +9,7 @@ import type {
   ReadOptions,
   TransactionOptions,
 } from './options.ts'
-import type {
-  Delivery,
-  Queue,
-  QueueDefinition,
-  ReadonlyQueue,
-  WorkOptions,
-} from './queues/definition.ts'
-import type { ReadonlyTable, Table, TableDefinition } from './tables/definition.ts'
-
-/** What the body of a transaction gets: its tables and queues by name. */
-export type Transaction<Tables extends Definitions> = {
-  readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
-    ? Table<Types>
-    : Tables[Name] extends QueueDefinition<infer Payload, infer Input>
-      ? Queue<Payload, Input>
-      : never
-}
-
-/** What a query gets: the tables and queues by name, at one revision. */
-export type View<Tables extends Definitions> = {
-  readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
-    ? ReadonlyTable<Types>
-    : Tables[Name] extends QueueDefinition<infer Payload, unknown>
-      ? ReadonlyQueue<Payload>
-      : never
-}
+import type { Delivery, QueueDefinition, WorkOptions } from './queues/definition.ts'
 
 /** The type of the payload of each queue, by name. */
 export type Payloads<Tables extends Definitions> = {
@@ -46,7 +22,20 @@ export type Payloads<Tables extends Definitions> = {
  * Calls reject with what their body throws, with a {@link TablesError}, with the client's error if the
  * cluster refuses them, with the reason of their signal, or with a TypeError or RangeError for misuse.
  */
-export interface Database<Tables extends Definitions = Definitions> extends AsyncDisposable {
+export interface OpenDatabase<Tables extends Definitions = Definitions> extends Calls<
+  Tables,
+  TransactionTables<Tables>,
+  QueryTables<Tables>
+> {}
+
+/** The part of {@link OpenDatabase} that release 0.3 had. */
+export interface Database<Tables extends Definitions = Definitions> extends Calls<
+  Tables,
+  Transaction<Tables>,
+  View<Tables>
+> {}
+
+export interface Calls<Tables extends Definitions, Writable, Readable> extends AsyncDisposable {
   /**
    * Runs the body and commits its writes, all or none, as if no other transaction ran meanwhile. If it
    * resolves, they were committed exactly once. If the body throws, nothing is written.
@@ -58,7 +47,7 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * unless it has `nested: false`. If a nested transaction throws, only its own writes are undone.
    */
   transaction<Result>(
-    body: (tables: Transaction<Tables>) => Result | PromiseLike<Result>,
+    body: (tables: Writable) => Result | PromiseLike<Result>,
     options?: TransactionOptions,
   ): Promise<Result>
   /**
@@ -66,7 +55,7 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * conflicts with nothing and may read any amount. After a failed read, it runs again.
    */
   read<Result>(
-    query: (tables: View<Tables>) => Result | PromiseLike<Result>,
+    query: (tables: Readable) => Result | PromiseLike<Result>,
     options?: ReadOptions,
   ): Promise<Result>
   /**
@@ -75,7 +64,7 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    * throws what the query throws, and ends when it is left, the signal aborts or the database closes.
    */
   watch<Result>(
-    query: (tables: View<Tables>) => Result | PromiseLike<Result>,
+    query: (tables: Readable) => Result | PromiseLike<Result>,
     options?: Pick<ReadOptions, 'signal'>,
   ): AsyncIterable<Result>
   /**
@@ -87,7 +76,7 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
    */
   work<Name extends keyof Payloads<Tables> & string>(
     queue: Name,
-    handler: (payload: Payloads<Tables>[Name], delivery: Delivery<Transaction<Tables>>) => unknown,
+    handler: (payload: Payloads<Tables>[Name], delivery: Delivery<Writable>) => unknown,
     options?: WorkOptions,
   ): Promise<void>
   /**
@@ -127,8 +116,8 @@ export interface Database<Tables extends Definitions = Definitions> extends Asyn
 export function database<Tables extends Definitions>(
   etcd: EtcdClient,
   options: DatabaseOptions<Tables>,
-): Database<Tables> {
-  const open = new OpenDatabase(etcd, options)
+): OpenDatabase<Tables> {
+  const open = new Assembly(etcd, options)
   const close = open.close.bind(open)
   return {
     transaction: open.transaction.bind(open),
@@ -139,5 +128,5 @@ export function database<Tables extends Definitions>(
     dropIndex: open.dropIndex.bind(open),
     close,
     [Symbol.asyncDispose]: close,
-  } as unknown as Database<Tables>
+  } as unknown as OpenDatabase<Tables>
 }

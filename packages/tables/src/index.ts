@@ -4,8 +4,9 @@
  * @packageDocumentation
  */
 export { TablesError, type TablesErrorCode } from './base/errors.ts'
-export { type Database, database, type Transaction, type View } from './database.ts'
+export { type Database, database, type OpenDatabase } from './database.ts'
 export type { Key, Scalar } from './format/keys.ts'
+export type { QueryTables, Transaction, TransactionTables, View } from './handles.ts'
 export type {
   CloseOptions,
   DatabaseOptions,

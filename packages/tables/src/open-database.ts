@@ -31,7 +31,7 @@ import { type Run, runNested, runOutermost } from './tables/nesting.ts'
 
 type Stoppable = Pick<ReadOptions, 'signal'>
 
-export class OpenDatabase {
+export class Assembly {
   readonly #store: Store
   readonly #scheduler: Scheduler
   readonly #changes: Changes

@@ -1,14 +1,22 @@
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { afterAll, beforeAll, beforeEach, onTestFinished } from 'vitest'
-import { type Database, database, type DatabaseOptions, type Definitions } from '../src/index.ts'
+import {
+  database,
+  type DatabaseOptions,
+  type Definitions,
+  type OpenDatabase,
+} from '../src/index.ts'
 
 export interface Fixture {
   readonly etcd: EtcdClient
   /** What `onError` has received in this test. */
   readonly reported: Error[]
   /** A database under `db/` that is closed with the test, over a client with some methods replaced. */
-  open<Tables extends Definitions>(tables: Tables, replaced?: Partial<EtcdClient>): Database<Tables>
+  open<Tables extends Definitions>(
+    tables: Tables,
+    replaced?: Partial<EtcdClient>,
+  ): OpenDatabase<Tables>
 }
 
 /** One server for the tests of a file, which is empty before each. */

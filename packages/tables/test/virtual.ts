@@ -2,7 +2,12 @@
 import { VirtualCluster, VirtualLink } from '@coracle/tooling-tables'
 import { virtualWorld } from '@coracle/tooling-virtual-time'
 import { onTestFinished } from 'vitest'
-import { type Database, database, type DatabaseOptions, type Definitions } from '../src/index.ts'
+import {
+  database,
+  type DatabaseOptions,
+  type Definitions,
+  type OpenDatabase,
+} from '../src/index.ts'
 
 export interface Bench {
   readonly clock: ReturnType<typeof virtualWorld>['clock']
@@ -13,7 +18,7 @@ export interface Bench {
   readonly open: <Tables extends Definitions>(
     tables: Tables,
     options?: Partial<DatabaseOptions> & { readonly delayMs?: number },
-  ) => Database<Tables> & { readonly link: VirtualLink }
+  ) => OpenDatabase<Tables> & { readonly link: VirtualLink }
 }
 
 /** A cluster of one member, which ends with the test. */

@@ -42,6 +42,12 @@ export interface Queue<Payload = unknown, Input = Payload> extends ReadonlyQueue
   discard(id: string): Promise<boolean>
 }
 
+/** What a query can do with a queue. */
+export type QueueInQuery<Payload> = ReadonlyQueue<Payload>
+
+/** What a transaction can do with a queue. */
+export type QueueInTransaction<Payload, Input> = QueueInQuery<Payload> & Queue<Payload, Input>
+
 /** What a handler is told besides the payload. */
 export interface Delivery<Tables> {
   /** The same in every attempt. Pass it to the other system, so that it can drop repetitions. */

@@ -149,6 +149,12 @@ export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<T
 /** A table in a transaction. Its reads see the transaction's own writes. */
 export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
 
+/** What a query can do with a table. */
+export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types>
+
+/** What a transaction can do with a table. */
+export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> & Table<Types>
+
 const RESERVED = ['get', 'list', 'put', 'delete', 'then', 'constructor']
 
 /**
