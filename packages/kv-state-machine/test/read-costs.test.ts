@@ -71,6 +71,14 @@ describe('what a request reads from the disk', () => {
     expect(page).toMatchObject({ count: KEYS - 10 })
   })
 
+  test.each([0, KEYS - 9])('the last page at revision %i visits few keys', async (revision) => {
+    const visits = vi.spyOn(Page.prototype, 'ref')
+    const page = await face.range(range('k', 'l', { limit: 10, sortOrder: 'descend', revision }))
+    expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
+    visits.mockRestore()
+    expect(page).toMatchObject({ more: true, count: revision === 0 ? KEYS : KEYS - 10 })
+  })
+
   test('the plan of a list of keys visits pages, not keys', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const list = await face.range(range('k', 'l', { keysOnly: true }))

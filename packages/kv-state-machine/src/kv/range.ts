@@ -38,12 +38,14 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   if (request.countOnly)
     return plan(new Selection(of.pins, false), false, yield* count(of, bounds, revision))
   const limit = request.limit > 0 ? request.limit : Infinity
-  const isInOrder = sortTarget === 'key' && sortOrder !== 'descend'
+  // The index is walked in either direction, so an order by key needs no sorting.
+  const isInOrder = sortTarget === 'key'
+  const descends = isInOrder && sortOrder === 'descend'
   // Without a sort order and filters, etcd reads only limit + 1 pairs. So a sort target without an
   // order sorts only the first pairs by key, not the whole interval.
   const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
   const isLatest = revision === null || revision === of.readRevision
-  if (keysOnly && isLatest && isInOrder && !needsAll) {
+  if (keysOnly && isLatest && isInOrder && !descends && !needsAll) {
     const keys = yield* listKeys(of, bounds, limit)
     const total = yield* count(of, bounds, null)
     return plan(keys, total > keys.length, total)
@@ -53,6 +55,7 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
     revision,
     limit: needsAll ? Infinity : limit + 1,
     hasEntries,
+    descends,
   })
   const isWhole = needsAll || selection.length <= limit
   const total = isWhole ? selection.length : yield* count(of, bounds, revision)
@@ -117,11 +120,8 @@ function* order(
   limit: number,
 ): IoTask<ArrayLike<number>> {
   const { length } = selection
+  if (sortTarget === 'key') return yield* mapped({ length: Math.min(length, limit) }, (_, at) => at)
   const descends = sortOrder === 'descend'
-  if (sortTarget === 'key')
-    return yield* mapped({ length: Math.min(length, limit) }, (_, at) =>
-      descends ? length - 1 - at : at,
-    )
   const compare = yield* comparison(selection, sortTarget)
   return yield* leastIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
 }

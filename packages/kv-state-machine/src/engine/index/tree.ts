@@ -217,11 +217,15 @@ export function scan(
   })
 }
 
-/** As {@link scan}, a page at a time: its entries in the slots [from, to), at least one. */
+/**
+ * As {@link scan}, a page at a time: its entries in the slots [from, to), at least one. If it descends,
+ * the last page comes first.
+ */
 export function scanPages(
   node: Root,
   bounds: { readonly from: Key; readonly to: Key | null },
   visit: (page: Page, from: number, to: number) => boolean,
+  descends = false,
 ): boolean {
   const { from, to } = bounds
   if (node.children === null) {
@@ -231,9 +235,10 @@ export function scanPages(
   }
   const first = upperBound(node.keys, from)
   const last = to === null ? node.keys.length : lowerBound(node.keys, to)
-  for (let at = first; at <= last; at++) {
-    if (!scanPages(childAt(node, at), at === first || at === last ? bounds : ALL_KEYS, visit))
-      return false
+  for (let step = 0; step <= last - first; step++) {
+    const at = descends ? last - step : first + step
+    const within = at === first || at === last ? bounds : ALL_KEYS
+    if (!scanPages(childAt(node, at), within, visit, descends)) return false
   }
   return true
 }

@@ -25,13 +25,15 @@ interface Wanted {
   readonly limit: number
   /** Keys or heads will be read from the selection. */
   readonly hasEntries?: boolean
+  /** The greatest key comes first. */
+  readonly descends?: boolean
 }
 
 /** The live keys of an interval at a revision, in order, at most `limit`. */
 export function* select(
   { root, log, pins }: Readable,
   bounds: Bounds,
-  { revision, limit, hasEntries = false }: Wanted,
+  { revision, limit, hasEntries = false, descends = false }: Wanted,
 ): Task<Selection> {
   const end = revision === null ? Infinity : endOfRevision(log, revision)
   const selection = new Selection(pins, hasEntries)
@@ -41,7 +43,7 @@ export function* select(
     if (slot >= 0) selection.addVersion(log, page, slot, end)
     return selection
   }
-  yield* scanned(root, bounds, end, (page, slot) => {
+  yield* scanned(root, bounds, { end, descends }, (page, slot) => {
     selection.addVersion(log, page, slot, end)
     return selection.length < limit
   })
@@ -51,7 +53,7 @@ export function* select(
 /** The keys that exist in an interval, in order. */
 export function* keysIn(root: Root, bounds: Bounds): Task<Key[]> {
   const keys: Key[] = []
-  yield* scanned(root, bounds, Infinity, (page, slot) => {
+  yield* scanned(root, bounds, { end: Infinity, descends: false }, (page, slot) => {
     if (isLive(page.ref(slot))) keys.push(page.key(slot))
     return true
   })
@@ -106,33 +108,36 @@ function isStable(page: Page, end: Sequence): boolean {
 
 /**
  * Visits the entries of an interval, in order, until `visit` returns false. Of a page in which no key
- * existed before the change `end`, it visits only the last entry: so the page still counts towards a
- * batch, and the next batch can begin after it.
+ * existed before the change `end`, it visits only the entry that comes last: so the page still counts
+ * towards a batch, and the next batch can begin after it.
  */
 function* scanned(
   root: Root,
   bounds: Bounds,
-  end: Sequence,
+  { end, descends }: { readonly end: Sequence; readonly descends: boolean },
   visit: (page: Page, slot: number) => boolean,
 ): Task<void> {
-  for (let next = bounds.from; ;) {
+  for (let rest = bounds; ;) {
     let left = BATCH_SIZE
-    scanPages(root, { from: next, to: bounds.to }, (page, from, to) => {
-      const first = page.live === 0 && isStable(page, end) ? to - 1 : from
-      for (let slot = first; slot < to && left > 0; slot++) {
+    const visitPage = (page: Page, from: number, to: number): boolean => {
+      const skipped = page.live === 0 && isStable(page, end) ? to - from - 1 : 0
+      for (let step = skipped; step < to - from && left > 0; step++) {
+        const slot = descends ? to - 1 - step : from + step
         if (!visit(page, slot)) return false
         left -= 1
-        if (left === 0) next = `${page.key(slot)}\0`
+        if (left > 0) continue
+        rest = descends ? { ...rest, to: page.key(slot) } : { ...rest, from: `${page.key(slot)}\0` }
       }
       return left > 0
-    })
+    }
+    scanPages(root, rest, visitPage, descends)
     // The scan ended before the batch was full: the interval is complete.
     if (left > 0) return
     yield
   }
 }
 
-/** The same, a page at a time. `visit` returns its cost, in keys, or null to end the scan. */
+/** The same, ascending and a page at a time. `visit` returns its cost, in keys, or null to end the scan. */
 function* scannedPages(
   root: Root,
   bounds: Bounds,
