@@ -20,6 +20,7 @@ const LAYERS = [
     'linearizability',
   ],
   ['etcd-api', 'coordination', 'cluster', 'simulator'],
+  ['backup'],
   ['replica', 'tables', 'embedded'],
 ].map((names) => new RegExp(`^@coracle/(${names.join('|')})$`))
 

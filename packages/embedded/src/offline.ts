@@ -1,4 +1,5 @@
 /** What an operator does with the directory of a member that is not running. */
+import { spool } from '@coracle/backup'
 import {
   type BackupInfo,
   type BackupSource,
@@ -17,7 +18,6 @@ import { fileStorage, isFileStorage } from '@coracle/storage-file'
 import { toFirstContents } from './backups/contents.ts'
 import { openBackupFile } from './backups/file.ts'
 import { skipRevisions } from './backups/skip-revisions.ts'
-import { spool } from './backups/spool.ts'
 import { locateLog, openKeys, resolveLocation } from './directory.ts'
 
 export interface RecoverEmbeddedOptions {

@@ -4,6 +4,12 @@
  *
  * @packageDocumentation
  */
+export {
+  BACKUP_KEYS,
+  backupAgeMeter,
+  type BackupStatus,
+  parseBackupStatus,
+} from './backup-status.ts'
 export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'
 export { Code } from './code.ts'
 export { recognizeCopies } from './copies.ts'

@@ -1,5 +1,6 @@
 /** The formats in which a key-value server is backed up. */
 import { createHash } from 'node:crypto'
+import { readRange } from '@coracle/backup'
 import { type BackupInfo, BackupReader, findFormat } from '@coracle/cluster'
 import {
   decodeSnapshotInfo,
@@ -36,8 +37,6 @@ export interface BackupFile {
   status(): Promise<EtcdDatabaseStatus>
   contents(): Promise<KvContents>
 }
-
-const CHUNK_BYTES = 1 << 20
 
 /**
  * Rejects with a RangeError if the file is not a backup of a key-value server.
@@ -137,13 +136,4 @@ function openTrailer(file: EtcdDatabaseFile): Pick<BackupFile, 'digest' | 'check
       if (found !== wanted) throw new RangeError(`expected sha256 [${wanted}], got [${found}]`)
     },
   }
-}
-
-async function* readRange(
-  file: EtcdDatabaseFile,
-  from = 0,
-  to = file.sizeBytes,
-): AsyncGenerator<Uint8Array> {
-  for (let at = from; at < to; at += CHUNK_BYTES)
-    yield await readFully(file.source, at, Math.min(CHUNK_BYTES, to - at))
 }

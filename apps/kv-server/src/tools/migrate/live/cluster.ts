@@ -1,6 +1,6 @@
 /** One of the two clusters of a move. */
-import { ClientError, Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { toSafeInteger } from '@coracle/etcd-protocol'
+import { ANY_KEY, nullIf } from '@coracle/backup/follow'
+import { Code, type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
 
 export interface Cluster extends AsyncDisposable {
@@ -11,9 +11,6 @@ export interface Cluster extends AsyncDisposable {
   /** The client URLs of all members. */
   readonly urls: readonly string[]
 }
-
-/** As a key, the first of all; as the end of a range, none. */
-export const ANY_KEY: Uint8Array = Uint8Array.of(0)
 
 /** Rejects with a ClientError if no member answers. */
 export async function connect(access: Access): Promise<Cluster> {
@@ -26,13 +23,6 @@ export async function connect(access: Access): Promise<Cluster> {
     await client.close()
     throw error
   }
-}
-
-/** Linearizable: afterwards, the member has applied everything up to the result. */
-export async function fetchRevision({ client }: Cluster, signal?: AbortSignal): Promise<number> {
-  const request = { key: ANY_KEY, count_only: true }
-  const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
-  return toSafeInteger(header?.revision)
 }
 
 /** The oldest readable revision between two, by bisection: no cheap call reports the compacted revision. */
@@ -55,16 +45,4 @@ export async function findOldestRevision(
 /** The next possible key. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   return Buffer.concat([key, ANY_KEY])
-}
-
-export function hasCode(error: unknown, ...codes: readonly number[]): error is ClientError {
-  return error instanceof ClientError && codes.includes(error.code)
-}
-
-/** For `catch`: an error with one of these codes is an expected answer. */
-export function nullIf(...codes: readonly number[]): (error: unknown) => null {
-  return (error) => {
-    if (hasCode(error, ...codes)) return null
-    throw error
-  }
 }

@@ -1,12 +1,12 @@
 /** Compares two clusters while clients write. */
 import { inspect } from 'node:util'
+import { ANY_KEY, fetchRevision, fetchUsers } from '@coracle/backup/follow'
 import { ClientError } from '@coracle/etcd-client'
 import { toBigInt } from '@coracle/etcd-protocol'
 import { compacted } from '@coracle/etcd-protocol/errors'
 import type { KeyValue } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { ANY_KEY, type Cluster, fetchRevision, keyAfter } from './cluster.ts'
-import { fetchUsers } from './users.ts'
+import { type Cluster, keyAfter } from './cluster.ts'
 
 interface Sides {
   readonly source: Cluster

@@ -1,6 +1,7 @@
+import { nullIf } from '@coracle/backup/follow'
 import { ClientError, Code, etcdClient } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
-import { connect, nullIf } from './cluster.ts'
+import { connect } from './cluster.ts'
 import { coracleTarget, fetchMigrationState } from './coracle-target.ts'
 import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'

@@ -1,12 +1,12 @@
 /** A target with the service coracle.Migration. */
 import { addAbortListener, once } from 'node:events'
+import { type Batch, countBytes } from '@coracle/backup/follow'
 import { ClientError, Code, type DuplexStream, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, MigrationState, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { MigrationPhase } from '@coracle/kv-state-machine'
 import type { Cluster } from './cluster.ts'
-import { countBytes } from './revisions.ts'
-import type { Batch, Target, TargetState } from './target.ts'
+import type { Target, TargetState } from './target.ts'
 import { splitIntoChunks } from './tasks.ts'
 
 type ReplayStream = DuplexStream<'coracle.Migration/Replay'>

@@ -1,9 +1,9 @@
 /** The ends of a move: at the new cluster, or back at the old one. */
+import { fetchRevision } from '@coracle/backup/follow'
 import { ClientError, etcdClient, type Status } from '@coracle/etcd-client'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { fetchRevision } from './cluster.ts'
 import { unfreeze } from './freeze.ts'
 import { fetchMoveStatus, follow } from './move-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'

@@ -1,11 +1,11 @@
 /** A target that has only etcd's API. */
+import { inParallel, nullIf } from '@coracle/backup/follow'
 import { Code, type GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
-import { type Cluster, nullIf } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
 import { EtcdWriter } from './etcd-writer.ts'
 import { KeepAlives } from './keep-alives.ts'
 import type { Target, TargetState } from './target.ts'
-import { inParallel } from './tasks.ts'
 
 const STATELESS: TargetState = { phase: 'none', epoch: 0, revision: 0, source: '', sourceUrls: [] }
 

@@ -1,10 +1,10 @@
 /** Repeats revisions at etcd, which may apply concurrent requests in any order. */
+import type { Revision } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event, RequestOp, ResponseHeader, TxnRequest } from '@coracle/etcd-protocol/wire'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { keyAfter } from './cluster.ts'
-import type { Revision } from './revisions.ts'
 import {
   buildChain,
   buildTransaction,

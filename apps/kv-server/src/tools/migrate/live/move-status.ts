@@ -1,8 +1,8 @@
 /** Where a move stands. The command keeps no state: it reads both clusters before it changes either. */
+import { fetchRevision, nullIf } from '@coracle/backup/follow'
 import { Code } from '@coracle/etcd-client'
 import type { Freeze } from '@coracle/etcd-protocol'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { fetchRevision, nullIf } from './cluster.ts'
 import { fetchMigrationState } from './coracle-target.ts'
 import { fetchFreezes, freezeFor } from './freeze.ts'
 import type { Clusters, Target, TargetState } from './target.ts'

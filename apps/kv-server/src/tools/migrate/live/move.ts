@@ -1,12 +1,12 @@
 /** Takes a move from wherever it stands to the switch. */
 import { createInterface } from 'node:readline'
+import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { fetchRevision } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { HOW_TO_FINISH } from './endings.ts'
-import { Follower } from './follower.ts'
+import { TargetFollower } from './follower.ts'
 import { freezeFor } from './freeze.ts'
 import { settleLeases } from './leases.ts'
 import { fetchFreezeWarning } from './old-etcd.ts'
@@ -14,7 +14,7 @@ import { Progress } from './progress.ts'
 import { fetchBothRevisions, fetchMoveStatus, follow, type MoveStatus } from './move-status.ts'
 import { switchOver } from './switch.ts'
 import type { Clusters } from './target.ts'
-import { alongside, persistent, type Task } from './tasks.ts'
+import { persistent } from './tasks.ts'
 
 export interface MoveOptions {
   /** Whether the command switches when the operator says so, as soon as it can, or only follows. */
@@ -61,14 +61,14 @@ class Move {
   readonly #clusters: Clusters
   readonly #status: MoveStatus
   readonly #options: MoveOptions
-  readonly #follower: Follower
+  readonly #follower: TargetFollower
   readonly #progress = new Progress()
 
   constructor(clusters: Clusters, status: MoveStatus, options: MoveOptions) {
     this.#clusters = clusters
     this.#status = status
     this.#options = options
-    this.#follower = new Follower(clusters)
+    this.#follower = new TargetFollower(clusters)
   }
 
   /** The leases that were copied. */

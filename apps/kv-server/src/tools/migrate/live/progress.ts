@@ -1,8 +1,9 @@
 /** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
+import { fetchRevision } from '@coracle/backup/follow'
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'
-import { type Cluster, fetchRevision } from './cluster.ts'
-import type { Follower } from './follower.ts'
+import type { Cluster } from './cluster.ts'
+import type { TargetFollower } from './follower.ts'
 import { sleep } from './tasks.ts'
 
 const TERMINAL_INTERVAL_MS = 250
@@ -25,7 +26,7 @@ export class Progress implements Disposable {
     this.say(`${text}; trying again`)
   }
 
-  async showLag(source: Cluster, follower: Follower, signal: AbortSignal): Promise<never> {
+  async showLag(source: Cluster, follower: TargetFollower, signal: AbortSignal): Promise<never> {
     const { isTTY } = process.stderr
     await follower.reached(1, signal)
     for (;;) {

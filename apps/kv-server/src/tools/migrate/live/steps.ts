@@ -1,9 +1,10 @@
 /** The steps of a live move that need both clusters. */
+import { fetchRevision } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import type { Access } from '../operator/access.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
-import { connect, fetchRevision } from './cluster.ts'
+import { connect } from './cluster.ts'
 import { compareKeys, compareUsers } from './compare.ts'
 import { abort, FINISHED, HOW_TO_FINISH } from './endings.ts'
 import { moveClients, type MoveOptions } from './move.ts'

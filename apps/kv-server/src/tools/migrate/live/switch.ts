@@ -1,12 +1,12 @@
 /** The pause of a move: from the last write at the source until the target accepts writes. */
+import { alongside, fetchRevision } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
-import { fetchRevision } from './cluster.ts'
-import type { Follower } from './follower.ts'
+import type { TargetFollower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'
 import { fetchBothRevisions, fetchFollowingState, follow } from './move-status.ts'
 import type { Clusters } from './target.ts'
-import { alongside, sleep } from './tasks.ts'
+import { sleep } from './tasks.ts'
 
 /** If the target takes longer to catch up, writes continue at the source. */
 const LONGEST_PAUSE_MS = 5_000
@@ -19,7 +19,7 @@ const LATE_FREEZE =
   '. The request to stop its writes had no answer: if it takes effect after all, add --abort'
 
 export interface SwitchOptions {
-  readonly follower: Pick<Follower, 'reached'>
+  readonly follower: Pick<TargetFollower, 'reached'>
   /** An earlier attempt has left the source frozen. */
   readonly isResumed: boolean
   /** Undoes the switch, unless it is too late for that. */

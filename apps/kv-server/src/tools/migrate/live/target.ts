@@ -1,18 +1,9 @@
 /** The new cluster of a move. Coracle has a service for moves; etcd and earlier releases take ordinary requests. */
-import type { GrantedLease } from '@coracle/etcd-client'
+import type { Batch } from '@coracle/backup/follow'
 import type { Migration, MigrationTransition } from '@coracle/kv-state-machine'
 import type { Cluster } from './cluster.ts'
-import type { Revision } from './revisions.ts'
 
 export type TargetState = Omit<Migration, 'copiedRenewal'>
-
-/** Takes effect in the order of the fields. */
-export interface Batch {
-  readonly granted?: readonly GrantedLease[]
-  readonly revisions?: readonly Revision[]
-  /** A lease with keys stays. */
-  readonly ended?: readonly bigint[]
-}
 
 export interface Target extends Cluster {
   /** Whether the cluster records the phase and holds copied leases. If not, its state never changes. */

@@ -1,34 +1,8 @@
 /** Concurrency for a move. */
 import { setTimeout } from 'node:timers/promises'
-import pMap from 'p-map'
+import { hasCode, type Task } from '@coracle/backup/follow'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
-import { MigrationError } from '../operator/error.ts'
-import { hasCode } from './cluster.ts'
-
-export type Task<Result> = (signal: AbortSignal) => Promise<Result>
-
-/**
- * Runs `main` while the others run, and ends when all have ended. If another fails, that aborts `main` and is the
- * error, unless `main` still succeeds or tells the operator more.
- */
-export async function alongside<Result>(
-  others: readonly Task<never>[],
-  signal: AbortSignal,
-  main: Task<Result>,
-): Promise<Result> {
-  const end = new AbortController()
-  const ended = AbortSignal.any([signal, end.signal])
-  const running = others.map((task) => task(ended).catch((error: unknown) => end.abort(error)))
-  try {
-    return await main(ended)
-  } catch (error) {
-    throw ended.aborted && !(error instanceof MigrationError) ? ended.reason : error
-  } finally {
-    end.abort()
-    await Promise.all(running)
-  }
-}
 
 const RETRY_MS = 500
 
@@ -58,16 +32,6 @@ function isRefusal(error: ClientError): boolean {
 
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return setTimeout(ms, undefined, { signal })
-}
-
-const AT_ONCE = 64
-
-/** Works on up to 64 items at a time. Rejects with the first error. */
-export async function inParallel<Item>(
-  items: Iterable<Item>,
-  work: (item: Item) => Promise<unknown>,
-): Promise<void> {
-  await pMap([...items], (item) => work(item), { concurrency: AT_ONCE })
 }
 
 export function* splitIntoChunks<Item>(

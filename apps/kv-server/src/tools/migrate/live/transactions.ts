@@ -1,4 +1,5 @@
 /** A revision as a transaction of etcd, whose conditions prove that it is the next one. */
+import type { Revision } from '@coracle/backup/follow'
 import type { Init } from '@coracle/etcd-protocol'
 import {
   type Compare,
@@ -9,7 +10,6 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '@coracle/etcd-protocol/wire'
-import type { Revision } from './revisions.ts'
 import { splitIntoChunks } from './tasks.ts'
 
 /** etcd's default limit of operations. It counts those on the path to each nested transaction. */

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { LeaseCopies } from '../../src/tools/migrate/live/leases.ts'
-import type { Revision } from '../../src/tools/migrate/live/revisions.ts'
-import type { Clusters } from '../../src/tools/migrate/live/target.ts'
+import { LeaseCopies } from '../src/follow/leases.ts'
+import type { Revision } from '../src/follow/revisions.ts'
+import type { Source } from '../src/follow/source.ts'
 
 /** A copy of lease 7 with a TTL of 5 s, whose id a client has since granted anew with 60 s. */
 async function afterRegrant(list: () => Promise<bigint[]>): Promise<LeaseCopies> {
   const client = { leases: { list }, raw: { call: async () => ({ grantedTTL: 60, keys: [] }) } }
-  const copies = new LeaseCopies({ source: { client } } as unknown as Clusters)
+  const copies = new LeaseCopies({ client } as unknown as Source)
   copies.applied({ granted: [{ id: 7n, ttl: 5 }] })
   const put = { number: 2, events: [{ kv: { lease: 7 } }], bytes: 0 } as unknown as Revision
   expect(await copies.neededBy([put])).toEqual([])
@@ -24,7 +24,7 @@ test('a survey that fails does not leave a lease with the TTL of its predecessor
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
 })
 
-test('a new TTL is sent until the target has it, and no longer', async () => {
+test('a new TTL is sent until the copy has it, and no longer', async () => {
   const copies = await afterRegrant(async () => [7n])
   await copies.survey()
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])

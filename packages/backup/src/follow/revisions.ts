@@ -3,8 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import { MigrationError, START_AGAIN } from '../operator/error.ts'
-import { ANY_KEY, type Cluster } from './cluster.ts'
+import { ANY_KEY, type Source } from './source.ts'
 
 /** All changes of one write, in their order. */
 export interface Revision {
@@ -12,6 +11,17 @@ export interface Revision {
   /** At least one. */
   readonly events: readonly Event[]
   readonly bytes: number
+}
+
+/** The source no longer has the revision that the copy needs next. */
+export class CompactedError extends Error {
+  override readonly name = 'CompactedError'
+  readonly revision: number
+
+  constructor(revision: number) {
+    super(`the cluster has compacted revision ${revision}`)
+    this.revision = revision
+  }
 }
 
 /** Fits into one log entry at the default of --max-request-bytes. */
@@ -43,22 +53,24 @@ export class RevisionQueue {
    * Fills the queue until the watch fails. It asks for no fragments: etcd measures a fragment again for each
    * event that it adds, which takes seconds for a large deletion.
    */
-  async fill({ client }: Cluster, signal: AbortSignal): Promise<never> {
-    using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal })
+  async fill({ client }: Source, signal: AbortSignal): Promise<never> {
+    // A member that is cut off from its leader then ends the watch, instead of falling silent.
+    const metadata = { hasleader: 'true' }
+    using watch = await client.raw.open('etcdserverpb.Watch/Watch', { signal, metadata })
     watch.send({
       create_request: { key: ANY_KEY, range_end: ANY_KEY, start_revision: this.#last + 1 },
     })
     for (;;) {
       const response = await watch.next()
-      if (toSafeInteger(response?.compact_revision) > 0) throw this.#compacted()
+      if (toSafeInteger(response?.compact_revision) > 0) throw new CompactedError(this.#last + 1)
       if (response === null || response.canceled)
         throw new ClientError({
           code: Code.UNAVAILABLE,
-          message: response?.cancel_reason || 'the old cluster has ended the watch',
+          message: response?.cancel_reason || 'the cluster has ended the watch',
         })
       for (const event of response.events) this.#add(event)
       this.#changes.emit('added')
-      // A slow target must not fill the memory. The source keeps the history meanwhile.
+      // A slow copy must not fill the memory. The source keeps the history meanwhile.
       while (this.#bytes > READ_AHEAD_BYTES) await once(this.#changes, 'taken', { signal })
     }
   }
@@ -83,18 +95,12 @@ export class RevisionQueue {
     let revision = this.#waiting.at(-1)
     if (revision?.number !== number) {
       // Before 3.5.16, a watch from the compacted revision silently lacks the deletions of that revision.
-      if (number !== this.#last + 1) throw this.#compacted()
+      if (number !== this.#last + 1) throw new CompactedError(this.#last + 1)
       this.#waiting.push((revision = { number, events: [], bytes: 0 }))
       this.#last = number
     }
     revision.events.push(event)
     revision.bytes += countBytes(event)
     this.#bytes += countBytes(event)
-  }
-
-  #compacted(): MigrationError {
-    return new MigrationError(
-      `the old cluster has compacted revision ${this.#last + 1}: ${START_AGAIN}`,
-    )
   }
 }

@@ -1,12 +1,12 @@
-/** Users and roles, to compare two clusters. Passwords cannot be read. */
+/** Users and roles, to tell whether they differ. Passwords cannot be read. */
 import { ROOT } from '@coracle/kv-state-machine'
-import type { Cluster } from './cluster.ts'
+import type { Source } from './source.ts'
 import { inParallel } from './tasks.ts'
 
 /** The roles of each user, and the permissions of each role, as texts. */
 export async function fetchUsers({
   client: { raw },
-}: Cluster): Promise<ReadonlyMap<string, string>> {
+}: Source): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
   await inParallel((await raw.call('etcdserverpb.Auth/UserList', {})).users, async (name) => {
     const { roles } = await raw.call('etcdserverpb.Auth/UserGet', { name })

@@ -3,10 +3,15 @@ import { existsSync } from 'node:fs'
 import { open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { EtcdDatabaseFile } from '@coracle/etcd-api'
+import { readFully } from '@coracle/storage-file'
+
+const CHUNK_BYTES = 1 << 20
 
 /**
  * Copies a stream to the disk of `location`, since a database is not read in order. The directory for
  * temporary files is often in memory. The file has no name, so not even a kill leaves it behind.
+ *
+ * @internal
  */
 export async function spool(
   chunks: AsyncIterable<Uint8Array>,
@@ -14,7 +19,7 @@ export async function spool(
 ): Promise<EtcdDatabaseFile & AsyncDisposable> {
   let directory = resolve(location)
   while (!existsSync(directory) && directory !== dirname(directory)) directory = dirname(directory)
-  const path = join(directory, `.restoring-${randomUUID()}`)
+  const path = join(directory, `.spool-${randomUUID()}`)
   const source = await open(path, 'wx+', 0o600)
   try {
     await rm(path)
@@ -25,4 +30,14 @@ export async function spool(
     await source.close()
     throw error
   }
+}
+
+/** @internal */
+export async function* readRange(
+  file: EtcdDatabaseFile,
+  from = 0,
+  to: number = file.sizeBytes,
+): AsyncGenerator<Uint8Array> {
+  for (let at = from; at < to; at += CHUNK_BYTES)
+    yield await readFully(file.source, at, Math.min(CHUNK_BYTES, to - at))
 }

@@ -1,0 +1,13 @@
+/**
+ * The following of a cluster, which a backup shares with the live move of the server.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+export type { Batch, Copy } from './follow/copy.ts'
+export { Follower } from './follow/follower.ts'
+export { fetchLeaseIds, fetchTtls, toGrants, without } from './follow/leases.ts'
+export { CompactedError, countBytes, type Revision } from './follow/revisions.ts'
+export { ANY_KEY, fetchRevision, hasCode, nullIf, type Source } from './follow/source.ts'
+export { alongside, inParallel, type Task } from './follow/tasks.ts'
+export { fetchUsers } from './follow/users.ts'
