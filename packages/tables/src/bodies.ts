@@ -52,7 +52,7 @@ export class Bodies {
   /** The outermost transaction writes the entries of all rows. A nested one only looks for its duplicates. */
   async #followIndexes({ draft, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(draft)
-    const indexes = catalog.filter(({ table }) => tables.has(table))
+    const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)
     if (this.#declarations.maybePostponePuts(draft, catalog) || indexes.length === 0) return
     await settleAll(

@@ -71,7 +71,7 @@ test('a worker waits until a damaged catalog is repaired, and leaves a later for
   expect(handled).toEqual([])
   await server.etcd.delete('db/.catalog')
   await until(async () => (await server.etcd.get('db/jobs/#a1 x')) === null)
-  await putBytes('db/.catalog', '{"format":2}')
+  await putBytes('db/.catalog', '{"format":3,"indexes":[]}')
   await putBytes('db/jobs/#a1 x', JOB)
   expect(await working).toMatchObject({ code: 'INCOMPATIBLE' })
   expect(handled).toEqual(['foreign'])

@@ -83,7 +83,7 @@ test('a finish that is not awaited still decides the fate of its job', async () 
 })
 
 test('a query refuses a later format, in which it might not find the rows', async () => {
-  await server.etcd.put('db/.catalog', '{"format":2}')
+  await server.etcd.put('db/.catalog', '{"format":3,"indexes":[]}')
   const query = server.open(TABLES).read(({ counts }) => counts.get('a'))
   await expect(query).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
 })

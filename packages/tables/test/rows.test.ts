@@ -120,7 +120,7 @@ test('an index that has changed under its name fails its own table, and a later 
   await expect(changed.transaction((tables) => tables.orders.put('a', {}))).rejects.toThrow(refusal)
   await changed.transaction(({ users }) => users.put('a', { name: 'Ada' }))
   expect(await changed.read(({ users }) => users.byName.get('Ada'))).toMatchObject({ key: 'a' })
-  await server.etcd.put('db/.catalog', '{"format":2}')
+  await server.etcd.put('db/.catalog', '{"format":3,"indexes":[]}')
   await expect(db.transaction((tables) => tables.orders.delete(1))).rejects.toMatchObject({
     code: 'INCOMPATIBLE',
   })

@@ -14,6 +14,15 @@ export interface Scan {
   readonly range: Range
   /** What the snapshot has there, in ascending order. */
   readonly stored: readonly Stored[]
+  /** Of a count, which has not fetched the keys, so that `stored` is empty. */
+  readonly count?: Count
+}
+
+interface Count {
+  /** The keys of the range that were written before the count. */
+  readonly written: readonly string[]
+  /** How many other keys the snapshot has there. */
+  readonly others: number
 }
 
 export type Body = (attempt: Attempt) => unknown
@@ -155,7 +164,7 @@ export class Attempt {
   async scan(range: Range, options: ScanOptions, own: Writes = NO_WRITES): Promise<Found[]> {
     const { limit, reverse } = options
     if (limit === 0 || compareKeys(range.from, range.to) >= 0) return []
-    const written = new Map([...this.#earlier, ...own].filter(([key]) => contains(range, key)))
+    const written = this.#findWritten(range, own)
     // Each write may hide a stored key.
     const stored = await this.#read(
       this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
@@ -170,6 +179,27 @@ export class Attempt {
     if (this.#outcome === null)
       this.#scans.push({ range: seen, stored: reverse ? stored.reverse() : stored })
     return found
+  }
+
+  /** The number of keys in a range, as it is after the writes `own`. */
+  async count(range: Range, own: Writes = NO_WRITES): Promise<number> {
+    if (compareKeys(range.from, range.to) >= 0) return 0
+    const writes = this.#findWritten(range, own)
+    const written = [...writes.keys()]
+    const others = await this.#read(countOthers(this.#snapshot, range, written))
+    if (this.#outcome === null) this.#scans.push({ range, stored: [], count: { written, others } })
+    return others + written.filter((key) => writes.get(key) !== undefined).length
+  }
+
+  /** Fetches up to `limit` keys of each range that was counted, for a commit that must compare them one by one. */
+  async listCounted(limit: number): Promise<void> {
+    this.#scans = await Promise.all(
+      this.#scans.map(async (scan) => {
+        if (scan.count === undefined) return scan
+        const { range } = scan
+        return { range, stored: await this.#snapshot.scan(range, { limit, reverse: false }) }
+      }),
+    )
   }
 
   dependsOn(key: string): boolean {
@@ -187,17 +217,11 @@ export class Attempt {
   async moveTo(snapshot: Snapshot): Promise<boolean> {
     if ([...this.#earlier.keys()].some((key) => this.hasScanned(key))) return false
     const [scans] = await Promise.all([
-      Promise.all(
-        this.#scans.map(async ({ range, stored }) => ({
-          range,
-          stored: await snapshot.scan(range, { limit: stored.length + 1, reverse: false }),
-        })),
-      ),
+      Promise.all(this.#scans.map((scan) => repeatScan(snapshot, scan))),
       snapshot.loadAll(this.#reads.keys()),
     ])
     for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
-    if (!scans.every(({ stored }, at) => areEqual(stored, this.#scans[at]?.stored ?? [])))
-      return false
+    if (!scans.every((scan, at) => haveSameResult(scan, this.#scans[at] as Scan))) return false
     this.#snapshot = snapshot
     this.#earlier = NO_WRITES
     this.#scans = scans
@@ -226,6 +250,10 @@ export class Attempt {
     return found
   }
 
+  #findWritten(range: Range, own: Writes): Writes {
+    return new Map([...this.#earlier, ...own].filter(([key]) => contains(range, key)))
+  }
+
   #isAtHand(key: string): boolean {
     return this.#earlier.has(key) || this.#snapshot.peek(key) !== undefined
   }
@@ -248,6 +276,28 @@ export class Attempt {
 
 export function isVoid(outcome: Outcome): outcome is Void {
   return outcome.type === 'failed' || outcome.type === 'postponed'
+}
+
+async function repeatScan(snapshot: Snapshot, { range, stored, count }: Scan): Promise<Scan> {
+  if (count === undefined) {
+    const limit = stored.length + 1
+    return { range, stored: await snapshot.scan(range, { limit, reverse: false }) }
+  }
+  const { written } = count
+  return { range, stored, count: { written, others: await countOthers(snapshot, range, written) } }
+}
+
+async function countOthers(
+  snapshot: Snapshot,
+  range: Range,
+  written: readonly string[],
+): Promise<number> {
+  const [all] = await Promise.all([snapshot.count(range), snapshot.loadAll(written)])
+  return all - written.filter((key) => snapshot.peek(key)?.value !== undefined).length
+}
+
+function haveSameResult(a: Scan, b: Scan): boolean {
+  return a.count?.others === b.count?.others && areEqual(a.stored, b.stored)
 }
 
 function areEqual(a: readonly Stored[], b: readonly Stored[]): boolean {

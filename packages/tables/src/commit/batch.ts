@@ -94,11 +94,11 @@ export class Batch {
 
     // What the batch has written was not read from the snapshot.
     for (const key of attempt.reads.keys()) if (!this.writes.has(key)) requireSame(key)
-    for (const { range, stored } of attempt.scans) {
+    for (const { range, stored, count } of attempt.scans) {
       require(`${range.from}\n${range.to}`, { key: range, ...unwritten })
       // The comparison of a range looks at the keys that exist, so it misses deletions.
       const marker = this.#store.layout.deletionMarker(range.from)
-      if (stored.length > maxComparedKeys) {
+      if (count !== undefined || stored.length > maxComparedKeys) {
         require(marker, { key: marker, ...unwritten })
         require(`${marker}\n`, { key: marker, is: '>', version: 0 })
       } else for (const { key } of stored) requireSame(key)

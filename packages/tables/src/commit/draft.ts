@@ -91,6 +91,11 @@ export class Draft {
     return this.attempt.scan(range, options, this.listWrites())
   }
 
+  count(range: Range): Promise<number> {
+    this.dependOn((key) => contains(range, key))
+    return this.attempt.count(range, this.listWrites())
+  }
+
   set(key: string, value: string | undefined): void {
     assert(
       this.#nesting !== null || this.attempt.outcome === null,

@@ -23,6 +23,7 @@ export async function commitDeletions(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { snapshot, writes } = attempt
+  await attempt.listCounted(store.maxTxnOps)
   const batch = new Batch(store, snapshot, { mayPut: false })
   const excess = batch.add(attempt)
   if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)

@@ -122,6 +122,23 @@ export class Snapshot {
     return scanned
   }
 
+  /** The number of keys in the range. The server counts them without reading their values. */
+  count(range: Range): Promise<number> {
+    const counted = this.#count(range)
+    this.fetches.add(counted)
+    return counted
+  }
+
+  async #count(range: Range): Promise<number> {
+    await this.open()
+    const { count } = await this.#atRevision((at) =>
+      this.#store.link.ask((etcd, options) =>
+        etcd.range(range, { ...options, ...at, countOnly: true }),
+      ),
+    )
+    return count
+  }
+
   async #scan(range: Range, { limit, reverse }: ScanOptions): Promise<Stored[]> {
     await this.open()
     const { link, pacer } = this.#store

@@ -1,4 +1,10 @@
-/** The catalog lists the indexes, so that code which does not declare one maintains it too. */
+/**
+ * The catalog lists the indexes, so that code which does not declare one maintains it too.
+ *
+ * It also has the version of the whole layout, which every call reads, so that a later one shuts earlier code
+ * out. The version follows from the contents: release 0.3 can use a database until it has something that
+ * this release would damage, and again once that is dropped.
+ */
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from './json.ts'
 
@@ -11,24 +17,33 @@ export interface StoredIndex {
   readonly ready: boolean
 }
 
-export type Catalog = readonly StoredIndex[]
+export interface Catalog {
+  readonly indexes: readonly StoredIndex[]
+  /** The names of what else is in use that format 1 does not have. */
+  readonly features: readonly string[]
+}
 
-/** The version of the whole layout. Every call reads it, so a later one shuts this code out. */
-const FORMAT = 1
+const LATEST_FORMAT = 2
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
-  if (text === undefined) return []
+  if (text === undefined) return { indexes: [], features: [] }
   const stored = parseJson(key, text)
-  if (isPlainObject(stored) && stored['format'] === FORMAT && Array.isArray(stored['indexes']))
-    return stored['indexes'] as Catalog
+  const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
+  const isKnown = format === 1 || format === LATEST_FORMAT
+  if (isKnown && Array.isArray(indexes) && Array.isArray(features)) return { indexes, features }
   throw new TablesError(
     'INCOMPATIBLE',
-    `${key} is not a catalog of format ${FORMAT}: upgrade @coracle/tables, or choose another prefix`,
+    `${key} is not a catalog of format 1 or ${LATEST_FORMAT}: upgrade @coracle/tables, or choose another prefix`,
   )
 }
 
-export function formatCatalog(indexes: Catalog): string {
-  return JSON.stringify({ format: FORMAT, indexes })
+export function formatCatalog({ indexes, features }: Catalog): string {
+  const hasPlainFields = indexes.every(({ on }) => on.every((field) => typeof field === 'string'))
+  return JSON.stringify(
+    hasPlainFields && features.length === 0
+      ? { format: 1, indexes }
+      : { format: LATEST_FORMAT, indexes, features },
+  )
 }
 
 /** As `table.index`. */
@@ -36,6 +51,14 @@ export function formatIndexName({ table, name }: Pick<StoredIndex, 'table' | 'na
   return `${table}.${name}`
 }
 
-export function findIndex(catalog: Catalog, name: string): StoredIndex | undefined {
-  return catalog.find((index) => formatIndexName(index) === name)
+export function findIndex({ indexes }: Catalog, name: string): StoredIndex | undefined {
+  return indexes.find((index) => formatIndexName(index) === name)
+}
+
+export function withIndexes(catalog: Catalog, added: readonly StoredIndex[]): Catalog {
+  return { ...catalog, indexes: [...catalog.indexes, ...added] }
+}
+
+export function withoutIndex(catalog: Catalog, name: string): Catalog {
+  return { ...catalog, indexes: catalog.indexes.filter((index) => formatIndexName(index) !== name) }
 }

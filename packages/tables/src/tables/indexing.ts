@@ -7,12 +7,13 @@ import { Draft } from '../commit/draft.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import {
-  type Catalog,
   findIndex,
   formatCatalog,
   formatIndexName,
   parseCatalog,
   type StoredIndex,
+  withIndexes,
+  withoutIndex,
 } from '../format/catalog.ts'
 import { parseJson } from '../format/json.ts'
 import { prefixRange } from '../format/keys.ts'
@@ -43,7 +44,7 @@ export async function declareIndexes(
     await draft.attempt.load([cursor])
     if (draft.attempt.peek(cursor) !== undefined) draft.set(cursor, undefined)
   }
-  if (added.length > 0) draft.set(layout.catalog, formatCatalog([...catalog, ...added]))
+  if (added.length > 0) draft.set(layout.catalog, formatCatalog(withIndexes(catalog, added)))
   return added
 }
 
@@ -97,7 +98,7 @@ export async function dropIndex(
     if (pair === null || findIndex(catalog, name) === undefined) return
     const compare = [{ key: layout.catalog, modRevision: pair.modRevision }]
     const success = [
-      { put: layout.catalog, value: formatCatalog(omit(catalog, name)) },
+      { put: layout.catalog, value: formatCatalog(withoutIndex(catalog, name)) },
       { delete: { prefix: layout.space(name) } },
       { delete: layout.fillCursor(name) },
     ]
@@ -158,10 +159,8 @@ async function fillSome(draft: Draft, declared: DeclaredIndex, limit: number): P
   const last = rows[limit - 1]?.[0]
   draft.set(cursor, last?.slice(layout.prefix.length))
   if (last !== undefined) return false
-  draft.set(
-    layout.catalog,
-    formatCatalog([...omit(await readCatalog(draft), name), { ...index, ready: true }]),
-  )
+  const others = withoutIndex(await readCatalog(draft), name)
+  draft.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
   return true
 }
 
@@ -169,8 +168,4 @@ async function readIndex(draft: Draft, declared: DeclaredIndex): Promise<StoredI
   const stored = findIndex(await readCatalog(draft), formatIndexName(declared))
   checkSame(stored, declared)
   return stored
-}
-
-function omit(catalog: Catalog, name: string): Catalog {
-  return catalog.filter((index) => formatIndexName(index) !== name)
 }

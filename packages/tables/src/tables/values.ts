@@ -3,7 +3,7 @@ import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, parseCatalog } from '../format/catalog.ts'
+import { type Catalog, formatCatalog, parseCatalog } from '../format/catalog.ts'
 import { formatJson } from '../format/json.ts'
 
 /** The catalog rarely changes, and every call looks at it. */
@@ -15,6 +15,14 @@ const parsed = new WeakMap<
 /** As a read like any other, so that a commit fails if an index was added meanwhile. */
 export async function readCatalog(draft: Draft): Promise<Catalog> {
   return recallCatalog(draft.store, await draft.get(draft.store.layout.catalog))
+}
+
+/** Enters a feature into the catalog with the writes of the draft. That shuts out code which cannot maintain it. */
+export async function declareFeature(draft: Draft, feature: string): Promise<void> {
+  const catalog = await readCatalog(draft)
+  if (catalog.features.includes(feature)) return
+  const features = [...catalog.features, feature]
+  draft.set(draft.store.layout.catalog, formatCatalog({ ...catalog, features }))
 }
 
 /**
