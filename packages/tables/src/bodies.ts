@@ -8,7 +8,8 @@ import type { Definitions } from './options.ts'
 import { QueueHandle } from './queues/queue-handle.ts'
 import type { Context } from './tables/context.ts'
 import type { Declarations } from './tables/declarations.ts'
-import { applyMoves, checkOwnRows, listMoves } from './tables/moves.ts'
+import { evictDuplicates } from './tables/expiry.ts'
+import { checkOwnRows, writeEntries } from './tables/moves.ts'
 import type { Run } from './tables/nesting.ts'
 import { TableHandle } from './tables/table-handle.ts'
 import { formatValue, peekCatalog, readCatalog } from './tables/values.ts'
@@ -55,12 +56,10 @@ export class Bodies {
     const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)
     if (this.#declarations.maybePostponePuts(draft, catalog) || indexes.length === 0) return
-    await settleAll(
-      indexes.map(async (index) => {
-        if (!isNested) await applyMoves(draft, index, await listMoves(draft, index))
-        else if (index.unique) await checkOwnRows(draft, index)
-      }),
-    )
+    const unique = indexes.filter((index) => index.unique)
+    for (const index of unique) await evictDuplicates(draft, catalog, index)
+    if (isNested) await settleAll(unique.map((index) => checkOwnRows(draft, index)))
+    else await writeEntries(draft, indexes)
   }
 
   /** Whatever a function has made of rows in a later format, or past a changed index, must not count. */

@@ -10,6 +10,13 @@ import type {
   TransactionOptions,
 } from './options.ts'
 import type { Delivery, QueueDefinition, WorkOptions } from './queues/definition.ts'
+import type {
+  CheckIndexOptions,
+  EachOptions,
+  IndexReport,
+  WalkEntry,
+  WalkName,
+} from './walks/definition.ts'
 
 /** The type of the payload of each queue, by name. */
 export type Payloads<Tables extends Definitions> = {
@@ -26,7 +33,33 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
   Tables,
   TransactionTables<Tables>,
   QueryTables<Tables>
-> {}
+> {
+  /**
+   * Calls the body for each row of a table, or of an index named as `table.index`, in order, and resolves with
+   * their number. The calls are grouped into transactions whose size follows from the limits, the time that
+   * they take and their conflicts. So the body may run several times for a row, and its writes commit once.
+   *
+   * The whole is no transaction. If it rejects, as with what the body throws, the earlier rows stay done. A row
+   * that is put or moved behind its position is not visited, and one ahead of it is, even for a second time.
+   * It waits through outages, rejects with `CLOSED` when the database closes, and cannot be called in a
+   * transaction.
+   *
+   * @example
+   * await db.each('tickets', { prefix: [tenant] }, ({ tickets }, { key }) => tickets.delete(key))
+   */
+  each<Name extends WalkName<Tables>>(
+    over: Name,
+    options: EachOptions,
+    body: (tables: TransactionTables<Tables>, row: WalkEntry<Tables, Name>) => unknown,
+  ): Promise<number>
+  /**
+   * Compares an index, named as `table.index`, with its rows, while transactions go on. The two differ only if
+   * another tool has written keys. A repair rejects with `UNIQUE_VIOLATION` if two rows have the same values:
+   * change one and call again. Rejects with `UNREADABLE` for a damaged row, with `INDEX_NOT_READY`, and with a
+   * RangeError if the database has no such index.
+   */
+  checkIndex(name: string, options?: CheckIndexOptions): Promise<IndexReport>
+}
 
 /** The part of {@link OpenDatabase} that release 0.3 had. */
 export interface Database<Tables extends Definitions = Definitions> extends Calls<
@@ -87,7 +120,8 @@ export interface Calls<Tables extends Definitions, Writable, Readable> extends A
   ready(options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**
    * Deletes an index, named as `table.index`, if it exists. Do this when no running code declares it: a
-   * process with its declaration creates it again. Safe to repeat.
+   * process with its declaration creates it again. Safe to repeat. Without `table._expiry`, the rows of the
+   * table no longer expire.
    */
   dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /** As `close()`, with a limit on the wait. `onError` is told if the limit cuts something short. */
@@ -124,6 +158,8 @@ export function database<Tables extends Definitions>(
     read: open.read.bind(open),
     watch: open.watch.bind(open),
     work: open.work.bind(open),
+    each: open.each.bind(open),
+    checkIndex: open.checkIndex.bind(open),
     ready: open.ready.bind(open),
     dropIndex: open.dropIndex.bind(open),
     close,

@@ -28,6 +28,8 @@ export {
   type Index,
   type IndexOptions,
   type ListOptions,
+  type Page,
+  type PageOptions,
   type ReadonlyTable,
   type Table,
   table,
@@ -37,4 +39,6 @@ export {
   type TableTypes,
   type TableWriter,
 } from './tables/definition.ts'
+export type { IndexDeclaration, IndexPath } from './tables/index-options.ts'
 export { type Schema, typed } from './tables/schema.ts'
+export type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'

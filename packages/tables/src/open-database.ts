@@ -1,14 +1,15 @@
 /** Puts the parts of a database together, without the types of its tables. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext, interruptible } from '@coracle/etcd-client/carrier'
+import { captureContext, detached, interruptible } from '@coracle/etcd-client/carrier'
 import { CallSite } from './base/call-site.ts'
-import { checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
-import { Scope, unlessAborted } from './base/waiting.ts'
+import { checkIndexName, checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
+import { Scope, sleepUntil, unlessAborted } from './base/waiting.ts'
 import { Bodies, type Handles, idempotent, type UserBody } from './bodies.ts'
 import type { Attempt, Body } from './commit/attempt.ts'
 import { Changes } from './commit/changes.ts'
 import { Scheduler } from './commit/scheduler.ts'
 import { openStore, type Store } from './commit/store.ts'
+import { type DeclaredIndex, EXPIRY } from './format/catalog.ts'
 import {
   type CloseOptions,
   type DatabaseOptions,
@@ -25,9 +26,14 @@ import { Worker } from './queues/worker.ts'
 import { Shutdown } from './shutdown.ts'
 import { Context, findContext, type Kind, outsideBodies } from './tables/context.ts'
 import { Declarations } from './tables/declarations.ts'
-import type { IndexOptions } from './tables/definition.ts'
-import { type DeclaredIndex, dropIndex } from './tables/indexing.ts'
+import { toDeclaredIndexes } from './tables/index-options.ts'
+import { dropIndex } from './tables/indexing.ts'
 import { type Run, runNested, runOutermost } from './tables/nesting.ts'
+import type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'
+import { IndexCheck } from './walks/index-check.ts'
+import { Sweeper } from './walks/sweeper.ts'
+import { toRoute, type Visit, Walk } from './walks/walk.ts'
+import type { Walker } from './walks/walker.ts'
 
 type Stoppable = Pick<ReadOptions, 'signal'>
 
@@ -53,6 +59,10 @@ export class Assembly {
     this.#declarations = new Declarations(store, this.#scheduler, indexes, this.#shutdown.closing)
     this.#bodies = new Bodies(this.#tables, this.#declarations)
     this.#probation = new Probation(store)
+    for (const { table } of indexes.filter(({ name }) => name === EXPIRY)) {
+      const sweeper = new Sweeper(store, this.#scheduler, table)
+      store.tasks.add(detached(() => sweeper.run(this.#shutdown.closing)))
+    }
   }
 
   async transaction(body: UserBody, options: TransactionOptions = {}): Promise<unknown> {
@@ -94,14 +104,30 @@ export class Assembly {
     await withSite(this.#shutdown.follow(outsideBodies(store, () => worker.run(scope.signal))))
   }
 
+  async each(over: string, options: EachOptions, visit: Visit): Promise<number> {
+    const route = toRoute(this.#tables, over, { options, visit })
+    return await this.#walk('each', options, (walker) =>
+      new Walk(walker, this.#bodies, route).run(),
+    )
+  }
+
+  async checkIndex(name: string, options: CheckIndexOptions = {}): Promise<IndexReport> {
+    checkIndexName(name)
+    checkOptions('options', options, ['repair', 'signal'])
+    const { repair = false } = options
+    checkType('repair', repair, 'boolean')
+    return await this.#walk('checkIndex', options, (walker) =>
+      new IndexCheck(walker, name, { repair }).run(),
+    )
+  }
+
   async ready(options: Stoppable = {}): Promise<void> {
     this.#checkStoppable(options)
     await unlessAborted(withSite(this.#declarations.ready()), options.signal)
   }
 
   async dropIndex(name: string, options: Stoppable = {}): Promise<void> {
-    if (typeof name !== 'string' || !/^[\w-]+\.[\w-]+$/.test(name))
-      throw new TypeError(`name must be that of an index as table.index, not ${name}`)
+    checkIndexName(name)
     if (this.#declarations.has(name))
       throw new TypeError(`${name} is declared here: remove its declaration before you drop it`)
     this.#checkStoppable(options)
@@ -148,6 +174,26 @@ export class Assembly {
     return call
   }
 
+  /** Runs a call that makes many transactions. If the database closes, it ends between two of them. */
+  async #walk<Result>(
+    call: string,
+    { signal }: Stoppable,
+    walk: (walker: Walker) => Promise<Result>,
+  ): Promise<Result> {
+    checkSignal(signal)
+    if (findContext(this.#store)?.kind === 'transaction')
+      throw new TypeError(`${call} makes transactions of its own, and cannot be a part of one`)
+    this.#shutdown.checkOpen()
+    using scope = new Scope(this.#shutdown.closing, signal)
+    const transact = async (run: Run): Promise<unknown> => {
+      scope.signal.throwIfAborted()
+      return await this.#call('transaction', run, { signal, timeoutMs: Infinity, nested: false })
+    }
+    const walking = walk({ store: this.#store, signal: scope.signal, transact } as Walker)
+    this.#shutdown.track(walking)
+    return await walking
+  }
+
   async *#follow(
     run: Body,
     site: CallSite,
@@ -161,13 +207,23 @@ export class Assembly {
         const latest = await this.#scheduler.read(run, options)
         const { attempt, result } = latest as { attempt: Attempt; result: unknown }
         yield result
-        await this.#changes.wait(attempt, signal).catch((error: unknown) => {
+        await this.#awaitChange(attempt, signal).catch((error: unknown) => {
           throw site.claim(error)
         })
       }
     } catch (error) {
       if (!signal.aborted) throw error
     }
+  }
+
+  /** A row that expires changes a result without a write. */
+  async #awaitChange(attempt: Attempt, signal: AbortSignal): Promise<void> {
+    if (attempt.validUntil === Infinity) return await this.#changes.wait(attempt, signal)
+    using scope = new Scope(signal)
+    await Promise.race([
+      this.#changes.wait(attempt, scope.signal),
+      sleepUntil(this.#store.clock, attempt.validUntil, scope.signal),
+    ])
   }
 
   #checkStoppable(options: Stoppable): void {
@@ -186,16 +242,7 @@ function withSite(work: Promise<void>): Promise<void> {
 }
 
 function listIndexes(tables: Definitions): DeclaredIndex[] {
-  return Object.entries(tables).flatMap(([table, definition]) => {
-    const indexes = (definition.kind === 'table' ? definition.indexes : {}) as Record<
-      string,
-      IndexOptions
-    >
-    return Object.entries(indexes).map(([name, { on, unique = false }]) => ({
-      table,
-      name,
-      on,
-      unique,
-    }))
-  })
+  return Object.entries(tables).flatMap(([name, definition]) =>
+    definition.kind === 'table' ? toDeclaredIndexes(name, definition) : [],
+  )
 }

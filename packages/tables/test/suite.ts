@@ -389,6 +389,31 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
+  test('tagged rows are counted, paged and migrated, and expire while the database is full', async () => {
+    const notes = table({
+      key: typed<number>(),
+      schema: typed<{ tags: string[]; until?: number }>(),
+      indexes: { byTag: { on: [{ path: ['tags'], each: true, lowerCase: true }] } },
+      expiresAt: 'until',
+    })
+    const db = openWith({ notes })
+    await times(100, (at) => db.transaction((all) => all.notes.put(at, { tags: ['A', 'b'] })))
+    const { next: cursor } = await db.read((all) => all.notes.byTag.page('a', { limit: 70 }))
+    const { rows } = await db.read((all) => all.notes.byTag.page('a', { cursor }))
+    expect([rows.length, await db.read((all) => all.notes.byTag.count())]).toEqual([30, 200])
+    expect(await db.checkIndex('notes.byTag')).toEqual({ stale: 0, missing: 0 })
+    await db.close()
+
+    const earlier = openWith({ notes: table<object, number>() })
+    await earlier.each('notes', { name: 'end', once: true }, (all, { key, value }) =>
+      all.notes.put(key, { ...value, until: 0 }),
+    )
+    await using _ = await pretendFull(cluster.connect({ user: ROOT }))
+    openWith({ notes })
+    await until(async () => (await connect().range({ prefix: `${prefix}notes` })).count === 0)
+    expect(reported).toEqual([])
+  })
+
   test('a prefix without rights is refused at once', async () => {
     await expect(
       open({ prefix: 'other/' }).transaction(({ counts }) => counts.put('a', 1)),

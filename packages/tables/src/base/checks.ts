@@ -40,3 +40,8 @@ export function checkName(what: string, name: string): void {
       `the name of ${what} must begin with a letter and have only letters, digits, _ and -, not ${name}`,
     )
 }
+
+export function checkIndexName(name: string): void {
+  if (typeof name !== 'string' || !/^[\w-]+\.[\w-]+$/.test(name))
+    throw new TypeError(`name must be that of an index as table.index, not ${name}`)
+}

@@ -61,6 +61,11 @@ export function busy(reason: string): TablesError {
   return new TablesError('BUSY', `${reason}; nothing was written, so try again later`)
 }
 
+export function notReady(index: string): TablesError {
+  const message = `the index ${index} is still being filled: wait for ready()`
+  return new TablesError('INDEX_NOT_READY', message, { index })
+}
+
 export function isTablesError(error: unknown, ...codes: readonly TablesErrorCode[]): boolean {
   return error instanceof TablesError && codes.includes(error.code)
 }

@@ -4,6 +4,7 @@ import { isTransient } from './errors.ts'
 
 /** The client has backed off already; this keeps an immediate failure from spinning. */
 export const RETRY_MS = 50
+const LOOK_AT_CLOCK_MS = 60_000
 
 export interface Deferred<Value> {
   readonly promise: Promise<Value>
@@ -34,6 +35,12 @@ export async function persist<Result>(
     await clock.sleep(RETRY_MS, signal)
     signal.throwIfAborted()
   }
+}
+
+/** Resolves when the wall clock, which may be set meanwhile, has reached the date, or the signal aborts. */
+export async function sleepUntil(clock: Clock, date: number, signal: AbortSignal): Promise<void> {
+  while (clock.date() < date && !signal.aborted)
+    await clock.sleep(Math.min(Math.ceil(date - clock.date()), LOOK_AT_CLOCK_MS), signal)
 }
 
 /** The promise, unless the signal aborts first. */

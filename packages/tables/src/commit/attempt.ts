@@ -56,6 +56,12 @@ export class Attempt {
   readonly store: Store
   /** Its draft fills these. They are empty again if the body does not return. */
   readonly writes: Map<string, string | undefined> = new Map()
+  /**
+   * The wall clock at its beginning, which is before its snapshot. By a later time, it might take a row for
+   * expired that was extended in time.
+   */
+  readonly date: number
+  #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
   #scans: Scan[] = []
   readonly #call: Promise<unknown> | undefined
@@ -73,6 +79,7 @@ export class Attempt {
   ) {
     this.#call = call
     this.store = store
+    this.date = store.clock.date()
     this.#snapshot = snapshot
     this.#earlier = earlier
   }
@@ -88,6 +95,11 @@ export class Attempt {
 
   get scans(): readonly Scan[] {
     return this.#scans
+  }
+
+  /** The time by the wall clock at which the first row expires that it has read. */
+  get validUntil(): number {
+    return this.#validUntil
   }
 
   /** Null while the body runs. */
@@ -134,6 +146,12 @@ export class Attempt {
   /** Makes the call run again when the promise has resolved, or reject as it does. */
   postpone(until: Promise<unknown>): void {
     this.#void ??= { type: 'postponed', until }
+  }
+
+  /** Whether the time had come when the attempt began. If not, what it has read holds only until then. */
+  hasPassed(date: number): boolean {
+    if (date > this.date) this.#validUntil = Math.min(this.#validUntil, date)
+    return date <= this.date
   }
 
   async get(key: string): Promise<string | undefined> {
@@ -222,6 +240,7 @@ export class Attempt {
     ])
     for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
     if (!scans.every((scan, at) => haveSameResult(scan, this.#scans[at] as Scan))) return false
+    if (this.store.clock.date() >= this.#validUntil) return false
     this.#snapshot = snapshot
     this.#earlier = NO_WRITES
     this.#scans = scans

@@ -6,13 +6,17 @@
  * this release would damage, and again once that is dropped.
  */
 import { TablesError } from '../base/errors.ts'
+import { formatField, type StoredField } from './fields.ts'
 import { isPlainObject, parseJson } from './json.ts'
 
-export interface StoredIndex {
+export interface DeclaredIndex {
   readonly table: string
   readonly name: string
-  readonly on: readonly string[]
+  readonly on: readonly StoredField[]
   readonly unique: boolean
+}
+
+export interface StoredIndex extends DeclaredIndex {
   /** Whether the rows that were there before the index are in it. */
   readonly ready: boolean
 }
@@ -22,6 +26,9 @@ export interface Catalog {
   /** The names of what else is in use that format 1 does not have. */
   readonly features: readonly string[]
 }
+
+/** The rows of a table expire if it has an index of this name, which is on their times. No user's begins so. */
+export const EXPIRY = '_expiry'
 
 const LATEST_FORMAT = 2
 
@@ -53,6 +60,19 @@ export function formatIndexName({ table, name }: Pick<StoredIndex, 'table' | 'na
 
 export function findIndex({ indexes }: Catalog, name: string): StoredIndex | undefined {
   return indexes.find((index) => formatIndexName(index) === name)
+}
+
+export function findIndexesOf({ indexes }: Catalog, table: string): StoredIndex[] {
+  return indexes.filter((index) => index.table === table)
+}
+
+/** The field that says when a row of the table expires; undefined if none does. */
+export function findExpiryField(
+  indexes: readonly DeclaredIndex[],
+  table: string,
+): string | undefined {
+  const field = indexes.find((index) => index.name === EXPIRY && index.table === table)?.on[0]
+  return field && formatField(field)
 }
 
 export function withIndexes(catalog: Catalog, added: readonly StoredIndex[]): Catalog {

@@ -45,6 +45,11 @@ export class Layout {
   fillCursor(index: string): string {
     return `${this.prefix}.filled/${index}`
   }
+
+  /** How far a named call of `each` has come. The name is encoded as a key. */
+  walk(name: string): string {
+    return `${this.prefix}.walks/${name}`
+  }
 }
 
 /** The lock through which processes with conflicts take turns. */

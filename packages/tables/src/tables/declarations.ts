@@ -6,15 +6,30 @@
  * the declarations with the catalog, which came with its snapshot, and waits while a missing index is made.
  */
 import { detached } from '@coracle/etcd-client/carrier'
-import { formatError, isFull, isTablesError, isTransient, TablesError } from '../base/errors.ts'
+import {
+  formatError,
+  isFull,
+  isTablesError,
+  isTransient,
+  notReady,
+  TablesError,
+} from '../base/errors.ts'
 import { persist, settleAll, unlessAborted } from '../base/waiting.ts'
 import type { Attempt, Body } from '../commit/attempt.ts'
 import { Draft } from '../commit/draft.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, findIndex, formatIndexName, type StoredIndex } from '../format/catalog.ts'
-import { checkSame, type DeclaredIndex, declareIndexes, fillIndex } from './indexing.ts'
-import { readCatalog } from './values.ts'
+import {
+  type Catalog,
+  type DeclaredIndex,
+  EXPIRY,
+  findExpiryField,
+  findIndex,
+  formatIndexName,
+  type StoredIndex,
+} from '../format/catalog.ts'
+import { checkSame, declareIndexes, fillIndex } from './indexing.ts'
+import { peekCatalog, readCatalog } from './values.ts'
 
 /** For so long, `ready` tries to confirm what it has seen before. */
 const CONFIRM_MS = 1_000
@@ -25,6 +40,7 @@ export class Declarations {
   readonly #scheduler: Scheduler
   /** By name, as `table.index`. */
   readonly #indexes: ReadonlyMap<string, DeclaredIndex>
+  readonly #expiries: readonly DeclaredIndex[]
   readonly #closing: AbortSignal
   /** The program may rely on these, so calls wait if one must be filled again. */
   readonly #wereReady = new Set<string>()
@@ -46,6 +62,7 @@ export class Declarations {
     this.#store = store
     this.#scheduler = scheduler
     this.#indexes = new Map(indexes.map((index) => [formatIndexName(index), index]))
+    this.#expiries = indexes.filter(({ name }) => name === EXPIRY)
     this.#closing = closing
     if (indexes.length === 0) return
     this.#opening = Promise.allSettled([this.#declare()]).then(() => (this.#opening = null))
@@ -59,6 +76,17 @@ export class Declarations {
 
   has(name: string): boolean {
     return this.#indexes.has(name)
+  }
+
+  /**
+   * The field by which rows of the table expire, for an attempt that has read some. A declaration counts even
+   * if the catalog lacks it, so that no session comes back to life after a restore.
+   */
+  findExpiry(attempt: Attempt, table: string): string | undefined {
+    return (
+      findExpiryField(this.#expiries, table) ??
+      findExpiryField(peekCatalog(attempt)?.indexes ?? [], table)
+    )
   }
 
   /** Resolves when all are filled. One that cannot be holds up no other. */
@@ -94,8 +122,7 @@ export class Declarations {
     if (stored?.ready) return stored
     const wait = this.#restore(name, stored)
     if (wait !== null) attempt.postpone(wait)
-    const message = `the index ${name} is still being filled: wait for ready()`
-    throw new TablesError('INDEX_NOT_READY', message, { index: name })
+    throw notReady(name)
   }
 
   /** Sees to it that the index gets ready. Returns what a call that relies on it must wait for, if anything. */

@@ -1,7 +1,15 @@
 /** How a table is declared, and what a transaction can do with it. */
-import { checkName, checkOptions, checkType } from '../base/checks.ts'
+import { checkOptions, checkType } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
-import type { AnyValues, CheckBound, CheckValues, IndexFields, KeyParts } from './index-types.ts'
+import { checkIndex, type IndexDeclaration } from './index-options.ts'
+import type {
+  AnyValues,
+  CheckBound,
+  CheckPaths,
+  CheckValues,
+  IndexFields,
+  KeyParts,
+} from './index-types.ts'
 import { checkSchema, type Schema } from './schema.ts'
 
 /** The fields of a row that an index can be on. Any name, if the type of the row is not known. */
@@ -10,6 +18,15 @@ export type IndexableField<Row> = unknown extends Row
   : { [Field in keyof Row]-?: NonNullable<Row[Field]> extends Scalar ? Field : never }[keyof Row] &
       string
 
+/** The fields of a row that can hold a time. */
+type TimeField<Row> = unknown extends Row
+  ? string
+  : {
+      [Field in keyof Row]-?: NonNullable<Row[Field]> extends number | string ? Field : never
+    }[keyof Row] &
+      string
+
+/** An {@link IndexDeclaration} that has only fields of the row itself. */
 export interface IndexOptions<Row = unknown> {
   /**
    * The fields by which rows are found and sorted. A row is in the index if each of them is a string, a
@@ -45,6 +62,7 @@ export interface TableDefinition<Types extends TableTypes = TableTypes> {
   readonly schema: Schema<Types['input'], Types['row']> | undefined
   readonly indexes: Types['indexes']
   readonly removedFields?: readonly string[]
+  readonly expiresAt?: string
 }
 
 /** A row with its key. */
@@ -75,6 +93,34 @@ export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<
   readonly prefix?: string | readonly (string | number)[] | undefined
 }
 
+export type Bounds<Bound> = Pick<ListOptions<Bound, never>, 'from' | 'to'>
+
+export type TableBounds = Pick<TableListOptions, 'prefix' | 'from' | 'to'>
+
+export interface PageOptions<Bound> extends Pick<
+  ListOptions<Bound, never>,
+  'from' | 'to' | 'reverse'
+> {
+  /**
+   * The `next` of the page before; undefined or null for the first page. Any text is safe to pass: the call
+   * rejects with a TypeError unless it is a cursor of this table or index within the same prefix or values.
+   */
+  readonly cursor?: string | null | undefined
+  /** The maximum number of rows, from 1. Default 100. */
+  readonly limit?: number | undefined
+}
+
+export type TablePageOptions = TableBounds & PageOptions<Key>
+
+export interface Page<Types extends TableTypes = TableTypes> {
+  readonly rows: Entry<Types>[]
+  /**
+   * The cursor for the next page; undefined if no row follows. It has only letters, digits, `-` and `_`, and
+   * does not hide the key and the indexed values of the last row.
+   */
+  readonly next: string | undefined
+}
+
 /** A string as the prefix fixes no part of a key. */
 type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Prefix> = CheckValues<
   Fixed,
@@ -82,6 +128,13 @@ type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Pre
 > &
   CheckBound<From, Fixed, Parts> &
   CheckBound<To, Fixed, Parts>
+
+/** Options whose prefix and bounds some key of the table can have. */
+type Within<Types extends TableTypes, Prefix, From, To> = {
+  readonly prefix?: Prefix | undefined
+  readonly from?: From | undefined
+  readonly to?: To | undefined
+} & NoInfer<CheckList<Prefix, From, To, KeyParts<Types['key']>>>
 
 export interface TableReader<Types extends TableTypes = TableTypes> {
   /** The row as it is stored, or undefined. Each call returns a copy of its own. */
@@ -149,13 +202,43 @@ export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<T
 /** A table in a transaction. Its reads see the transaction's own writes. */
 export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
 
-/** What a query can do with a table. */
-export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types>
+interface TableQueries<Types extends TableTypes> {
+  /** The number of rows, without fetching them. It includes expired rows until they are deleted. */
+  count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
+    options?: TableBounds & Within<Types, Prefix, From, To>,
+  ): Promise<number>
+  /** As `list`, with a cursor that can go into a URL. */
+  page<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
+    options?: TablePageOptions & Within<Types, Prefix, From, To>,
+  ): Promise<Page<Types>>
+}
+
+interface IndexQueries<Types extends TableTypes, Fields> {
+  /** The length that the list would have, without fetching it. It includes expired rows until they are deleted. */
+  count<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
+    this: CheckValues<Given, Fields>,
+    values?: Given,
+    options?: Bounds<Bound> & CheckBound<Bound, Given, Fields>,
+  ): Promise<number>
+  /** As `list`, with a cursor that can go into a URL. With `[]` as the values, it goes through the whole index. */
+  page<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
+    this: CheckValues<Given, Fields>,
+    values?: Given,
+    options?: PageOptions<Bound> & CheckBound<Bound, Given, Fields>,
+  ): Promise<Page<Types>>
+}
+
+/** What a query can do with a table. An index with the name `count` or `page` hides that method. */
+export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types> &
+  Omit<TableQueries<Types>, keyof Types['indexes']> & {
+    readonly [Name in keyof Types['indexes']]: IndexQueries<
+      Types,
+      IndexFields<Types['row'], Types['indexes'][Name]>
+    >
+  }
 
 /** What a transaction can do with a table. */
 export type TableInTransaction<Types extends TableTypes> = TableInQuery<Types> & Table<Types>
-
-const RESERVED = ['get', 'list', 'put', 'delete', 'then', 'constructor']
 
 /**
  * Declares a table of JSON rows. `schema` checks each row that is put, and its output is stored; rows
@@ -166,6 +249,10 @@ const RESERVED = ['get', 'list', 'put', 'delete', 'then', 'constructor']
  * erases nothing that new code has added. To get rid of a field, name it in `removedFields`, as `note` or
  * `lines.note`: every put then leaves it out.
  *
+ * `expiresAt` names a field with milliseconds since 1970, or with a time such as `2030-01-31T12:00:00Z`. From
+ * then on, by the clock of the process that reads, the row is not returned, and soon afterwards it is
+ * deleted. A row in which the field is missing or null stays.
+ *
  * @example
  * table({ schema: z.object({ buyer: z.string() }), indexes: { byBuyer: { on: ['buyer'] } } })
  * table<{ count: number }, [string, number]>()
@@ -174,13 +261,14 @@ export function table<
   Row = unknown,
   RowKey extends Key = string,
   Input = Row,
-  const Indexes extends Readonly<Record<string, IndexOptions<Row>>> = {},
+  const Indexes extends Readonly<Record<string, IndexDeclaration<IndexableField<Row>>>> = {},
 >(
   options: {
     readonly key?: Schema<unknown, RowKey>
     readonly schema?: Schema<Input, Row>
-    readonly indexes?: Indexes
+    readonly indexes?: Indexes & NoInfer<CheckPaths<Row, Indexes>>
     readonly removedFields?: readonly string[]
+    readonly expiresAt?: NoInfer<TimeField<Row>>
   } = {},
 ): TableDefinition<{
   key: NoInfer<RowKey>
@@ -188,14 +276,22 @@ export function table<
   input: NoInfer<Input>
   indexes: NoInfer<Declared<Indexes>>
 }> {
-  checkOptions('the options of a table', options, ['key', 'schema', 'indexes', 'removedFields'])
-  const { key, schema, indexes = {} as Indexes, removedFields } = options
+  checkOptions('the options of a table', options, [
+    'key',
+    'schema',
+    'indexes',
+    'removedFields',
+    'expiresAt',
+  ])
+  const { key, schema, indexes = {} as Indexes, removedFields, expiresAt } = options
   checkSchema('key', key)
   checkSchema('schema', schema)
   checkOptions('indexes', indexes)
   for (const [name, index] of Object.entries(indexes)) checkIndex(name, index)
+  if (expiresAt !== undefined) checkType('expiresAt', expiresAt, 'string')
   const copy = structuredClone(indexes) as Declared<Indexes>
-  const definition = { kind: 'table', key, schema, indexes: copy } as const
+  const expiry = expiresAt === undefined ? {} : { expiresAt }
+  const definition = { kind: 'table', key, schema, indexes: copy, ...expiry } as const
   if (removedFields === undefined) return definition
   if (
     !Array.isArray(removedFields) ||
@@ -203,19 +299,4 @@ export function table<
   )
     throw new TypeError('removedFields must be an array of paths such as note or lines.note')
   return { ...definition, removedFields: [...removedFields] }
-}
-
-function checkIndex<Row>(name: string, index: IndexOptions<Row>): void {
-  checkName('an index', name)
-  if (RESERVED.includes(name)) throw new TypeError(`an index cannot have the name ${name}`)
-  checkOptions(`the index ${name}`, index, ['on', 'unique'])
-  const { on, unique = false } = index
-  checkType(`${name}.unique`, unique, 'boolean')
-  if (!Array.isArray(on) || on.length === 0 || on.some((field) => typeof field !== 'string'))
-    throw new TypeError(`${name}.on must be an array of one or more names of fields`)
-  const nested = (on as readonly string[]).find((field) => field.includes('.'))
-  if (nested !== undefined)
-    throw new TypeError(
-      `${name}.on has ${nested}, but an index can only be on fields of the row itself`,
-    )
 }

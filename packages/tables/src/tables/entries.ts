@@ -6,6 +6,7 @@
  */
 import { formatError, TablesError } from '../base/errors.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
+import { readField } from '../format/fields.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import {
   decodeKey,
@@ -17,29 +18,30 @@ import {
 } from '../format/keys.ts'
 import type { Layout } from '../format/layout.ts'
 
-/** The key of a row's entry; undefined if the row is not in the index. */
-export function toEntryKey(
-  layout: Layout,
-  index: StoredIndex,
-  key: Key,
-  row: unknown,
-): string | undefined {
-  if (!isPlainObject(row)) return undefined
-  const values = index.on.map((field) => row[field])
-  if (!values.every(isScalar)) return undefined
-  const entry = layout.space(formatIndexName(index)) + encodeParts(values)
-  return index.unique ? entry : entry + SEPARATOR + encodeKey(key)
+/** The keys of a row's entries: none if it is not in the index, and several only with `each`. */
+export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: unknown): string[] {
+  if (!isPlainObject(row)) return []
+  const fields = index.on.map((field) => readField(row, field))
+  const space = layout.space(formatIndexName(index))
+  const entries: string[] = []
+  if (fields.some((values) => values.length === 0)) return entries
+  const suffix = index.unique ? '' : SEPARATOR + encodeKey(key)
+  for (let at = 0; fields.some((values) => at < values.length); at++) {
+    const parts = fields.map((values) => values[at] ?? (values[0] as Scalar))
+    entries.push(space + encodeParts(parts) + suffix)
+  }
+  return entries
 }
 
-/** As `toEntryKey`, for a row that was read: one that cannot be in the index is UNREADABLE. */
-export function toStoredEntryKey(
+/** As `toEntryKeys`, for a row that was read: one that cannot be in the index is UNREADABLE. */
+export function toStoredEntryKeys(
   layout: Layout,
   index: StoredIndex,
   key: Key,
   row: unknown,
-): string | undefined {
+): string[] {
   try {
-    return toEntryKey(layout, index, key, row)
+    return toEntryKeys(layout, index, key, row)
   } catch (cause) {
     const stored = layout.space(index.table) + encodeKey(key)
     const message = `the row at the key ${stored} cannot enter ${formatIndexName(index)}: ${formatError(cause)}`
@@ -66,19 +68,15 @@ export function parseRowKey(space: string, stored: string): Key {
 }
 
 /** A damaged row has no entry to be found, and must not keep a put or a delete from repairing it. */
-export function findOldEntry(
+export function findOldEntries(
   layout: Layout,
   index: StoredIndex,
   key: Key,
   text: string | undefined,
-): string | undefined {
+): string[] {
   try {
-    return toEntryKey(layout, index, key, text && JSON.parse(text))
+    return toEntryKeys(layout, index, key, text && JSON.parse(text))
   } catch {
-    return undefined
+    return []
   }
-}
-
-function isScalar(value: unknown): value is Scalar {
-  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
 }

@@ -3,32 +3,43 @@ import { checkOptions } from '../base/checks.ts'
 import type { Found, Writes } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import type { StoredIndex } from '../format/catalog.ts'
+import { formatField, isEach, toIndexed } from '../format/fields.ts'
 import { parseJson } from '../format/json.ts'
 import {
   contains,
   encodeKey,
   encodeParts,
   prefixRange,
+  type Range,
   type Scalar,
   SEPARATOR,
   tupleRange,
 } from '../format/keys.ts'
 import type { Context } from './context.ts'
 import type { Declarations } from './declarations.ts'
-import type { Entry, ListOptions } from './definition.ts'
-import { parseOwner, toEntryKey, toStoredEntryKey } from './entries.ts'
-import { LIST_OPTIONS, planListing, skipPast } from './listing.ts'
+import type { Bounds, Entry, ListOptions, Page, PageOptions } from './definition.ts'
+import { parseOwner, toEntryKeys, toStoredEntryKeys } from './entries.ts'
+import { hasExpired } from './expiry.ts'
+import {
+  COUNT_OPTIONS,
+  list,
+  LIST_OPTIONS,
+  page,
+  PAGE_OPTIONS,
+  planListing,
+  type Selection,
+} from './listing.ts'
 import { dependOnEntries, listMoves, planEntries } from './moves.ts'
 import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
-type Options = ListOptions<Scalar, Entry>
 
 /** The index with the rows that the transaction has written. */
 interface View {
   readonly draft: Draft
   readonly index: StoredIndex
   readonly own: Writes
+  readonly hasDuplicates: boolean
 }
 
 export class IndexHandle {
@@ -51,50 +62,70 @@ export class IndexHandle {
       const view = await this.#open(draft)
       const { index, own } = view
       if (parts.length !== index.on.length)
-        throw new TypeError(`${this.#name}.get needs one value for each of ${index.on.join(', ')}`)
-      if (!index.unique) return (await this.#list(view, parts, { limit: 1 }))[0]
-      const entry = this.#space + encodeParts(parts)
+        throw new TypeError(`${this.#name}.get needs one value for each of ${formatFields(index)}`)
+      if (!index.unique || view.hasDuplicates)
+        return (await list(this.#select(view, parts, {}), { limit: 1 }))[0]
+      const entry = this.#locate(index, parts)
       dependOnEntries(draft, index, (other) => other === entry)
       const owner = own.has(entry) ? own.get(entry) : await draft.attempt.get(entry)
-      return owner === undefined ? undefined : (await this.#readRows(view, [[entry, owner]]))[0]
+      if (owner === undefined) return undefined
+      return (await this.#readRows(view, [[entry, owner]]))[0] ?? undefined
     })
   }
 
-  list(...args: [Values?, Options?]): Promise<Entry[]> {
+  list(...args: [Values?, ListOptions<Scalar, Entry>?]): Promise<Entry[]> {
     return this.#context.read(async (draft) => {
-      // A value that is undefined by mistake must not list the rows of everybody.
-      const [values, options = {}] = args.length === 0 ? [[]] : args
-      checkOptions('the options of list', options, LIST_OPTIONS)
-      const parts = [values].flat() as Scalar[]
-      return await this.#list(await this.#open(draft), parts, options)
+      const [parts, options] = readArguments('the options of list', args, LIST_OPTIONS)
+      return await list(this.#select(await this.#open(draft), parts, options), options)
     })
   }
 
-  async #list(view: View, parts: readonly Scalar[], options: Options): Promise<Entry[]> {
+  page(...args: [Values?, PageOptions<Scalar>?]): Promise<Page> {
+    return this.#context.read(async (draft) => {
+      const [parts, options] = readArguments('the options of page', args, PAGE_OPTIONS)
+      return await page(this.#select(await this.#open(draft), parts, options), options)
+    })
+  }
+
+  count(...args: [Values?, Bounds<Scalar>?]): Promise<number> {
+    return this.#context.read(async (draft) => {
+      const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
+      const view = await this.#open(draft)
+      const selection = this.#select(view, parts, options)
+      const { range } = planListing(selection.whole, options, selection)
+      dependOnEntries(draft, view.index, (entry) => contains(range, entry))
+      return await draft.attempt.count(range, view.own)
+    })
+  }
+
+  #select(
+    view: View,
+    parts: readonly Scalar[],
+    { from, to }: Bounds<Scalar>,
+  ): Selection<Scalar, Entry> {
     const { draft, index, own } = view
-    const start = this.#space + encodeParts(parts)
-    const isBounded = options.from !== undefined || options.to !== undefined
-    if (parts.length + Number(isBounded) > index.on.length)
+    const start = this.#locate(index, parts)
+    if (parts.length + Number(from !== undefined || to !== undefined) > index.on.length)
       throw new TypeError(
-        `${this.#name} has too few fields for these values and bounds: ${index.on.join(', ')}`,
+        `${this.#name} has too few fields for these values and bounds: ${formatFields(index)}`,
       )
-    const listing = planListing(
-      parts.length === 0 ? prefixRange(start) : tupleRange(start),
-      options,
-      {
-        bound: (bound) => this.#space + encodeParts([...parts, bound]),
-        cursor: (after) => this.#locate(view, after),
+    const whole = parts.length === 0 ? prefixRange(start) : tupleRange(start)
+    return {
+      name: this.#name,
+      space: this.#space,
+      whole,
+      bound: (bound) => this.#locate(index, [...parts, bound]),
+      cursor: (after) => {
+        if (!index.on.slice(parts.length).some(isEach)) return this.#locateRow(view, after, whole)
+        throw new TypeError(
+          `after does not tell where to go on, since this list of ${this.#name} has a row once for each item: use page`,
+        )
       },
-    )
-    dependOnEntries(draft, index, (entry) => contains(listing.range, entry))
-    let rows: Entry[] = []
-    for (let { range } = listing; ;) {
-      const limit = listing.limit - rows.length
-      const entries = await draft.attempt.scan(range, { ...listing, limit }, own)
-      rows = rows.concat(await this.#readRows(view, entries))
-      const last = entries[limit - 1]
-      if (last === undefined || rows.length === listing.limit) return rows
-      range = skipPast(range, last[0], listing.reverse)
+      scan: (range, options) => {
+        dependOnEntries(draft, index, (entry) => contains(range, entry))
+        return draft.attempt.scan(range, options, own)
+      },
+      toRows: (entries) => this.#readRows(view, entries),
     }
   }
 
@@ -102,16 +133,16 @@ export class IndexHandle {
   async #open(draft: Draft): Promise<View> {
     const index = this.#declarations.require(draft.attempt, await readCatalog(draft), this.#name)
     const moves = await listMoves(draft, index)
-    if (moves.length === 0) return { draft, index, own: new Map() }
+    if (moves.length === 0) return { draft, index, own: new Map(), hasDuplicates: false }
     const { writes, duplicates } = await planEntries(draft, index, moves)
     const own = new Map(writes)
     for (const { key, entry } of duplicates)
       own.set(toDuplicateKey(entry, key), JSON.stringify(key))
-    return { draft, index, own }
+    return { draft, index, own, hasDuplicates: duplicates.length > 0 }
   }
 
-  /** Leaves out a row that another tool has changed or deleted without its entry. */
-  async #readRows({ draft, index }: View, entries: readonly Found[]): Promise<Entry[]> {
+  /** Null for a row that has expired, or that another tool has changed or deleted without its entry. */
+  async #readRows({ draft, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
     const { layout, pacer } = draft.store
     const space = layout.space(index.table)
     const owners = await pacer.map(entries, ([entry, owner]) => {
@@ -119,23 +150,44 @@ export class IndexHandle {
       return { entry, key, stored: space + encodeKey(key) }
     })
     const texts = await draft.getAll(owners.map(({ stored }) => stored))
-    const rows = await pacer.map(owners, ({ entry, key, stored }, at) => {
+    const expiry = this.#declarations.findExpiry(draft.attempt, index.table)
+    return await pacer.map(owners, ({ entry, key, stored }, at) => {
       const text = texts[at]
       const value = text === undefined ? undefined : parseJson(stored, text)
-      const due = toStoredEntryKey(layout, index, key, value)
-      const isCurrent = due !== undefined && (due === entry || toDuplicateKey(due, key) === entry)
-      return isCurrent ? { key, value } : null
+      const isCurrent = toStoredEntryKeys(layout, index, key, value).some(
+        (due) => due === entry || toDuplicateKey(due, key) === entry,
+      )
+      return isCurrent && !hasExpired(draft.attempt, expiry, value) ? { key, value } : null
     })
-    return rows.filter((row) => row !== null)
   }
 
-  #locate({ draft, index, own }: View, after: Entry): string {
-    const entry = toEntryKey(draft.store.layout, index, after?.key, after?.value)
+  #locate({ on }: StoredIndex, parts: readonly Scalar[]): string {
+    return this.#space + encodeParts(parts.map((part, at) => toIndexed(on[at], part)))
+  }
+
+  #locateRow({ draft, index, own }: View, after: Entry, whole: Range): string {
+    const entries = toEntryKeys(draft.store.layout, index, after?.key, after?.value)
+    const entry = index.on.some(isEach) ? entries.find((each) => contains(whole, each)) : entries[0]
     if (entry === undefined) throw new TypeError(`after must be a result of ${this.#name}.list`)
     if (own.size === 0) return entry
     const duplicate = toDuplicateKey(entry, after.key)
     return own.has(duplicate) ? duplicate : entry
   }
+}
+
+function readArguments<Options extends object>(
+  subject: string,
+  args: readonly [Values?, Options?],
+  known: readonly string[],
+): [parts: Scalar[], options: Partial<Options>] {
+  // A value that is undefined by mistake must not select the rows of everybody.
+  const [values, options = {}] = args.length === 0 ? [[]] : args
+  checkOptions(subject, options, known)
+  return [[values].flat() as Scalar[], options]
+}
+
+function formatFields({ on }: StoredIndex): string {
+  return on.map(formatField).join(', ')
 }
 
 function toDuplicateKey(entry: string, key: Entry['key']): string {

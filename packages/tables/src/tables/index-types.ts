@@ -13,7 +13,7 @@ export type AnyValues = Scalar | readonly Scalar[] | readonly []
 export type IndexFields<Row, Options> = unknown extends Row
   ? readonly Scalar[]
   : Options extends { readonly on: infer On extends readonly unknown[] }
-    ? { readonly [At in keyof On]: FieldType<Row, On[At]> }
+    ? { readonly [At in keyof On]: IndexedType<Row, On[At]> }
     : readonly Scalar[]
 
 /** The types of the parts of a key, if it is a tuple. */
@@ -29,6 +29,45 @@ export type CheckBound<Bound, Given, Fields> = Check<
   Bound extends Scalar ? MayEqual<Bound, Primitive<NextField<Given, Fields>>> : true,
   NextField<Given, Fields>
 >
+
+/** Any type if each path of the indexes leads to values that an index can hold. */
+export type CheckPaths<Row, Indexes> = Check<
+  [BadPaths<Row, Indexes[keyof Indexes]>] extends [never] ? true : false,
+  { readonly valuesAt: BadPaths<Row, Indexes[keyof Indexes]> }
+>
+
+type BadPaths<Row, Options> = Options extends { readonly on: readonly (infer Field)[] }
+  ? Field extends { readonly path: infer Path }
+    ? [IndexedType<Row, Field>] extends [never]
+      ? Path
+      : never
+    : never
+  : never
+
+type IndexedType<Row, Field> = Field extends { readonly path: infer Path }
+  ? Field extends { readonly lowerCase: true }
+    ? Primitive<Extract<PathType<Row, Path, Field>, string>>
+    : PathType<Row, Path, Field>
+  : FieldType<Row, Field>
+
+type PathType<Value, Path, Field> = unknown extends Value
+  ? Scalar
+  : Path extends readonly [infer Step, ...infer Rest]
+    ? Value extends readonly unknown[] | Scalar
+      ? never
+      : Step extends keyof Value
+        ? PathType<
+            Field extends { readonly each: true } ? Item<Value[Step]> : Value[Step],
+            Rest,
+            Field
+          >
+        : never
+    : Path extends readonly []
+      ? Unbranded<Extract<Value, Scalar>>
+      : Scalar
+
+/** To a fixed depth, since the type of a JSON value has no end. */
+type Item<Value> = Value extends readonly unknown[] ? FlatArray<Value, 3> : Value
 
 /** As a property, because the compiler then lets any argument pass in generic code, where it cannot decide. */
 type Check<Verdict, Expected> = (true extends Verdict

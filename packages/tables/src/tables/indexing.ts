@@ -1,13 +1,15 @@
 /** The life of an index: it enters the catalog, is filled with the rows before it, and is dropped. */
-import { coordination, LockLostError } from '@coracle/coordination'
-import { isTablesError, TablesError } from '../base/errors.ts'
+import { TablesError } from '../base/errors.ts'
 import { persist } from '../base/waiting.ts'
-import { BinaryKeyError, type Body } from '../commit/attempt.ts'
+import { BinaryKeyError, type Body, type Found } from '../commit/attempt.ts'
 import { Draft } from '../commit/draft.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import {
+  type DeclaredIndex,
+  EXPIRY,
   findIndex,
+  findIndexesOf,
   formatCatalog,
   formatIndexName,
   parseCatalog,
@@ -15,17 +17,16 @@ import {
   withIndexes,
   withoutIndex,
 } from '../format/catalog.ts'
+import { formatField, isSameField } from '../format/fields.ts'
 import { parseJson } from '../format/json.ts'
-import { prefixRange } from '../format/keys.ts'
-import { parseRowKey, toStoredEntryKey } from './entries.ts'
+import { encodeKey, prefixRange } from '../format/keys.ts'
+import { runAlone } from './alone.ts'
+import { parseRowKey, toStoredEntryKeys } from './entries.ts'
+import { evictDuplicates } from './expiry.ts'
 import { skipPast } from './listing.ts'
-import { applyMoves } from './moves.ts'
+import { applyMoves, type Move, writeEntries } from './moves.ts'
+import { Stride } from './stride.ts'
 import { readCatalog } from './values.ts'
-
-export type DeclaredIndex = Omit<StoredIndex, 'ready'>
-
-/** Leaves room in the commit for the cursor, the catalog and the session, and for other transactions. */
-const FILL_SHARE = 0.375
 
 /** Adds the indexes that the catalog lacks, and returns them. One on an empty table is ready at once. */
 export async function declareIndexes(
@@ -50,8 +51,7 @@ export async function declareIndexes(
 
 /**
  * Resolves with true when the index is ready, and with false if the catalog does not have it. Writers
- * maintain it from its declaration on, so one pass over the rows is enough. The lock only keeps processes
- * from doing the same work.
+ * maintain it from its declaration on, so one pass over the rows is enough.
  */
 export async function fillIndex(
   store: Store,
@@ -60,27 +60,18 @@ export async function fillIndex(
   signal: AbortSignal,
 ): Promise<boolean> {
   const deadline = { signal, timeoutMs: Infinity }
-  const { lock } = coordination(store.etcd, { prefix: store.layout.locks, onError() {} })
   const read: Body = (attempt) => readIndex(new Draft(attempt), declared)
-  let rows = Math.floor(store.maxTxnOps * FILL_SHARE)
+  const stride = new Stride(store)
+  const step = (begin: () => number): Promise<unknown> =>
+    scheduler.transact((attempt) => fillSome(new Draft(attempt), declared, begin()), deadline)
   const fill = async (): Promise<void> => {
-    const body: Body = (attempt) => fillSome(new Draft(attempt), declared, rows)
-    for (let isDone: unknown = false; !isDone;) {
-      try {
-        isDone = await scheduler.transact(body, deadline)
-      } catch (error) {
-        if (!isTablesError(error, 'TOO_LARGE') || rows === 1) throw error
-        rows = Math.ceil(rows / 2)
-      }
-    }
+    for (let isDone: unknown = false; !isDone;) isDone = await stride.step(step)
   }
   const fillUntilReady = async (): Promise<boolean> => {
     for (;;) {
       const index = (await scheduler.read(read, deadline)) as StoredIndex | undefined
       if (index?.ready !== false) return index !== undefined
-      await lock(formatIndexName(declared), { signal }, fill).catch((error: unknown) => {
-        if (!(error instanceof LockLostError)) throw error
-      })
+      await runAlone(store, formatIndexName(declared), signal, fill)
     }
   }
   return await persist(store.clock, fillUntilReady, signal)
@@ -106,9 +97,28 @@ export async function dropIndex(
   }
 }
 
+/** The moves by which stored rows enter the index. */
+export async function listArrivals(
+  { store: { layout, pacer } }: Draft,
+  index: StoredIndex,
+  rows: readonly Found[],
+): Promise<Move[]> {
+  const moves = await pacer.map(rows, ([stored, text]) => {
+    const key = parseRowKey(layout.space(index.table), stored)
+    const entries = toStoredEntryKeys(layout, index, key, parseJson(stored, text))
+    return entries.map((to) => ({ key, from: undefined, to }))
+  })
+  return moves.flat()
+}
+
 /** Throws INCOMPATIBLE if the index is stored in another form, on which code that still runs may rely. */
 export function checkSame(stored: StoredIndex | undefined, declared: DeclaredIndex): void {
   if (stored === undefined || isSame(stored, declared)) return
+  if (stored.name === EXPIRY)
+    throw new TablesError(
+      'INCOMPATIBLE',
+      `the rows of ${stored.table} expire by ${stored.on.map(formatField).join()}, and expiresAt is ${declared.on.map(formatField).join()}: drop the index ${formatIndexName(stored)} when no running code has the old field`,
+    )
   const describe = ({ on, unique }: DeclaredIndex): string => JSON.stringify({ on, unique })
   throw new TablesError(
     'INCOMPATIBLE',
@@ -118,7 +128,7 @@ export function checkSame(stored: StoredIndex | undefined, declared: DeclaredInd
 
 function isSame({ on, unique }: DeclaredIndex, other: DeclaredIndex): boolean {
   const hasSameFields =
-    on.length === other.on.length && on.every((each, at) => each === other.on[at])
+    on.length === other.on.length && on.every((each, at) => isSameField(each, other.on[at]))
   return hasSameFields && unique === other.unique
 }
 
@@ -147,21 +157,23 @@ async function fillSome(draft: Draft, declared: DeclaredIndex, limit: number): P
       ? prefixRange(space)
       : skipPast(prefixRange(space), layout.prefix + done, false)
   const rows = await draft.scan(rest, { limit, reverse: false })
-  const moves = await draft.store.pacer.map(rows, ([stored, text]) => {
-    const key = parseRowKey(space, stored)
-    return {
-      key,
-      from: undefined,
-      to: toStoredEntryKey(layout, index, key, parseJson(stored, text)),
-    }
-  })
-  await applyMoves(draft, index, moves)
+  await enter(draft, index, await listArrivals(draft, index, rows))
   const last = rows[limit - 1]?.[0]
   draft.set(cursor, last?.slice(layout.prefix.length))
   if (last !== undefined) return false
   const others = withoutIndex(await readCatalog(draft), name)
   draft.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
   return true
+}
+
+/** An expired row does not keep a unique index from being filled: it is deleted. */
+async function enter(draft: Draft, index: StoredIndex, moves: readonly Move[]): Promise<void> {
+  const catalog = await readCatalog(draft)
+  const space = draft.store.layout.space(index.table)
+  await evictDuplicates(draft, catalog, index, moves)
+  const staying = moves.filter(({ key }) => !draft.ownWrites.has(space + encodeKey(key)))
+  await writeEntries(draft, findIndexesOf(catalog, index.table))
+  await applyMoves(draft, index, staying)
 }
 
 async function readIndex(draft: Draft, declared: DeclaredIndex): Promise<StoredIndex | undefined> {

@@ -1,10 +1,12 @@
 /** How the rows that a transaction writes move in an index, and which entries that writes. */
 import { TablesError } from '../base/errors.ts'
+import { settleAll } from '../base/waiting.ts'
 import type { Writes } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
+import { formatField } from '../format/fields.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
-import { findOldEntry, parseOwner, parseRowKey, toEntryKey } from './entries.ts'
+import { findOldEntries, parseOwner, parseRowKey, toEntryKeys } from './entries.ts'
 
 /** A row leaves one entry and takes another. Undefined stands for none. */
 export interface Move {
@@ -33,10 +35,13 @@ export async function listMoves(draft: Draft, index: StoredIndex): Promise<Move[
   const rows = [...draft.listWrites()].filter(([stored]) => stored.startsWith(space))
   if (rows.length === 0) return []
   const before = await attempt.getAll(rows.map(([stored]) => stored))
-  const moves = await store.pacer.map(rows, ([stored, text], at): Move => {
+  const moves: Move[] = []
+  await store.pacer.each(rows.entries(), ([at, [stored, text]]) => {
     const key = parseRowKey(space, stored)
-    const from = findOldEntry(store.layout, index, key, before[at])
-    return { key, from, to: toEntryKey(store.layout, index, key, text && JSON.parse(text)) }
+    const left = new Set(findOldEntries(store.layout, index, key, before[at]))
+    for (const to of toEntryKeys(store.layout, index, key, text && JSON.parse(text)))
+      moves.push({ key, from: left.delete(to) ? to : undefined, to })
+    for (const from of left) moves.push({ key, from, to: undefined })
   })
   // A row that stays where it is may lack its entry, if another tool has written it. A put repairs that.
   const isKept = ({ from, to }: Move): boolean => index.ready && to !== undefined && from === to
@@ -58,8 +63,7 @@ export function dependOnEntries(
   const space = layout.space(index.table)
   draft.dependOn((stored, text) => {
     if (!stored.startsWith(space)) return false
-    const entry = findOldEntry(layout, index, parseRowKey(space, stored), text)
-    return entry !== undefined && isSeen(entry)
+    return findOldEntries(layout, index, parseRowKey(space, stored), text).some(isSeen)
   })
 }
 
@@ -95,6 +99,13 @@ export async function applyMoves(
   const { writes, duplicates } = await planEntries(draft, index, moves)
   if (duplicates[0] !== undefined) throw violation(index, duplicates[0])
   for (const [entry, owner] of writes) draft.set(entry, owner)
+}
+
+/** Writes the entries of all rows that the draft has written. Throws UNIQUE_VIOLATION. */
+export function writeEntries(draft: Draft, indexes: readonly StoredIndex[]): Promise<void> {
+  return settleAll(
+    indexes.map(async (index) => await applyMoves(draft, index, await listMoves(draft, index))),
+  )
 }
 
 /** Throws UNIQUE_VIOLATION if a row that this draft itself has written is a duplicate, or has one. */
@@ -140,13 +151,13 @@ async function findHolders(
   )
   return new Map(
     taken
-      .filter(({ entry, key }, at) => findOldEntry(layout, index, key, rows[at]) === entry)
+      .filter(({ entry, key }, at) => findOldEntries(layout, index, key, rows[at]).includes(entry))
       .map(({ entry, owner }) => [entry, owner]),
   )
 }
 
 function violation(index: StoredIndex, { key, holder }: Duplicate): TablesError {
   const name = formatIndexName(index)
-  const message = `the rows ${holder} and ${JSON.stringify(key)} have the same ${index.on.join(' and ')}, and ${name} is unique`
+  const message = `the rows ${holder} and ${JSON.stringify(key)} have the same ${index.on.map(formatField).join(' and ')}, and ${name} is unique`
   return new TablesError('UNIQUE_VIOLATION', message, { index: name })
 }

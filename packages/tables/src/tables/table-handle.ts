@@ -1,5 +1,6 @@
 /** A table, as one attempt sees it. */
 import { checkOptions } from '../base/checks.ts'
+import type { Draft } from '../commit/draft.ts'
 import { parseJson } from '../format/json.ts'
 import {
   contains,
@@ -15,20 +16,33 @@ import type { Context } from './context.ts'
 import type { Declarations } from './declarations.ts'
 import type {
   Entry,
+  Page,
+  TableBounds,
   TableDefinition,
   TableListOptions,
+  TablePageOptions,
   TableReader,
   TableWriter,
 } from './definition.ts'
 import { parseRowKey } from './entries.ts'
+import { checkExpiry, hasExpired } from './expiry.ts'
 import { IndexHandle } from './index-handle.ts'
-import { LIST_OPTIONS, type Listing, planListing } from './listing.ts'
+import {
+  COUNT_OPTIONS,
+  list,
+  LIST_OPTIONS,
+  page,
+  PAGE_OPTIONS,
+  planListing,
+  type Selection,
+} from './listing.ts'
 import { validate } from './schema.ts'
 import { keepUnknown, removeFields } from './unknown-fields.ts'
 import { formatValue } from './values.ts'
 
 export class TableHandle implements TableReader, TableWriter {
   readonly #context: Context
+  readonly #declarations: Declarations
   readonly #name: string
   readonly #definition: TableDefinition
   readonly #space: string
@@ -40,9 +54,11 @@ export class TableHandle implements TableReader, TableWriter {
     definition: TableDefinition,
   ) {
     this.#context = context
+    this.#declarations = declarations
     this.#name = name
     this.#definition = definition
     this.#space = context.store.layout.space(name)
+    // An index with the name count or page hides that method, which release 0.3 did not have.
     for (const index in definition.indexes)
       Reflect.set(this, index, new IndexHandle(context, declarations, `${name}.${index}`))
   }
@@ -51,20 +67,32 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#context.read(async (draft) => {
       const stored = this.#locate(key)
       const text = await draft.get(stored)
-      return text === undefined ? undefined : parseJson(stored, text)
+      if (text === undefined) return undefined
+      const row = parseJson(stored, text)
+      const expiry = this.#declarations.findExpiry(draft.attempt, this.#name)
+      return hasExpired(draft.attempt, expiry, row) ? undefined : row
     })
   }
 
   list(options: TableListOptions = {}): Promise<Entry[]> {
-    return this.#context.read(async (draft) => {
-      const listing = this.#plan(options)
-      return await draft.store.pacer.map(
-        await draft.scan(listing.range, listing),
-        ([stored, text]) => ({
-          key: parseRowKey(this.#space, stored),
-          value: parseJson(stored, text),
-        }),
-      )
+    return this.#context.read((draft) => {
+      checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
+      return list(this.#select(draft, 'list', options), options)
+    })
+  }
+
+  page(options: TablePageOptions = {}): Promise<Page> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of page', options, ['prefix', ...PAGE_OPTIONS])
+      return page(this.#select(draft, 'page', options), options)
+    })
+  }
+
+  count(options: TableBounds = {}): Promise<number> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
+      const selection = this.#select(draft, 'count', options)
+      return draft.count(planListing(selection.whole, options, selection).range)
     })
   }
 
@@ -79,6 +107,7 @@ export class TableHandle implements TableReader, TableWriter {
     const input = removeFields(given, this.#definition.removedFields)
     const output = validate(subject, this.#definition.schema, input)
     const row = keepUnknown(input, output, () => this.#recall(stored))
+    checkExpiry(subject, this.#definition.expiresAt, row)
     this.#context.write(stored, formatValue(this.#context.store, subject, row))
   }
 
@@ -96,31 +125,42 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#useSpace() + encodeKey(key)
   }
 
-  #plan(options: TableListOptions): Listing {
-    checkOptions('the options of list', options, ['prefix', ...LIST_OPTIONS])
+  #select(draft: Draft, verb: string, options: TableBounds): Selection<Key, Key> {
+    const { attempt, store } = draft
+    const [name, space] = [this.#name, this.#space]
     const { prefix } = options
-    const { store } = this.#context
-    const whole = this.#select(prefix)
+    const whole = this.#toRange(prefix)
     const fixed = Array.isArray(prefix) ? prefix : []
     const check = (stored: string): string => {
       if (fixed.length > 0 && !contains(whole, stored))
         store.warn(
-          `${this.#name}.list has a whole key as from, to or after that does not begin with its prefix, and so lists all rows there or none`,
+          `${name}.${verb} has a whole key as from, to or after that does not begin with its prefix, and so lists all rows there or none`,
         )
       return stored
     }
     if (prefix === undefined && 'prefix' in options)
       store.warn(
-        `${this.#name}.list has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
+        `${name}.${verb} has undefined as its prefix, and lists all rows; if that is meant, leave the option out`,
       )
-    return planListing(whole, options, {
+    return {
+      name,
+      space,
+      whole,
       bound: (bound) =>
-        check(this.#space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
+        check(space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
       cursor: (key) => check(this.#locate(key)),
-    })
+      scan: (range, how) => draft.scan(range, how),
+      toRows: (found) => {
+        const expiry = this.#declarations.findExpiry(attempt, name)
+        return store.pacer.map(found, ([stored, text]) => {
+          const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
+          return hasExpired(attempt, expiry, row.value) ? null : row
+        })
+      },
+    }
   }
 
-  #select(prefix: TableListOptions['prefix'] = ''): Range {
+  #toRange(prefix: TableListOptions['prefix'] = ''): Range {
     if (typeof prefix !== 'string' && !Array.isArray(prefix))
       throw new TypeError('prefix must be a string or an array')
     const space = this.#useSpace()

@@ -1,0 +1,53 @@
+/** The options and results of the calls that go through a whole table or index. */
+import type { Key, Scalar } from '../format/keys.ts'
+import type { Entry, TableDefinition } from '../tables/definition.ts'
+
+export interface EachOptions {
+  /** On a table, as for `list`. On an index, the values of its first fields. If it is given, it must not be undefined. */
+  readonly prefix?: Scalar | readonly Scalar[]
+  /** The lower bound, inclusive, as for `list`. */
+  readonly from?: Key | Scalar | undefined
+  /** The upper bound, exclusive. */
+  readonly to?: Key | Scalar | undefined
+  /**
+   * Each transaction stores under this name how far the walk has come, and a call with the name continues
+   * there. Calls with the same name take turns, in all processes. When the walk ends, the name is free again.
+   */
+  readonly name?: string | undefined
+  /**
+   * With true, the name is kept for ever when the walk ends, and later calls with it do nothing, as a migration
+   * needs. A walk with a name whose body puts or adds anything must say true or false.
+   */
+  readonly once?: boolean | undefined
+  /** Stops the walk, and rejects with its reason. A commit that was sent may still be applied. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface CheckIndexOptions {
+  /** Deletes the stale entries, and adds the missing ones. Default false. */
+  readonly repair?: boolean | undefined
+  /** Stops the check, and rejects with its reason. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What a check of an index has found. */
+export interface IndexReport {
+  /** The entries whose rows are gone or have other values. `count` includes them. */
+  readonly stale: number
+  /** The entries that rows should have. The index does not find those rows. */
+  readonly missing: number
+}
+
+/** The names of the tables, and of their indexes as `table.index`. */
+export type WalkName<Tables> = {
+  [Name in keyof Tables & string]: Tables[Name] extends TableDefinition<infer Types>
+    ? Name | `${Name}.${keyof Types['indexes'] & string}`
+    : never
+}[keyof Tables & string]
+
+/** A row of the table or index with this name. */
+export type WalkEntry<Tables, Name> = Name extends `${infer Table}.${string}`
+  ? WalkEntry<Tables, Table>
+  : Tables[Name & keyof Tables] extends TableDefinition<infer Types>
+    ? Entry<Types>
+    : never

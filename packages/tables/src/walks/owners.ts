@@ -1,0 +1,35 @@
+/** Tells the entries of an index that stand for a row from those that another tool has left behind. */
+import { isTablesError } from '../base/errors.ts'
+import type { Found } from '../commit/attempt.ts'
+import type { Draft } from '../commit/draft.ts'
+import type { StoredIndex } from '../format/catalog.ts'
+import { encodeKey, type Key } from '../format/keys.ts'
+import { findOldEntries, parseOwner } from '../tables/entries.ts'
+
+/** For each entry, the stored key of its row; undefined unless it names a row that has its values. */
+export async function findOwners(
+  draft: Draft,
+  index: StoredIndex,
+  entries: readonly Found[],
+): Promise<(string | undefined)[]> {
+  const { layout, pacer } = draft.store
+  const locate = (key: Key): string => layout.space(index.table) + encodeKey(key)
+  const keys = await pacer.map(entries, maybeParseOwner)
+  const stored = keys.filter((key) => key !== undefined).map(locate)
+  const texts = (await draft.getAll(stored)).values()
+  return await pacer.map(entries, ([entry], at) => {
+    const key = keys[at]
+    if (key === undefined) return undefined
+    const due = findOldEntries(layout, index, key, texts.next().value)
+    return due.includes(entry) ? locate(key) : undefined
+  })
+}
+
+function maybeParseOwner([entry, text]: Found): Key | undefined {
+  try {
+    return parseOwner(entry, text)
+  } catch (error) {
+    if (isTablesError(error, 'UNREADABLE')) return undefined
+    throw error
+  }
+}

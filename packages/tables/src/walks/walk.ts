@@ -1,0 +1,158 @@
+/**
+ * One call of `each`. A step is a transaction that reads a page, calls the body for its rows, and moves the
+ * bookmark. So the writes for a row commit exactly once, wherever the process dies.
+ */
+import { checkOptions, checkType } from '../base/checks.ts'
+import { isFull } from '../base/errors.ts'
+import type { Bodies, Handles } from '../bodies.ts'
+import { onlyDeletes } from '../commit/full-database.ts'
+import { encodeKey } from '../format/keys.ts'
+import type { Definitions } from '../options.ts'
+import { runAlone } from '../tables/alone.ts'
+import type { Context } from '../tables/context.ts'
+import type { Entry, Page, TablePageOptions } from '../tables/definition.ts'
+import type { IndexHandle } from '../tables/index-handle.ts'
+import { Stride } from '../tables/stride.ts'
+import { TableHandle } from '../tables/table-handle.ts'
+import { BEGINNING, Bookmark, type Position } from './bookmark.ts'
+import type { EachOptions } from './definition.ts'
+import type { Walker } from './walker.ts'
+
+export type Visit = (tables: Handles, row: Entry) => unknown
+
+export interface Route {
+  readonly table: string
+  readonly index: string | undefined
+  readonly options: EachOptions
+  readonly visit: Visit
+}
+
+interface Progress {
+  readonly position: Position
+  readonly visited: number
+}
+
+/** Checks the arguments of `each`. */
+export function toRoute(
+  tables: Definitions,
+  over: string,
+  { options, visit }: Pick<Route, 'options' | 'visit'>,
+): Route {
+  checkType('the table or index of each', over, 'string')
+  const [table = '', index, ...rest] = over.split('.')
+  const definition = tables[table]
+  const isKnown =
+    definition?.kind === 'table' &&
+    (index === undefined || Object.hasOwn(definition.indexes, index))
+  if (!isKnown || rest.length > 0)
+    throw new TypeError(`${over} is not a table or an index of this database`)
+  checkOptions('options', options, ['prefix', 'from', 'to', 'name', 'once', 'signal'])
+  checkType('body', visit, 'function')
+  const { prefix, name, once } = options
+  if (prefix === undefined && 'prefix' in options)
+    throw new TypeError('prefix is undefined: to go through all rows, leave the option out')
+  if (name !== undefined || once) checkType('name', name, 'string')
+  if (name === '') throw new RangeError('name must not be empty')
+  if (once !== undefined) checkType('once', once, 'boolean')
+  return { table, index, options: { ...options }, visit }
+}
+
+export class Walk {
+  readonly #walker: Walker
+  readonly #bodies: Bodies
+  readonly #route: Route
+  readonly #bookmark: Bookmark | null
+  readonly #stride: Stride
+
+  constructor(walker: Walker, bodies: Bodies, route: Route) {
+    const { table, index, options } = route
+    const { prefix = [], name, once = false } = options
+    const over = [index === undefined ? table : `${table}.${index}`, prefix]
+    this.#walker = walker
+    this.#bodies = bodies
+    this.#route = route
+    this.#bookmark = name === undefined ? null : new Bookmark(walker.store, name, { over, once })
+    this.#stride = new Stride(walker.store)
+  }
+
+  /** Resolves with the number of rows that it has visited. */
+  run(): Promise<number> {
+    const { store, signal } = this.#walker
+    if (this.#bookmark === null) return this.#walk()
+    return runAlone(store, this.#bookmark.lock, signal, () => this.#walk())
+  }
+
+  async #walk(): Promise<number> {
+    let total = 0
+    for (let from = BEGINNING; !from.isDone;) {
+      const { position, visited } = await this.#advance(from)
+      from = position
+      total += visited
+    }
+    return total
+  }
+
+  /** A full database takes no bookmark, but it takes the step without one if the body only deletes. */
+  async #advance(from: Position): Promise<Progress> {
+    const step = (mayPut: boolean): Promise<Progress> =>
+      this.#stride.step((begin) =>
+        this.#walker.transact((context) => this.#step(context, from, { limit: begin(), mayPut })),
+      )
+    try {
+      return await step(true)
+    } catch (error) {
+      if (!isFull(error) || this.#bookmark === null) throw error
+      const progress = await step(false)
+      // The caller must not believe that this will never run again.
+      if (progress.position.isDone && this.#route.options.once) throw error
+      return progress
+    }
+  }
+
+  async #step(
+    context: Context,
+    own: Position,
+    { limit, mayPut }: { readonly limit: number; readonly mayPut: boolean },
+  ): Promise<Progress> {
+    const { draft } = context
+    const from = (await this.#bookmark?.read(draft, own)) ?? own
+    if (from.isDone) return { position: from, visited: 0 }
+    const { next, visited } = (await this.#bodies.runTransaction(context, async (tables) => {
+      const page = await this.#readPage(tables, from, limit)
+      return { next: page.next, visited: await this.#visit(context, tables, page.rows) }
+    })) as { next: string | undefined; visited: number }
+    const { name, once } = this.#route.options
+    // Neither default is safe: a migration must not run twice, and other work must not be skipped.
+    if (name !== undefined && once === undefined && !onlyDeletes(draft.attempt))
+      throw new TypeError(
+        `the walk ${name} does more than delete, so it needs once: true if it must never run again, or once: false`,
+      )
+    const position = { ...from, cursor: next, isDone: next === undefined }
+    return { position: this.#bookmark?.write(draft, position, { mayPut }) ?? position, visited }
+  }
+
+  #readPage(tables: Handles, { cursor }: Position, limit: number): Promise<Page> {
+    const { table, index, options } = this.#route
+    const { prefix = [], from, to } = options
+    const handle = tables[table] as TableHandle
+    const part = { from, to, cursor, limit } as Parameters<IndexHandle['page']>[1]
+    if (index !== undefined) return (Reflect.get(handle, index) as IndexHandle).page(prefix, part)
+    // An index may hide the method.
+    return TableHandle.prototype.page.call(handle, { ...part, prefix } as TablePageOptions)
+  }
+
+  /** Each call gets its row as the calls before have left it, whether those were in this step or not. */
+  async #visit({ draft }: Context, tables: Handles, rows: readonly Entry[]): Promise<number> {
+    const { table, visit } = this.#route
+    const space = draft.store.layout.space(table)
+    const handle = tables[table] as TableHandle
+    let visited = 0
+    for (const { key, value: listed } of rows) {
+      const value = draft.ownWrites.has(space + encodeKey(key)) ? await handle.get(key) : listed
+      if (value === undefined) continue
+      await visit(tables, { key, value })
+      visited++
+    }
+    return visited
+  }
+}
