@@ -1,7 +1,7 @@
 /** One run of a body: what it has read, what it wants to write, and how it ended. */
 import { TablesError } from '../base/errors.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
-import type { ScanOptions, Snapshot, Stored } from './snapshot.ts'
+import { type ScanOptions, Snapshot, type Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /** New values by key; undefined deletes. */
@@ -245,6 +245,11 @@ export class Attempt {
     this.#earlier = NO_WRITES
     this.#scans = scans
     return true
+  }
+
+  /** For an attempt that is kept for long: its snapshot also holds all that other calls have read there. */
+  leaveSnapshot(): void {
+    this.#snapshot = new Snapshot(this.store)
   }
 
   async #merge(

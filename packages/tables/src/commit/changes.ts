@@ -8,6 +8,7 @@ import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
 import { type Deferred, deferred, RETRY_MS, Scope } from '../base/waiting.ts'
 import type { Attempt } from './attempt.ts'
+import { RangeIndex } from './range-index.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -29,6 +30,8 @@ interface Listener {
   readonly changed: Deferred<boolean>
 }
 
+type Moment = Pick<Snapshot, 'begunAt' | 'revision'>
+
 /** A watch outlives its last listener by this long, since a query that runs again will be back. */
 const LINGER_MS = 1_000
 
@@ -36,6 +39,8 @@ export class Changes {
   readonly #store: Store
   readonly #takeSnapshot: () => Snapshot
   readonly #feeds = new Map<string, Feed>()
+  /** The listeners of all feeds, by what they have read. */
+  readonly #readers = new RangeIndex<Listener>()
 
   constructor(store: Store, takeSnapshot: () => Snapshot) {
     this.#store = store
@@ -44,9 +49,11 @@ export class Changes {
 
   /** Resolves when something that the attempt has read has been written since, or the signal aborts. */
   async wait(attempt: Attempt, signal: AbortSignal): Promise<void> {
+    const { begunAt, revision } = attempt.snapshot
+    attempt.leaveSnapshot()
     while (!signal.aborted) {
       try {
-        if (await this.#listen(attempt, signal)) return
+        if (await this.#listen(attempt, { begunAt, revision }, signal)) return
       } catch (error) {
         if (!isTransient(error)) throw error
       }
@@ -54,10 +61,11 @@ export class Changes {
     }
   }
 
-  async #listen(attempt: Attempt, signal: AbortSignal): Promise<boolean> {
-    const { begunAt, revision } = attempt.snapshot
-    const keys = [...attempt.reads.keys(), ...attempt.scans.map(({ range }) => range.from)]
-    const spaces = new Set(keys.map((key) => this.#store.layout.findSpace(key)))
+  async #listen(attempt: Attempt, readAt: Moment, signal: AbortSignal): Promise<boolean> {
+    const { begunAt, revision } = readAt
+    const [keys, ranges] = [[...attempt.reads.keys()], attempt.scans.map(({ range }) => range)]
+    const findSpace = (key: string): string => this.#store.layout.findSpace(key)
+    const spaces = new Set([...keys, ...ranges.map(({ from }) => from)].map(findSpace))
     const feeds = Array.from(spaces, (space) => this.#feeds.get(space) ?? this.#open(space))
     const isNewer = feeds.every(({ since }) => since < begunAt)
     const listener = {
@@ -67,6 +75,7 @@ export class Changes {
       changed: deferred<boolean>(),
     }
     for (const { listeners } of feeds) listeners.add(listener)
+    const forget = this.#readers.add(listener, keys, ranges)
     // A watch that is ahead of the snapshot will not repeat what lies between.
     if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
     const release = onAbort(signal, () => listener.changed.resolve(true))
@@ -74,6 +83,7 @@ export class Changes {
       return await listener.changed.promise
     } finally {
       release()
+      forget()
       for (const { listeners } of feeds) listeners.delete(listener)
     }
   }
@@ -83,6 +93,7 @@ export class Changes {
     if (feeds.some(({ since }) => since === Infinity)) return
     attempt
       .moveTo(this.#takeSnapshot())
+      .finally(() => attempt.leaveSnapshot())
       .then((isSame) => isSame || changed.resolve(true), changed.reject)
   }
 
@@ -110,10 +121,9 @@ export class Changes {
           for (const listener of listeners) this.#maybeCompare(listener)
         }
         for (const { pair } of events) {
-          const key = pair.keyText
           feed.revision = pair.modRevision
-          for (const { attempt, revision, changed } of listeners)
-            if (pair.modRevision > revision && attempt.dependsOn(key)) changed.resolve(true)
+          for (const { revision, changed } of this.#readers.find(pair.keyText))
+            if (pair.modRevision > revision) changed.resolve(true)
         }
       }
       for (const { changed } of listeners) changed.resolve(false)

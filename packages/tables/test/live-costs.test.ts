@@ -1,0 +1,57 @@
+/** A live query costs nothing for the writes that do not concern it. */
+import { seededRandom } from '@coracle/raft-core/conformance'
+import { until } from '@coracle/tooling-virtual-time'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Attempt } from '../src/commit/attempt.ts'
+import { RangeIndex } from '../src/commit/range-index.ts'
+import * as keys from '../src/format/keys.ts'
+import { table } from '../src/index.ts'
+import { range } from './support.ts'
+import { startBench } from './virtual.ts'
+
+vi.mock('../src/format/keys.ts', { spy: true })
+
+test('the index finds exactly those who have read a key, while they come and go', () => {
+  const below = seededRandom(1)
+  const pick = (): string => `${100 + below(60)}`
+  const index = new RangeIndex<object>()
+  const members: { key: string; ranges: keys.Range[]; remove: () => void }[] = []
+  for (const _ of range(400)) {
+    const ranges = range(2).map(() => ({ from: pick(), to: pick() }))
+    const member = { key: pick(), ranges, remove() {} }
+    member.remove = index.add(member, [member.key], ranges)
+    members.push(member)
+    if (below(5) > 0 && members.length > 9) members.splice(below(members.length), 1)[0]!.remove()
+    const key = pick()
+    const found = index.find(key)
+    const expected = members.filter(
+      (each) => each.key === key || each.ranges.some(({ from, to }) => from <= key && key < to),
+    )
+    expect([found.size, expected.every((each) => found.has(each))]).toEqual([expected.length, true])
+  }
+})
+
+test('a write is compared with few of the queries, and none keeps its snapshot', async () => {
+  const { open, clock } = await startBench()
+  const db = open({ rows: table<number>() })
+  const waiting = vi.spyOn(Attempt.prototype, 'leaveSnapshot')
+  const asked = vi.spyOn(Attempt.prototype, 'dependsOn')
+  onTestFinished(() => (waiting.mockRestore(), asked.mockRestore()))
+  let results = 0
+  const following = range(200).map(async (at) => {
+    for await (const _ of db.watch(({ rows }) => rows.list({ prefix: `${at}.` }))) results++
+  })
+  await until(() => results === 200)
+  await clock.sleep(500)
+  const kept = waiting.mock.contexts as Attempt[]
+  expect(new Set(kept).size).toBe(200)
+  expect(kept.filter(({ snapshot }) => snapshot.hasBegun)).toEqual([])
+  const compared = vi.mocked(keys.compareKeys).mockClear()
+  await db.transaction(({ rows }) => rows.put('150x', 1))
+  await clock.sleep(100)
+  expect(compared.mock.calls.length + asked.mock.calls.length).toBeLessThan(60)
+  await db.transaction(({ rows }) => rows.put('150.1', 1))
+  await clock.sleep(100)
+  expect(results).toBe(201)
+  await Promise.all([db.close(), ...following])
+})
