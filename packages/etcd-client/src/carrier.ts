@@ -16,6 +16,12 @@ export {
   type Stream,
 } from './call/carrier.ts'
 export { Clock } from './call/clock.ts'
+export {
+  findLocalMember,
+  type LocalMember,
+  type TextPair,
+  type TextRange,
+} from './call/local-member.ts'
 export type { Method } from './call/methods.ts'
 export { MISTAKEN_OPTIONS, type TracedOptions } from './call/options.ts'
 export { type CarriedClientOptions, clientOver } from './client.ts'

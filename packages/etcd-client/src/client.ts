@@ -6,6 +6,8 @@ import { Caller } from './call/caller.ts'
 import type { Carrier } from './call/carrier.ts'
 import { ENVIRONMENT } from './call/clock.ts'
 import { type Environment, systemEnvironment } from './call/environment.ts'
+import { type LocalMember, offerLocalMember } from './call/local-member.ts'
+import { WHOLE_KEY_SPACE } from './call/namespace.ts'
 import { type CallOptions, type ClientOptions, resolveClient } from './call/options.ts'
 import { type RawCalls, rawCalls } from './call/raw.ts'
 import type { Keys } from './kv/keys.ts'
@@ -68,10 +70,15 @@ export function clientOver(carrier: Carrier, options: CarriedClientOptions = {})
     resolveClient(options),
   )
   const close = (): Promise<void> => caller.close()
-  const hidden = { [ENVIRONMENT]: caller.environment }
+  const keyValues = kv(caller)
+  const findMember = (): LocalMember | null =>
+    caller.ended.aborted || caller.settings.namespace !== WHOLE_KEY_SPACE
+      ? null
+      : (carrier.findLocalMember?.() ?? null)
+  const hidden = { [ENVIRONMENT]: caller.environment, ...offerLocalMember(keyValues, findMember) }
   return {
     ...hidden,
-    ...kv(caller),
+    ...keyValues,
     ...maintenance(caller),
     watch: (keys, given = {}) => watchEvents(caller, keys, given),
     watchBatches: (keys, given = {}) => watchBatches(caller, keys, given),

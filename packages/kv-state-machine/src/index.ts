@@ -96,3 +96,4 @@ export type {
   KvUsageByChild,
   KvVersion,
 } from './kv/inspection.ts'
+export type { Lookup } from './kv/lookup.ts'

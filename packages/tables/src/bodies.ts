@@ -1,4 +1,6 @@
 /** What happens around a user's function: it gets its tables, and its rows get their entries. */
+import { LockLostError } from '@coracle/coordination'
+import type { Condition } from '@coracle/etcd-client'
 import { checkType } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
 import { settleAll } from './base/waiting.ts'
@@ -92,6 +94,17 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
     const result = await run(context)
     draft.set(key, formatValue(store, 'transaction', { result }))
     return result
+  }
+}
+
+/** Runs the body only under the lock. Its key is read like a row, so the commit fails once it is gone. */
+export function fenced(held: Condition, run: Run): Run {
+  const { key, createRevision, is = '=' } = { createRevision: 0, ...held }
+  if (typeof key !== 'string' || is !== '=' || !(createRevision > 0))
+    throw new TypeError('held must be the property held of a lock or a leadership')
+  return async (context) => {
+    if ((await context.draft.attempt.getCreation(key)) === createRevision) return await run(context)
+    throw new LockLostError(`${key} is no longer held, so the transaction has written nothing`)
   }
 }
 

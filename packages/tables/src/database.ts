@@ -6,6 +6,7 @@ import type {
   CloseOptions,
   DatabaseOptions,
   Definitions,
+  QueryOptions,
   ReadOptions,
   TransactionOptions,
 } from './options.ts'
@@ -84,12 +85,13 @@ export interface Calls<Tables extends Definitions, Writable, Readable> extends A
     options?: TransactionOptions,
   ): Promise<Result>
   /**
-   * Runs a query at one revision, which includes every transaction that resolved before the call. It
-   * conflicts with nothing and may read any amount. After a failed read, it runs again.
+   * Runs a query at one revision, which includes every transaction that resolved before the call,
+   * unless its `consistency` is local. It conflicts with nothing and may read any amount. After a failed
+   * read, it runs again.
    */
   read<Result>(
     query: (tables: Readable) => Result | PromiseLike<Result>,
-    options?: ReadOptions,
+    options?: QueryOptions,
   ): Promise<Result>
   /**
    * Yields the result of the query, and a new one whenever something that it has read was written. A

@@ -11,6 +11,7 @@ export type {
   CloseOptions,
   DatabaseOptions,
   Definitions,
+  QueryOptions,
   ReadOptions,
   TransactionOptions,
 } from './options.ts'

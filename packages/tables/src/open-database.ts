@@ -4,16 +4,17 @@ import { captureContext, detached, interruptible } from '@coracle/etcd-client/ca
 import { CallSite } from './base/call-site.ts'
 import { checkIndexName, checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
 import { Scope, sleepUntil, unlessAborted } from './base/waiting.ts'
-import { Bodies, type Handles, idempotent, type UserBody } from './bodies.ts'
+import { Bodies, fenced, type Handles, idempotent, type UserBody } from './bodies.ts'
 import type { Attempt, Body } from './commit/attempt.ts'
 import { Changes } from './commit/changes.ts'
-import { Scheduler } from './commit/scheduler.ts'
+import { type CallOptions, Scheduler } from './commit/scheduler.ts'
 import { openStore, type Store } from './commit/store.ts'
 import { type DeclaredIndex, EXPIRY } from './format/catalog.ts'
 import {
   type CloseOptions,
   type DatabaseOptions,
   type Definitions,
+  type QueryOptions,
   type ReadOptions,
   resolveOptions,
   type TransactionOptions,
@@ -36,6 +37,8 @@ import { toRoute, type Visit, Walk } from './walks/walk.ts'
 import type { Walker } from './walks/walker.ts'
 
 type Stoppable = Pick<ReadOptions, 'signal'>
+
+const NO_SITE = /* @__PURE__ */ new CallSite({ isKnown: false })
 
 export class Assembly {
   readonly #store: Store
@@ -67,16 +70,29 @@ export class Assembly {
 
   async transaction(body: UserBody, options: TransactionOptions = {}): Promise<unknown> {
     checkType('body', body, 'function')
-    checkOptions('options', options, ['signal', 'timeoutMs', 'nested', 'idempotencyKey'])
-    const { idempotencyKey: key } = options
-    const run: Run = (context) => this.#bodies.runTransaction(context, body)
-    return await this.#call('transaction', key === undefined ? run : idempotent(key, run), options)
+    checkOptions('options', options, ['signal', 'timeoutMs', 'nested', 'idempotencyKey', 'held'])
+    const { idempotencyKey, held } = options
+    let run: Run = (context) => this.#bodies.runTransaction(context, body)
+    if (held !== undefined) run = fenced(held, run)
+    if (idempotencyKey !== undefined) run = idempotent(idempotencyKey, run)
+    return await this.#call('transaction', run, options)
   }
 
-  async read(query: UserBody, options: ReadOptions = {}): Promise<unknown> {
+  async read(query: UserBody, options: QueryOptions = {}): Promise<unknown> {
     checkType('query', query, 'function')
-    checkOptions('options', options, ['signal', 'timeoutMs', 'nested'])
-    return await this.#call('query', (context) => this.#bodies.runQuery(context, query), options)
+    checkOptions('options', options, ['signal', 'timeoutMs', 'nested', 'consistency'])
+    const { consistency = 'linearizable' } = options
+    if (consistency !== 'linearizable' && consistency !== 'local')
+      throw new TypeError(`consistency must be linearizable or local, not ${String(consistency)}`)
+    const run: Run = (context) => this.#bodies.runQuery(context, query)
+    const isLocal = consistency === 'local'
+    if (!this.#store.shortcut.isOpen) return await this.#call('query', run, options, { isLocal })
+    // A stack costs as much as such a read. After a failure, it still has the functions that await the call.
+    try {
+      return await this.#call('query', run, options, { isLocal, site: NO_SITE })
+    } catch (error) {
+      throw new CallSite().extend(error)
+    }
   }
 
   watch(query: UserBody, options: Stoppable = {}): AsyncIterable<unknown> {
@@ -154,18 +170,21 @@ export class Assembly {
     kind: Kind,
     run: Run,
     { signal, timeoutMs, nested = true }: ReadOptions,
-    { isAdmitted = false } = {},
+    how: Pick<CallOptions, 'isAdmitted' | 'isLocal' | 'site'> = {},
   ): Promise<unknown> {
+    const { isAdmitted = false, isLocal = false, site } = how
     checkSignal(signal)
     if (timeoutMs !== undefined) checkLimit('timeoutMs', timeoutMs, 1)
     checkType('nested', nested, 'boolean')
     const parent = nested ? findContext(this.#store) : null
-    if (parent?.maybeAdopt(kind))
+    if (parent?.maybeAdopt(kind, isLocal))
       return runNested(parent, kind, run, { signal, timeoutMs: timeoutMs ?? Infinity })
     this.#shutdown.checkOpen()
     const body: Body = (attempt) => runOutermost(attempt, kind, run)
-    const after = this.#declarations.opening
-    const options = { signal, timeoutMs: timeoutMs ?? this.#store.timeoutMs, after, isAdmitted }
+    // The declaration needs a majority.
+    const after = isLocal ? null : this.#declarations.opening
+    timeoutMs ??= this.#store.timeoutMs
+    const options = { signal, timeoutMs, after, isAdmitted, isLocal, site }
     const call =
       kind === 'query'
         ? this.#scheduler.read(body, options)

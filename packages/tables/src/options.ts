@@ -1,4 +1,5 @@
 /** The options of a database and of its calls. */
+import type { Condition } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
 import type { Settings } from './commit/store.ts'
 import type { QueueDefinition } from './queues/definition.ts'
@@ -40,7 +41,22 @@ export interface ReadOptions {
   readonly nested?: boolean | undefined
 }
 
+export interface QueryOptions extends ReadOptions {
+  /**
+   * A `linearizable` read sees every commit that was acknowledged before it began. A `local` one asks no
+   * other member, and so works without a majority. It is one snapshot with all commits of this database
+   * object, but may lack those of other processes, for as long as its member is cut off. Default: linearizable.
+   */
+  readonly consistency?: 'linearizable' | 'local' | undefined
+}
+
 export interface TransactionOptions extends ReadOptions {
+  /**
+   * The `held` of a lock or a leadership of `@coracle/coordination`, in the same cluster and namespace. The
+   * transaction takes effect only while that is held. Otherwise it rejects with a `LockLostError`, and has
+   * written nothing.
+   */
+  readonly held?: Condition | undefined
   /**
    * If a transaction with this key has committed, in any process, its result is returned and the body
    * does not run. The result must be JSON or undefined. A throw is not remembered.

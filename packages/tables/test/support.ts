@@ -22,8 +22,12 @@ export interface Fixture {
 /** One server for the tests of a file, which is empty before each. */
 export function useServer(options: Partial<DatabaseOptions> = {}): Fixture {
   let server: EmbeddedServer
+  let direct: EtcdClient
   const reported: Error[] = []
-  beforeAll(async () => void (server = await startServer()))
+  beforeAll(async () => {
+    server = await startServer()
+    direct = server.connect()
+  })
   beforeEach(() => ((reported.length = 0), server.reset()))
   afterAll(() => server.close())
   return {
@@ -34,7 +38,7 @@ export function useServer(options: Partial<DatabaseOptions> = {}): Fixture {
     open(tables, replaced) {
       const onError = (error: Error): void => void reported.push(error)
       const db = database(
-        { ...server.client, ...replaced },
+        { ...direct, ...replaced },
         { prefix: 'db/', onError, ...options, tables },
       )
       onTestFinished(db.close)

@@ -6,6 +6,8 @@ import {
   clientOver,
   type Connection,
   type Environment,
+  findLocalMember,
+  type LocalMember,
   type Metadata,
   type Method,
   NotSentError,
@@ -23,6 +25,8 @@ type Reach = 'open' | 'refused' | 'silent'
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** After so long, a client gives a silent connection up. */
 const KEEPALIVE_MS = 20_000
+/** The chance, at each look, that a local member has applied all there is. */
+const CATCHING_UP = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
 export class VirtualLink implements Carrier, Connection {
@@ -34,6 +38,8 @@ export class VirtualLink implements Carrier, Connection {
   faults = 0
   /** After its death, a process gets no answer and runs no timer. */
   isAlive = true
+  /** The process also reads by the shortcut, as from a member of its own that lags behind. */
+  hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
   /** The next commit is held up on its way until this has resolved. */
   beforeCommit: (() => Promise<unknown>) | null = null
@@ -42,6 +48,8 @@ export class VirtualLink implements Carrier, Connection {
   readonly #streams = new Set<() => void>()
   #reach: Reach = 'open'
   #turn: number
+  /** What that member has applied, and of which run of the cluster. */
+  #applied: { readonly running: unknown; readonly revision: number } | null = null
 
   constructor(world: World, cluster: VirtualCluster, delayMs: number) {
     this.#world = world
@@ -65,6 +73,37 @@ export class VirtualLink implements Carrier, Connection {
 
   ready(): Connection | null {
     return this.findMember() === undefined ? null : this
+  }
+
+  findLocalMember(): LocalMember | null {
+    const client = this.hasLocalMember && this.isAlive ? this.findMember()?.client : undefined
+    const member = client === undefined ? null : findLocalMember(client)
+    if (member === null || member.revision === null) return null
+    const { running } = this.#cluster
+    const apply = (): number => {
+      this.#applied = { running, revision: member.revision ?? 0 }
+      return this.#applied.revision
+    }
+    if (this.#applied?.running !== running || this.#world.random.chance(CATCHING_UP)) apply()
+    const findRevision = (): number | null =>
+      this.#cluster.running === running ? (this.#applied?.revision ?? 0) || null : null
+    return {
+      get revision() {
+        return findRevision()
+      },
+      isCurrent: false,
+      catchUp: async () => {
+        const travel = (): Promise<boolean> =>
+          this.#travel().then(
+            () => true,
+            () => false,
+          )
+        const isDone = (await travel()) && (await member.catchUp()) && (await travel())
+        return isDone && this.#cluster.running === running && apply() > 0
+      },
+      get: (keys, revision) => member.get(keys, revision),
+      scan: (range, revision) => member.scan(range, revision),
+    }
   }
 
   connect(): Promise<void> {

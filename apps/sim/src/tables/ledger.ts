@@ -22,6 +22,10 @@ export const DELETED: Output = [[]]
 export interface Operation {
   readonly id: number
   readonly steps: readonly Step[]
+  /** The process that has made the call. */
+  readonly caller?: object
+  /** A local read must see only the commits of its own process. */
+  readonly isLocal?: boolean
   /** Places in the order of all calls and returns. */
   readonly calledAt: number
   returnedAt: number
@@ -56,9 +60,10 @@ export class Ledger {
     return ++this.#moments
   }
 
-  begin(steps: readonly Step[]): Operation {
+  begin(steps: readonly Step[], how: Pick<Operation, 'caller' | 'isLocal'> = {}): Operation {
     const id = this.#operations.length
     const operation: Operation = {
+      ...how,
       id,
       steps,
       calledAt: this.mark(),
@@ -89,20 +94,24 @@ export class Ledger {
     const log = readLog(history)
     const states = this.#replay(log)
     const places = new Map(log.map(({ id }, at) => [id, at + 1]))
-    const ended: { readonly returnedAt: number; readonly place: number }[] = []
+    const ended: { readonly operation: Operation; readonly place: number }[] = []
     for (const operation of this.#operations) {
       const { calledAt, returnedAt } = operation
       if (calledAt < this.#since.moment) continue
-      const floor = ended.reduce(
-        (latest, each) => (each.returnedAt < calledAt ? Math.max(latest, each.place) : latest),
-        this.#since.logged,
+      const before = ended.filter(
+        ({ operation: other }) =>
+          other.returnedAt < calledAt &&
+          (!operation.isLocal || (other.caller === operation.caller && places.has(other.id))),
       )
+      // Until its process has committed in this timeline, a local read may see an earlier one.
+      if (operation.isLocal && before.length === 0) continue
+      const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
       const place = places.get(operation.id)
       if (place !== undefined && place <= floor)
         this.#violated('real time', operation, 'is before a call that had ended')
       if (returnedAt >= until) continue
       ended.push({
-        returnedAt,
+        operation,
         place: this.#checkOutcome(operation, { log, states, place, floor }),
       })
     }

@@ -81,6 +81,7 @@ export class Service {
     this.#cluster = cluster
     this.#ledger = ledger
     this.link = new VirtualLink(world, cluster, delayMs)
+    this.link.hasLocalMember = world.random.chance(0.5)
     this.link.onRequest = (fault) => {
       world.tally.messages++
       if (fault !== null) world.record(`fault: ${fault}`, '')
@@ -134,7 +135,9 @@ export class Service {
     { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},
   ): Promise<string | null> {
     const { clock, random } = this.#world
-    const operation = this.#ledger.begin(steps)
+    const isQuery = !mayWrite(steps) && random.chance(0.5)
+    const consistency = isQuery && random.chance(0.3) ? 'local' : 'linearizable'
+    const operation = this.#ledger.begin(steps, { caller: this, isLocal: consistency === 'local' })
     const idempotencyKey = mayWrite(steps) && random.chance(0.2) ? `${operation.id}` : undefined
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
@@ -144,9 +147,12 @@ export class Service {
       this.#inTime(
         operation,
         timeoutMs,
-        mayWrite(steps) || random.chance(0.5)
-          ? this.db.transaction(body, { ...options, idempotencyKey })
-          : this.db.read((tables) => body(tables as Transaction<typeof TABLES>), options),
+        isQuery
+          ? this.db.read((tables) => body(tables as Transaction<typeof TABLES>), {
+              ...options,
+              consistency,
+            })
+          : this.db.transaction(body, { ...options, idempotencyKey }),
       )
     this.#calls.add(operation)
     const [first, code] = await toOutcome(send(), stop.signal)

@@ -54,13 +54,15 @@ export class Clients {
       }
       return null
     }
+    const update = (): typeof current => {
+      if (current === null || current.slot.member !== current.member) current = choose()
+      return current
+    }
     return {
       endpoint,
       ended: this.#ended.signal,
-      ready() {
-        if (current === null || current.slot.member !== current.member) current = choose()
-        return current?.connection ?? null
-      },
+      ready: () => update()?.connection ?? null,
+      findLocalMember: () => update()?.member.server.carrier.findLocalMember?.() ?? null,
       connect: () => Promise.reject(new NotSentError(`cannot connect to ${endpoint} (stopped)`)),
       async close() {},
     }

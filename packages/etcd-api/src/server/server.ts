@@ -167,7 +167,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
   const servers: GrpcServer[] = []
   const ended = new AbortController()
   const underWay = new CallsUnderWay(environment, options.shutdownTimeoutMs ?? SHUTDOWN_TIMEOUT_MS)
-  const carrier = new InProcessCarrier(services.rpcs, scheduler, underWay, ended.signal)
+  const carrier = new InProcessCarrier(services, scheduler, underWay, ended.signal)
   let stopped: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     services.endStreams()

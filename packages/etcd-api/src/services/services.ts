@@ -1,4 +1,5 @@
 /** All methods of the etcd v3 API, for any transport. */
+import type { LocalMember } from '@coracle/etcd-client/carrier'
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
 import type { Closable, NodeId } from '@coracle/raft-core'
@@ -23,6 +24,7 @@ import { metricsEndpoint } from './endpoints/metrics.ts'
 import { versionEndpoint } from './endpoints/version.ts'
 import { inspectionService } from './inspection/inspection-service.ts'
 import { kvService } from './kv/kv-service.ts'
+import { localMember } from './kv/local-member.ts'
 import { leaseService } from './lease/lease-service.ts'
 import { raiseAlarm } from './context/alarms.ts'
 import { autoCompactor } from './maintenance/auto-compaction.ts'
@@ -72,6 +74,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
 /** What only a server of this package needs of the services. */
 export interface MemberServices extends EtcdServices, Closable {
   readonly checkCaller: Authorizer['checkCaller']
+  readonly localMember: LocalMember
   endInitialSync(): void
 }
 
@@ -150,6 +153,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),
     endStreams: () => context.streams.endAll(),
     checkCaller: (call) => context.authorizer.checkCaller(call),
+    localMember: localMember(context),
     endInitialSync: () => context.initialSync.end(),
     close,
     [Symbol.asyncDispose]: close,

@@ -1,6 +1,7 @@
 /** What carries requests to a member. A carrier never retries, and fails with EtcdErrors. */
 import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
+import type { LocalMember } from './local-member.ts'
 import type { Method } from './methods.ts'
 
 export type Metadata = Readonly<Record<string, string>>
@@ -14,6 +15,8 @@ export interface Carrier {
   connect(): Promise<void>
   /** Aborts with an EtcdError when no member will ever answer again. That ends the client. */
   readonly ended?: AbortSignal
+  /** The member that calls go to, if it is in this process and takes calls. */
+  findLocalMember?(): LocalMember | null
   close(): Promise<void>
 }
 

@@ -1,8 +1,10 @@
 import type { Command, StateMachine } from '@coracle/raft-core'
 import type { RangeInit, TxnInit } from '../commands/inits.ts'
 import type { KvFailure, KvResult, RangeResult, TxnResult } from '../commands/types.ts'
+import type { KeyValue } from '../engine/key-value.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import type { KvInspection } from '../kv/inspection.ts'
+import type { Lookup } from '../kv/lookup.ts'
 import type { KvContents } from '../snapshot/contents.ts'
 import type { KvHash } from '../snapshot/hash.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
@@ -48,6 +50,12 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   readonly inspect?: () => KvInspection
   /** Resolves when this member has swept and hashed all that is compacted (etcd: `physical`). */
   finishCompaction?(): Promise<void>
+  /**
+   * The pairs of a short read; null if it takes a `range`.
+   *
+   * @internal
+   */
+  readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
 }
 
 /** The operations of the state machine as tasks. */
@@ -57,6 +65,7 @@ export interface StateMachineTasks {
   apply(command: Command): KvResult | IoTask<KvResult>
   range(request: RangeInit, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
   readTxn(request: TxnInit, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
+  lookUp(lookup: Lookup): IoTask<KeyValue[] | null>
   hash(): IoTask<number>
   hashKv(revision: number): IoTask<KvHash | KvFailure>
   /** Null if the revision was not compacted since this member started. */
@@ -82,6 +91,7 @@ export function cooperative(
     inspect: () => work.inspect(),
     range: (request, cancellable) => run(work.range(request, cancellable), cancellable),
     readTxn: (request, cancellable) => run(work.readTxn(request, cancellable), cancellable),
+    lookUp: (lookup) => scheduler.run(work.lookUp(lookup)),
     hash: (cancellable) => run(work.hash(), cancellable),
     hashKv: (revision, cancellable) => run(work.hashKv(revision), cancellable),
     async hashKvBefore(revision, cancellable) {

@@ -18,6 +18,7 @@ import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import { MAX_HASHED_BYTES } from '../engine/sizes.ts'
 import { inspect } from '../kv/inspection.ts'
+import { lookUp } from '../kv/lookup.ts'
 import {
   checkRevision,
   planRange,
@@ -108,6 +109,11 @@ export class Reads {
     return {
       range: (request, call) => this.range(request, (plan) => this.#answer(plan, call)),
       readTxn: (request, call) => this.readTxn(request, (plan) => this.#answer(plan, call)),
+      lookUp: (lookup) => {
+        this.#machine.counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
+        this.#machine.counts.endTxn()
+        return lookUp(this.visible, lookup)
+      },
       hash: () => this.hash(),
       hashKv: (revision) => this.hashKv(revision),
       compactionHash: (revision) => this.#compactionHash(revision, scheduler),

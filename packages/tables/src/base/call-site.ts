@@ -5,8 +5,10 @@ import { TablesError } from './errors.ts'
 export class CallSite {
   declare readonly stack: string
 
-  constructor() {
-    Error.captureStackTrace(this, CallSite)
+  /** With `isKnown: false`, it costs nothing and adds no frames. */
+  constructor({ isKnown = true }: { readonly isKnown?: boolean } = {}) {
+    if (isKnown) Error.captureStackTrace(this, CallSite)
+    else this.stack = ''
   }
 
   /** A copy of the error with this stack, since one failure of a request may end many calls. */
@@ -20,9 +22,10 @@ export class CallSite {
     return copy
   }
 
-  /** Continues the stack of an error that this package has thrown inside a body. */
+  /** Continues the stack of an error of this package or of the client. */
   extend(error: unknown): unknown {
-    if (error instanceof TablesError) Reflect.set(error, 'stack', `${error.stack}${this.#frames}`)
+    if (error instanceof TablesError || error instanceof ClientError)
+      Reflect.set(error, 'stack', `${error.stack}${this.#frames}`)
     return error
   }
 

@@ -63,6 +63,7 @@ export class Attempt {
   readonly date: number
   #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
+  readonly #creations = new Map<string, number>()
   #scans: Scan[] = []
   readonly #call: Promise<unknown> | undefined
   #snapshot: Snapshot
@@ -164,10 +165,19 @@ export class Attempt {
     return await this.store.pacer.map(keys, (key) => this.#record(key))
   }
 
+  /** The revision at which a key outside the database was created; 0 if it is missing. */
+  async getCreation(key: string): Promise<number> {
+    await this.get(key)
+    const { createRevision } = this.#snapshot.peek(key) as Stored
+    this.#creations.set(key, createRevision)
+    return createRevision
+  }
+
   /** Resolves when `peek` knows the keys. The commit does not depend on them. */
   async load(keys: readonly string[]): Promise<void> {
     const missing = keys.filter((key) => !this.#isAtHand(key))
-    if (missing.length > 0) await this.#read(this.#snapshot.loadAll(missing))
+    if (missing.length > 0 && !this.#snapshot.loadAtOnce(missing))
+      await this.#read(this.#snapshot.loadAll(missing))
   }
 
   /** The value, if it is at hand. This is not recorded as a read. */
@@ -193,9 +203,9 @@ export class Attempt {
       last === undefined
         ? range
         : { ...range, ...(reverse ? { from: last } : { to: successor(last) }) }
-    stored.length = stored.findLastIndex(({ key }) => contains(seen, key)) + 1
+    const within = stored.slice(0, stored.findLastIndex(({ key }) => contains(seen, key)) + 1)
     if (this.#outcome === null)
-      this.#scans.push({ range: seen, stored: reverse ? stored.reverse() : stored })
+      this.#scans.push({ range: seen, stored: reverse ? within.reverse() : within })
     return found
   }
 
@@ -239,6 +249,8 @@ export class Attempt {
       snapshot.loadAll(this.#reads.keys()),
     ])
     for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
+    for (const [key, creation] of this.#creations)
+      if (snapshot.peek(key)?.createRevision !== creation) return false
     if (!scans.every((scan, at) => haveSameResult(scan, this.#scans[at] as Scan))) return false
     if (this.store.clock.date() >= this.#validUntil) return false
     this.#snapshot = snapshot

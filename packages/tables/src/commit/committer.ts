@@ -28,7 +28,7 @@ export class Committer {
   async commit(batch: Batch, members: readonly Call[]): Promise<void> {
     try {
       await this.#session.prepare(batch)
-      const isContended = batch.latestRead > this.#session.revision
+      const isContended = batch.latestRead > this.#store.link.lastCommit
       await this.#send(members, async (signal) => {
         const isCommitted = await this.#session.commit(batch, signal)
         this.#turns.count(isCommitted, isContended)
@@ -38,6 +38,8 @@ export class Committer {
     } catch (error) {
       const alone = members.length === 1 ? members[0]?.attempt : null
       if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
+      // Its answer may rest on the snapshot alone, so it waits for a round with a linearizable one.
+      if (alone.snapshot.isLocal) return
       await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
     }
   }

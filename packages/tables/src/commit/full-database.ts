@@ -38,13 +38,16 @@ export async function commitDeletions(
     success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
     failure: [{ get: witness.key }],
   }
-  const { succeeded, results } = await store.link
+  const { succeeded, results, revision } = await store.link
     .txn(txn, { ...AT_ONCE, signal })
     .catch((error: unknown) => {
       const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
       throw isRefused ? error : unknownOutcome(error)
     })
-  if (succeeded) return true
+  if (succeeded) {
+    store.link.lastCommit = revision
+    return true
+  }
   // If the witness was deleted since the snapshot, a copy of this request may have done it.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)

@@ -38,6 +38,8 @@ interface Outage {
 }
 
 export class Link {
+  /** The revision of the latest commit of this process. Whoever learns of one sets it. */
+  lastCommit = 0
   readonly #parts: LinkParts
   /** Null if the cluster has answered since the latest failure. */
   #outage: Outage | null = null
@@ -76,6 +78,15 @@ export class Link {
     } finally {
       if (--this.#unanswered === 0) this.#stopChecking()
     }
+  }
+
+  /** Follows a wait of the member in this process for the others. It resolves with whether they have answered. */
+  async follow(wait: Promise<boolean>): Promise<boolean> {
+    if (this.#unanswered++ === 0) this.#checkSilence()
+    const isAnswered = await wait
+    if (isAnswered) this.#noteAnswer()
+    if (--this.#unanswered === 0) this.#stopChecking()
+    return isAnswered
   }
 
   txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome> {

@@ -1,10 +1,9 @@
 /** Reservations as other processes see them: a key under a lease, with the ranges that a slow body has read. */
-import type { Pair } from '@coracle/etcd-client'
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope, whenAborted } from '../base/waiting.ts'
 import { contains, type Range, successor } from '../format/keys.ts'
 import type { Attempt } from './attempt.ts'
-import type { Snapshot } from './snapshot.ts'
+import type { Snapshot, Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /** In seconds: for so long, the reservation of a dead process stays. */
@@ -53,7 +52,7 @@ export class Publication {
 }
 
 export class PublishedReservations {
-  readonly #parsed = new WeakMap<Pair, readonly Range[]>()
+  readonly #parsed = new WeakMap<Stored, readonly Range[]>()
 
   /** Whether one that was published before the revision has one of the keys. */
   cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
@@ -64,7 +63,7 @@ export class PublishedReservations {
     )
   }
 
-  #parse(pair: Pair): readonly Range[] {
+  #parse(pair: Stored): readonly Range[] {
     const ranges = this.#parsed.get(pair) ?? parseRanges(pair)
     this.#parsed.set(pair, ranges)
     return ranges
@@ -72,10 +71,10 @@ export class PublishedReservations {
 }
 
 /** A key that another tool has written or copied reserves nothing. Without a lease it would never end. */
-function parseRanges(pair: Pair): readonly Range[] {
-  if (pair.lease === 0n) return []
+function parseRanges({ value = '', hasLease }: Stored): readonly Range[] {
+  if (!hasLease) return []
   try {
-    return (pair.json() as Range[]).filter(
+    return (JSON.parse(value) as Range[]).filter(
       ({ from, to }) => typeof from === 'string' && typeof to === 'string',
     )
   } catch {

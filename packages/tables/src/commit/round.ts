@@ -6,11 +6,13 @@ import { type Attempt, isVoid, type Outcome, type Void, type Writes } from './at
 import { Batch } from './batch.ts'
 import type { Call } from './call.ts'
 import type { Reservations } from './reservations.ts'
-import { Snapshot } from './snapshot.ts'
+import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /** Where a round sends the calls that do not join its batch. */
 export interface Host {
+  /** A linearizable snapshot. */
+  takeSnapshot(): Snapshot
   /** The call needs another round. */
   requeue(call: Call): void
   /** The same, once the promise has resolved. */
@@ -56,11 +58,11 @@ export class Round {
   #tickMs = MIN_TICK_MS
   #wake = (): void => {}
 
-  constructor(store: Store, host: Host, reservations: Reservations) {
+  constructor(store: Store, host: Host, reservations: Reservations, snapshot: Snapshot) {
     this.#store = store
     this.#host = host
     this.#reservations = reservations
-    this.snapshot = new Snapshot(store)
+    this.snapshot = snapshot
     this.batch = new Batch(store, this.snapshot)
   }
 
@@ -145,7 +147,18 @@ export class Round {
   #complete(call: Call, attempt: Attempt): void {
     const conclude = (): void => (attempt.refusal ? call.fail(attempt.refusal) : call.conclude())
     if (attempt.needsCommit) this.#ready.add(call)
+    else if (attempt.snapshot.isLocal) this.#confirm(call, attempt).catch(this.#store.halt)
     else this.#store.clock.nextTurn().then(conclude).catch(this.#store.halt)
+  }
+
+  /** No commit validates an attempt that writes nothing, and the member may have been behind. */
+  async #confirm(call: Call, attempt: Attempt): Promise<void> {
+    try {
+      if (!(await attempt.moveTo(this.#host.takeSnapshot()))) return this.#host.requeue(call)
+    } catch (error) {
+      return this.#host.recover(call, { type: 'failed', error })
+    }
+    this.#complete(call, attempt)
   }
 
   /** Whether the call has an attempt that may join the batch. If it must wait, the host gets it back. */
@@ -161,11 +174,11 @@ export class Round {
     if (excess === null) {
       call.enter('batched')
       this.members.push(call)
-    } else if (this.members.length === 0) call.fail(tooLarge(`it needs ${excess}`))
-    else {
+    } else if (this.members.length > 0) {
       this.#isFull = true
       this.#host.requeue(call)
-    }
+    } else if (this.snapshot.isLocal) this.#host.requeue(call)
+    else call.fail(tooLarge(`it needs ${excess}`))
   }
 
   /** Waits until the bodies have ended, wait for something else than reads, or have had their ticks. */

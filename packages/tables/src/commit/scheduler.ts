@@ -26,7 +26,9 @@ export interface CallOptions extends Deadline {
   /** It ends work that has begun, so overload is no reason to refuse it. */
   readonly isAdmitted?: boolean
   /** Where the user has made the call. Default: here. */
-  readonly site?: CallSite
+  readonly site?: CallSite | undefined
+  /** A query reads a local snapshot. */
+  readonly isLocal?: boolean
 }
 
 export class Scheduler implements Host {
@@ -45,8 +47,8 @@ export class Scheduler implements Host {
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
-  /** Weak, since it has all the rows that its queries have read. */
-  #snapshot: WeakRef<Snapshot> | undefined
+  /** The latest linearizable and local one. Weak, since they have all the rows that their queries have read. */
+  readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
 
   constructor(store: Store) {
     this.#store = store
@@ -79,17 +81,20 @@ export class Scheduler implements Host {
   /** Runs a body that writes nothing, beside the rounds. */
   read(body: Body, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
-    if (options.after) this.#holdThen(call, options.after, () => this.#query(call))
-    else this.#query(call)
+    const query = (): void => this.#query(call, options.isLocal ?? false)
+    if (options.after) this.#holdThen(call, options.after, query)
+    else query()
     return call.promise
   }
 
-  /** A snapshot that includes all that is committed now. Calls that arrive together share it. */
-  takeSnapshot(): Snapshot {
-    const shared = this.#snapshot?.deref()
+  /** Unless it is local, a snapshot includes all that is committed now. Calls that arrive together share it. */
+  takeSnapshot(isLocal = false): Snapshot {
+    const store = this.#store
+    if (store.shortcut.findRevision(isLocal) !== null) return new Snapshot(store, { isLocal })
+    const shared = this.#snapshots.get(isLocal)?.deref()
     if (shared?.hasBegun === false) return shared
-    const snapshot = new Snapshot(this.#store)
-    this.#snapshot = new WeakRef(snapshot)
+    const snapshot = new Snapshot(store, { isLocal })
+    this.#snapshots.set(isLocal, new WeakRef(snapshot))
     return snapshot
   }
 
@@ -153,12 +158,12 @@ export class Scheduler implements Host {
     this.#holds.add(call, until, resume)
   }
 
-  #query(call: Call): void {
+  #query(call: Call, isLocal: boolean): void {
     if (!call.enter('running')) return
     const { clock, closed, halt } = this.#store
-    const again = (): void => this.#query(call)
+    const again = (): void => this.#query(call, isLocal)
     const run = async (): Promise<void> => {
-      const outcome = await call.run(this.takeSnapshot())
+      const outcome = await call.run(this.takeSnapshot(isLocal))
       if (!isVoid(outcome)) call.conclude()
       else if (outcome.type === 'postponed') this.#holdThen(call, outcome.until, again)
       else if (!isTransient(outcome.error)) call.fail(outcome.error)
@@ -208,9 +213,11 @@ export class Scheduler implements Host {
   }
 
   async #runRound(calls: readonly Call[]): Promise<void> {
-    const round = new Round(this.#store, this, this.#reservations)
+    const isLocal = this.#mayBeginLocally(calls)
+    const snapshot = new Snapshot(this.#store, { isLocal, isForCommit: true })
+    const round = new Round(this.#store, this, this.#reservations, snapshot)
     await round.gather(calls)
-    const { batch, members, snapshot } = round
+    const { batch, members } = round
     if (round.isFull) this.#width = members.length + 1
     else if (calls.length === this.#width)
       this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
@@ -221,6 +228,16 @@ export class Scheduler implements Host {
     } catch (error) {
       this.#handleFailure(members, error)
     }
+  }
+
+  /**
+   * A commit validates what was read, so a round need not ask the other members first. It does once a call
+   * comes again, or in an outage, where a commit would only leave its calls in doubt.
+   */
+  #mayBeginLocally(calls: readonly Call[]): boolean {
+    const { shortcut, link } = this.#store
+    const areNew = calls.every(({ attempt }) => attempt === null)
+    return areNew && shortcut.isOpen && link.failure === undefined
   }
 
   #handleFailure(members: readonly Call[], error: unknown): void {

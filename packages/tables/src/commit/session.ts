@@ -33,8 +33,6 @@ interface SessionKey {
  * a commit was applied, and any other write to the key makes sure that it never will be.
  */
 export class Session {
-  /** The revision of the latest commit. */
-  revision = 0
   readonly #store: Store
   #own: SessionKey | null = null
   #results: { readonly lease: bigint; readonly usableUntil: number; count: number } | null = null
@@ -82,7 +80,7 @@ export class Session {
         ...AT_ONCE,
         signal,
       })
-      if (succeeded) this.revision = own.modRevision = revision
+      if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
       // A proxy may have sent the request twice.
       return succeeded || this.#adopt(own, results[0]?.[0])
     } catch (error) {
@@ -141,7 +139,7 @@ export class Session {
   #adopt(own: SessionKey, pair: Pair | undefined): boolean {
     own.modRevision = pair?.modRevision ?? 0
     if (pair?.text !== String(own.commits)) return false
-    this.revision = pair.modRevision
+    this.#store.link.lastCommit = pair.modRevision
     return true
   }
 

@@ -1,68 +1,61 @@
 /** The database at one revision, read on demand. */
-import { isUtf8 } from 'node:buffer'
-import type { Operation, Pair } from '@coracle/etcd-client'
 import { detached } from '@coracle/etcd-client/carrier'
-import { hasMessage, TablesError } from '../base/errors.ts'
+import { TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
-import { toKeyText, toText } from '../format/bytes.ts'
 import type { Range } from '../format/keys.ts'
-import { TURN_LOCK } from '../format/layout.ts'
+import {
+  type Beginning,
+  FIRST_PAGE_ROWS,
+  type ScanOptions,
+  type SnapshotOptions,
+  Source,
+} from './source.ts'
 import type { Store } from './store.ts'
+import type { Stored } from './stored.ts'
 
-export interface Stored {
-  readonly key: string
-  /** Undefined if the key is missing; its `modRevision` and `version` are then 0. */
-  readonly value: string | undefined
-  readonly modRevision: number
-  /** How often the key was put since it was created. */
-  readonly version: number
-  readonly hasLease: boolean
-  /** Only of a key that is not UTF-8. Its `key` is for messages: the server knows it by these bytes. */
-  readonly keyBytes?: Uint8Array
-}
-
-export interface ScanOptions {
-  readonly limit: number
-  readonly reverse: boolean
-}
+export type { ScanOptions, Stored }
 
 interface Request extends Deferred<void> {
   readonly keys: string[]
   bytes: number
 }
 
-/** An answer is decoded in one go, so a page must be short. The first tells how large the rows are. */
-const FIRST_PAGE_ROWS = 250
-const MAX_PAGE_ROWS = 1_000
-const PAGE_BYTES = 1 << 20
-const MAX_RESERVATIONS = 100
 /** The first request also asks for the catalog, the reservations and the queue of the turn. */
 const OWN_GETS = 3
+/** A longer key may have to be refused, and is so wherever the member is. */
+const SHORT_KEY = 2_000
+const LOADED = Promise.resolve()
 
 /**
- * The first request is linearizable and fixes the revision. So a snapshot includes every commit that
- * was acknowledged before it began, and a transaction that only reads needs no validation.
+ * The first read fixes the revision. Unless the snapshot is local, that read is linearizable. So it includes
+ * every commit that was acknowledged before it began, and a transaction that only reads needs no validation.
  *
- * The keys that are asked for in one turn of the event loop are fetched in one request.
+ * The keys that are asked for together are fetched together, and equal scans are made once.
  */
 export class Snapshot {
-  /** 0 until the first request is answered. */
+  /** 0 until the first read is answered. */
   revision = 0
-  /** When the first request was sent. */
+  /** When the first read began. */
   begunAt: number = Infinity
   /** Whether a process held the turn, or waited for it. */
   hasTurnQueue = false
-  reservations: readonly Pair[] = []
+  reservations: readonly Stored[] = []
+  readonly isLocal: boolean
   readonly fetches: Tasks = new Tasks()
   readonly #store: Store
+  readonly #source: Source
   readonly #known = new Map<string, Stored>()
   readonly #requested = new Map<string, Promise<void>>()
+  readonly #scans = new Map<string, Promise<readonly Stored[]>>()
+  readonly #counts = new Map<string, Promise<number>>()
   /** The requests that are not sent yet. The last still collects keys. */
   readonly #unsent: Request[] = []
   #first: Promise<void> | null = null
 
-  constructor(store: Store) {
+  constructor(store: Store, options: SnapshotOptions = {}) {
     this.#store = store
+    this.#source = new Source(store, options)
+    this.isLocal = options.isLocal ?? false
   }
 
   /** A call that arrives from now on may have seen a later revision, and needs another snapshot. */
@@ -81,6 +74,64 @@ export class Snapshot {
 
   /** Resolves when `peek` knows the key. */
   load(key: string): Promise<void> {
+    return this.loadAtOnce([key]) ? LOADED : this.#request(key)
+  }
+
+  /** Makes `peek` know the keys, if that takes no waiting, and tells whether it has. */
+  loadAtOnce(keys: readonly string[]): boolean {
+    if (keys.length > FIRST_PAGE_ROWS || keys.some(({ length }) => length > SHORT_KEY)) return false
+    if (this.#first === null && this.#unsent.length === 0) {
+      const beginning = this.#source.beginAtOnce(this.#addCatalog(keys))
+      if (beginning === null) return false
+      this.#first = LOADED
+      this.begunAt = this.#store.clock.now()
+      this.#takeOver(beginning)
+      return true
+    }
+    const stored = this.revision === 0 ? null : this.#source.getAtOnce(keys, this.revision)
+    stored?.forEach(this.#remember)
+    return stored !== null
+  }
+
+  /** Resolves when `peek` knows the keys, which may be many. */
+  async loadAll(keys: Iterable<string>): Promise<void> {
+    const requests = new Set<Promise<void>>()
+    await this.#store.pacer.each(keys, (key) => {
+      if (!this.#known.has(key)) requests.add(this.#request(key))
+    })
+    await Promise.all(requests)
+  }
+
+  scan(range: Range, options: ScanOptions): Promise<readonly Stored[]> {
+    const id = `${range.from}\n${range.to}\n${options.limit} ${options.reverse}`
+    return this.#once(this.#scans, id, async () => {
+      const found = await this.#source.scan(range, options, this.revision)
+      if (found.length <= FIRST_PAGE_ROWS) found.forEach(this.#remember)
+      else await this.#store.pacer.each(found, this.#remember)
+      return found
+    })
+  }
+
+  /** The number of keys in the range. The server counts them without reading their values. */
+  count(range: Range): Promise<number> {
+    const id = `${range.from}\n${range.to}`
+    return this.#once(this.#counts, id, () => this.#source.count(range, this.revision))
+  }
+
+  #once<Result>(
+    reads: Map<string, Promise<Result>>,
+    id: string,
+    read: () => Promise<Result>,
+  ): Promise<Result> {
+    let reading = reads.get(id)
+    if (reading === undefined) {
+      reads.set(id, (reading = this.open().then(read)))
+      this.fetches.add(reading)
+    }
+    return reading
+  }
+
+  #request(key: string): Promise<void> {
     const requested = this.#requested.get(key)
     if (requested !== undefined) return requested
     // A request that the server refuses would fail all calls that share it.
@@ -107,67 +158,6 @@ export class Snapshot {
     return request.promise
   }
 
-  /** Resolves when `peek` knows the keys, which may be many. */
-  async loadAll(keys: Iterable<string>): Promise<void> {
-    const requests = new Set<Promise<void>>()
-    await this.#store.pacer.each(keys, (key) => {
-      if (!this.#known.has(key)) requests.add(this.load(key))
-    })
-    await Promise.all(requests)
-  }
-
-  scan(range: Range, options: ScanOptions): Promise<Stored[]> {
-    const scanned = this.#scan(range, options)
-    this.fetches.add(scanned)
-    return scanned
-  }
-
-  /** The number of keys in the range. The server counts them without reading their values. */
-  count(range: Range): Promise<number> {
-    const counted = this.#count(range)
-    this.fetches.add(counted)
-    return counted
-  }
-
-  async #count(range: Range): Promise<number> {
-    await this.open()
-    const { count } = await this.#atRevision((at) =>
-      this.#store.link.ask((etcd, options) =>
-        etcd.range(range, { ...options, ...at, countOnly: true }),
-      ),
-    )
-    return count
-  }
-
-  async #scan(range: Range, { limit, reverse }: ScanOptions): Promise<Stored[]> {
-    await this.open()
-    const { link, pacer } = this.#store
-    // etcd reads the whole range for every page in descending order, so those are kept few.
-    const isDescending = reverse && limit !== Infinity
-    const order = isDescending ? 'descending' : 'ascending'
-    const found: Stored[] = []
-    let rest: { from: string | Uint8Array; to: string | Uint8Array } = range
-    for (let rows = isDescending ? MAX_PAGE_ROWS : FIRST_PAGE_ROWS; ;) {
-      const page = { order, limit: Math.min(rows, limit - found.length) } as const
-      const { pairs, more } = await this.#atRevision((at) =>
-        link.ask((etcd, options) => etcd.range(rest, { ...options, ...at, ...page })),
-      )
-      let bytes = 0
-      await pacer.each(pairs, (pair) => {
-        bytes += pair.key.length + pair.value.length
-        found.push(this.#rememberFound(pair))
-      })
-      const last = pairs.at(-1)
-      if (!more || last === undefined || found.length === limit) break
-      rest = isDescending
-        ? { ...range, to: last.key }
-        : { ...range, from: Buffer.concat([last.key, Buffer.of(0)]) }
-      rows = Math.min(Math.ceil((pairs.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
-      await pacer.rest()
-    }
-    return reverse && !isDescending ? found.reverse() : found
-  }
-
   /** One request in each turn of the event loop, since a member in this process answers in that turn. */
   async #sendRequests(): Promise<void> {
     do {
@@ -179,61 +169,29 @@ export class Snapshot {
   }
 
   async #fetch(keys: readonly string[]): Promise<void> {
-    if (this.#first === null) return await (this.#first = this.#fetchFirst(keys))
+    if (this.#first === null) return await (this.#first = this.#begin(keys))
     await this.#first
-    const { results } = await this.#atRevision((at) =>
-      this.#store.link.txn({ success: keys.map((get) => ({ get, ...at })) }),
-    )
-    keys.forEach((key, at) => this.#remember(key, results[at]?.[0]))
+    for (const stored of await this.#source.get(keys, this.revision)) this.#remember(stored)
   }
 
-  async #fetchFirst(wanted: readonly string[]): Promise<void> {
-    const { link, layout, clock } = this.#store
-    this.begunAt = clock.now()
-    const keys = wanted.includes(layout.catalog) ? wanted : [...wanted, layout.catalog]
-    const success: Operation[] = keys.map((get) => ({ get }))
-    success.push(
-      { get: { prefix: layout.reservations }, limit: MAX_RESERVATIONS },
-      { get: { prefix: `${layout.locks}${TURN_LOCK}/` }, limit: 1, keysOnly: true },
-    )
-    const { results, revision } = await link.txn({ success })
+  async #begin(keys: readonly string[]): Promise<void> {
+    this.begunAt = this.#store.clock.now()
+    this.#takeOver(await this.#source.begin(this.#addCatalog(keys)))
+  }
+
+  #addCatalog(keys: readonly string[]): readonly string[] {
+    const { catalog } = this.#store.layout
+    return keys.includes(catalog) ? keys : [...keys, catalog]
+  }
+
+  #takeOver({ revision, stored, reservations, hasTurnQueue }: Beginning): void {
     this.revision = revision
-    this.reservations = results.at(-2) ?? []
-    this.hasTurnQueue = results.at(-1)?.length === 1
-    keys.forEach((key, at) => this.#remember(key, results[at]?.[0]))
+    this.reservations = reservations
+    this.hasTurnQueue = hasTurnQueue
+    stored.forEach(this.#remember)
   }
 
-  /** Any member that has the revision can answer. After a failover, one may have to catch up first. */
-  async #atRevision<Answer>(
-    read: (at: { revision: number; serializable: boolean }) => Promise<Answer>,
-  ): Promise<Answer> {
-    const { revision } = this
-    try {
-      return await read({ revision, serializable: true })
-    } catch (error) {
-      if (!hasMessage(error, /future revision$/)) throw error
-      return await read({ revision, serializable: false })
-    }
-  }
-
-  #rememberFound(pair: Pair): Stored {
-    if (isUtf8(pair.key)) return this.#remember(toKeyText(pair.key), pair)
-    return { ...toStored(toText(pair.key), pair), keyBytes: pair.key }
-  }
-
-  #remember(key: string, pair: Pair | undefined): Stored {
-    const stored = toStored(key, pair)
-    this.#known.set(key, stored)
-    return stored
-  }
-}
-
-function toStored(key: string, pair: Pair | undefined): Stored {
-  return {
-    key,
-    value: pair && toText(pair.value),
-    modRevision: pair?.modRevision ?? 0,
-    version: pair?.version ?? 0,
-    hasLease: pair !== undefined && pair.lease !== 0n,
+  readonly #remember = (stored: Stored): void => {
+    if (stored.keyBytes === undefined) this.#known.set(stored.key, stored)
   }
 }

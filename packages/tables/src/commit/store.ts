@@ -6,6 +6,7 @@ import { Pacer } from '../base/pacer.ts'
 import { Tasks } from '../base/waiting.ts'
 import { Layout } from '../format/layout.ts'
 import { Link } from './link.ts'
+import { Shortcut } from './shortcut.ts'
 
 /** The options of a database, checked and with their defaults. */
 export interface Settings {
@@ -21,6 +22,7 @@ export interface Store extends Omit<Settings, 'onError'> {
   /** For locks, and for cleaning up. Whatever a call waits for goes through `link`. */
   readonly etcd: EtcdClient
   readonly link: Link
+  readonly shortcut: Shortcut
   readonly clock: Clock
   readonly pacer: Pacer
   readonly layout: Layout
@@ -46,10 +48,12 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     // In a task of its own, so that a listener which throws cannot leave work half done.
     inContext(() => queueMicrotask(() => onError(error)))
   }
+  const link = new Link({ etcd, clock, closed: closed.signal, report })
   return {
     ...settings,
     etcd,
-    link: new Link({ etcd, clock, closed: closed.signal, report }),
+    link,
+    shortcut: new Shortcut(etcd, link, clock),
     clock,
     pacer: new Pacer(clock),
     layout: new Layout(settings.prefix),

@@ -25,6 +25,8 @@ export const SEPARATOR = ' '
 const LAST = '\u{10ffff}'
 const EMPTY = '%'
 const ESCAPED = /[^&-\uffff]/g
+/** Without these, a string is its own text. */
+const UNUSUAL = /[^&-\ud7ff]/
 const UNENCODABLE = /[\p{Surrogate}\u{10ffff}]/u
 
 export function encodeKey(key: Key): string {
@@ -35,7 +37,9 @@ export function encodeKey(key: Key): string {
 }
 
 export function encodeParts(parts: readonly Scalar[]): string {
-  return Array.from(parts, encodePart).join(SEPARATOR)
+  let text = parts.length === 0 ? '' : encodePart(parts[0] as Scalar)
+  for (let at = 1; at < parts.length; at++) text += SEPARATOR + encodePart(parts[at] as Scalar)
+  return text
 }
 
 /** Undefined if no key has this text. */
@@ -52,6 +56,7 @@ export function isEncodable(text: string): boolean {
 
 /** What the texts of all strings with this beginning begin with. */
 export function encodeBeginning(text: string): string {
+  if (!UNUSUAL.test(text)) return text
   if (!isEncodable(text))
     throw new TypeError('a key or an indexed field must not contain a lone surrogate or U+10FFFF')
   return text.replace(ESCAPED, (char) => `%${char.charCodeAt(0).toString(16).padStart(2, '0')}`)
@@ -76,6 +81,10 @@ function decodePart(text: string): string | number {
 
 /** Decimal, after a letter that counts the digits before the point: `a7`, `b42.5`. A `z` adds 25. */
 function encodeMagnitude(number: number): string {
+  if (Number.isSafeInteger(number)) {
+    const digits = String(number)
+    return String.fromCharCode(96 + digits.length) + digits
+  }
   const [mantissa = '', exponent = '0'] = String(number).split('e')
   const [whole = '', fraction = ''] = mantissa.split('.')
   const point = whole.length + Number(exponent)

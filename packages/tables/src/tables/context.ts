@@ -85,13 +85,14 @@ export class Context {
 
   /**
    * Takes a call that the function makes as a part of it, unless that cannot be. A query has no commit, so a
-   * transaction in it is its own. So are the reads after that one, or they would miss its writes.
+   * transaction in it is its own. So are the reads after that one, or they would miss its writes, and a
+   * linearizable read in a local one.
    */
-  maybeAdopt(kind: Kind): boolean {
+  maybeAdopt(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
-    if (this.#parent !== null) return this.#parent.maybeAdopt(kind)
+    if (this.#parent !== null) return this.#parent.maybeAdopt(kind, isLocal)
     this.#isOutdated ||= kind === 'transaction'
-    return !this.#isOutdated
+    return !this.#isOutdated && (isLocal || !this.draft.attempt.snapshot.isLocal)
   }
 
   /** Runs the function. Calls of the database that it makes find this context. */

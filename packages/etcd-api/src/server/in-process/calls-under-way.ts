@@ -15,9 +15,13 @@ export class CallsUnderWay {
     this.#timeoutMs = timeoutMs
   }
 
+  get isOpen(): boolean {
+    return this.#drains === 0
+  }
+
   /** Throws during a drain. The client knows that nothing was sent, and tries again until it ends. */
   checkOpen(): void {
-    if (this.#drains > 0) throw new NotSentError(stopped.message)
+    if (!this.isOpen) throw new NotSentError(stopped.message)
   }
 
   /** Counts a call until the result is called for the first time. */

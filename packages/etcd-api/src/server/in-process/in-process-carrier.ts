@@ -3,6 +3,7 @@ import {
   captureContext,
   type Carrier,
   type Connection,
+  type LocalMember,
   type Metadata,
   type Method,
   type PendingCall,
@@ -11,6 +12,7 @@ import {
 import { complete } from '@coracle/etcd-protocol'
 import type { IoScheduler } from '@coracle/kv-state-machine'
 import type { Rpc } from '../../services/context/method.ts'
+import type { MemberServices } from '../../services/services.ts'
 import { isEncoded } from '../../protocol/encoded.ts'
 import { canceled, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
@@ -23,25 +25,31 @@ export class InProcessCarrier implements Carrier, Connection {
   readonly endpoint = 'in-process'
   readonly ended: AbortSignal
   readonly #rpcs: ReadonlyMap<string, Rpc>
+  readonly #member: LocalMember
   readonly #scheduler: IoScheduler
   readonly #underWay: CallsUnderWay
   /** As over a socket, the async context of a caller does not reach the services. */
   readonly #inServer = captureContext()
 
   constructor(
-    rpcs: ReadonlyMap<string, Rpc>,
+    { rpcs, localMember }: Pick<MemberServices, 'rpcs' | 'localMember'>,
     scheduler: IoScheduler,
     underWay: CallsUnderWay,
     ended: AbortSignal,
   ) {
     this.#underWay = underWay
     this.#rpcs = rpcs
+    this.#member = localMember
     this.#scheduler = scheduler
     this.ended = ended
   }
 
   ready(): Connection {
     return this
+  }
+
+  findLocalMember(): LocalMember | null {
+    return this.#underWay.isOpen ? this.#member : null
   }
 
   async connect(): Promise<void> {}

@@ -65,7 +65,7 @@ export function serviceContext(options: ResolvedOptions): ServiceContext {
 }
 
 /** For requests of this member itself, which no client can cancel. */
-const NO_CLIENT: Cancellable = { cancelled: false }
+export const NO_CLIENT: Cancellable = { cancelled: false }
 
 class Context implements ServiceContext {
   readonly options: ResolvedOptions

@@ -38,9 +38,7 @@ export function* select(
   const end = revision === null ? Infinity : endOfRevision(log, revision)
   const selection = new Selection(pins, hasEntries)
   if (bounds.single) {
-    const page = findPage(root, bounds.from)
-    const slot = page.find(bounds.from)
-    if (slot >= 0) selection.addVersion(log, page, slot, end)
+    addKey(selection, { root, log }, bounds.from, end)
     return selection
   }
   yield* scanned(root, bounds, { end, descends }, (page, slot) => {
@@ -48,6 +46,25 @@ export function* select(
     return selection.length < limit
   })
   return selection
+}
+
+/** Those of a few keys that are live at a revision, in the given order. */
+export function selectKeys(of: Readable, keys: readonly Key[], revision: number): Selection {
+  const end = revision === of.readRevision ? Infinity : endOfRevision(of.log, revision)
+  const selection = new Selection(of.pins, false)
+  for (const key of keys) addKey(selection, of, key, end)
+  return selection
+}
+
+function addKey(
+  selection: Selection,
+  { root, log }: Pick<Readable, 'root' | 'log'>,
+  key: Key,
+  end: Sequence,
+): void {
+  const page = findPage(root, key)
+  const slot = page.find(key)
+  if (slot >= 0) selection.addVersion(log, page, slot, end)
 }
 
 /** The keys that exist in an interval, in order. */

@@ -1,0 +1,73 @@
+/** Reads from a member in this process, without a request. Where the result is null, the caller makes one. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import {
+  type Clock,
+  detached,
+  findLocalMember,
+  type TextPair,
+  type TextRange,
+} from '@coracle/etcd-client/carrier'
+import type { Link } from './link.ts'
+import { type Stored, toMissing } from './stored.ts'
+
+/** In pairs: a few milliseconds, with all that their callers do with them. */
+const BUDGET = 1_000
+const BYTES_PER_PAIR = 1_024
+
+export class Shortcut {
+  readonly #etcd: EtcdClient
+  readonly #link: Link
+  readonly #clock: Clock
+  #spent = 0
+
+  constructor(etcd: EtcdClient, link: Link, clock: Clock) {
+    this.#etcd = etcd
+    this.#link = link
+    this.#clock = clock
+  }
+
+  get isOpen(): boolean {
+    return (findLocalMember(this.#etcd)?.revision ?? null) !== null
+  }
+
+  /**
+   * A read by the shortcut waits for nothing, so a loop of them would keep the member from its heartbeats.
+   * Once this is true, a reader first waits for the next turn of the event loop.
+   */
+  get isSpent(): boolean {
+    return this.#spent >= BUDGET
+  }
+
+  /** The revision of the member, if that will do without asking the others. */
+  findRevision(isLocal: boolean): number | null {
+    const member = findLocalMember(this.#etcd)
+    const revision = member?.revision ?? null
+    if (revision === null) return null
+    return (isLocal && revision >= this.#link.lastCommit) || member?.isCurrent ? revision : null
+  }
+
+  /** The revision of the member, once it has every write that was acknowledged before. */
+  async catchUp(): Promise<number | null> {
+    const member = this.isOpen ? findLocalMember(this.#etcd) : null
+    return member !== null && (await this.#link.follow(member.catchUp())) ? member.revision : null
+  }
+
+  get(keys: readonly string[], revision: number): Stored[] | null {
+    const pairs = this.#pay(findLocalMember(this.#etcd)?.get(keys, revision))
+    return pairs && pairs.map((pair, at) => pair ?? toMissing(keys[at] as string))
+  }
+
+  scan(range: TextRange, revision: number): Stored[] | null {
+    return this.#pay(findLocalMember(this.#etcd)?.scan(range, revision))
+  }
+
+  #pay<Pair extends TextPair | undefined>(pairs: Pair[] | null | undefined): Pair[] | null {
+    if (!pairs) return null
+    const wasSpent = this.isSpent
+    this.#spent++
+    for (const pair of pairs) this.#spent += 1 + (pair?.value.length ?? 0) / BYTES_PER_PAIR
+    if (this.isSpent && !wasSpent)
+      void detached(() => this.#clock.nextTurn().then(() => (this.#spent = 0)))
+    return pairs
+  }
+}

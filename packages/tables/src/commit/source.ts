@@ -1,0 +1,199 @@
+/** Where a snapshot gets its keys: by the shortcut if there is one, and otherwise by requests. */
+import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
+import { hasMessage } from '../base/errors.ts'
+import { prefixRange, type Range, successor } from '../format/keys.ts'
+import { TURN_LOCK } from '../format/layout.ts'
+import type { Store } from './store.ts'
+import { type Stored, toFound, toStored } from './stored.ts'
+
+export interface ScanOptions {
+  readonly limit: number
+  readonly reverse: boolean
+}
+
+export interface SnapshotOptions {
+  /** It asks no other member, and so may lack the latest commits of other processes. */
+  readonly isLocal?: boolean
+  /** It also looks at what other processes ask of commits: their reservations, and their wait for the turn. */
+  readonly isForCommit?: boolean
+}
+
+export interface Beginning {
+  readonly revision: number
+  /** One for each key. */
+  readonly stored: readonly Stored[]
+  readonly reservations: readonly Stored[]
+  readonly hasTurnQueue: boolean
+}
+
+/** A key that is not UTF-8 can become an end of what is left of a range. */
+type Rest = { readonly from: string | Uint8Array; readonly to: string | Uint8Array }
+type At = { readonly revision: number; readonly serializable: boolean }
+
+/** An answer is decoded in one go, so a page must be short. The first tells how large the rows are. */
+export const FIRST_PAGE_ROWS = 250
+const MAX_PAGE_ROWS = 1_000
+const PAGE_BYTES = 1 << 20
+const MAX_RESERVATIONS = 100
+const NO_RIVALS = { reservations: [], hasTurnQueue: false }
+const WITHOUT_LEADER: CallOptions = { metadata: { hasleader: 'false' } }
+
+export class Source {
+  readonly #store: Store
+  readonly #options: SnapshotOptions
+
+  constructor(store: Store, options: SnapshotOptions) {
+    this.#store = store
+    this.#options = options
+  }
+
+  /** As `begin`, if the shortcut can do it now. Otherwise null. */
+  beginAtOnce(keys: readonly string[]): Beginning | null {
+    const { shortcut } = this.#store
+    const { isLocal = false, isForCommit } = this.#options
+    const revision = isForCommit || shortcut.isSpent ? null : shortcut.findRevision(isLocal)
+    const stored = revision === null ? null : shortcut.get(keys, revision)
+    return stored && { revision: revision as number, stored, ...NO_RIVALS }
+  }
+
+  /** As `get`, if the shortcut can do it now. Otherwise null. */
+  getAtOnce(keys: readonly string[], revision: number): Stored[] | null {
+    const { shortcut } = this.#store
+    return shortcut.isSpent ? null : shortcut.get(keys, revision)
+  }
+
+  /** Chooses the revision, and reads the first keys. */
+  async begin(keys: readonly string[]): Promise<Beginning> {
+    const { shortcut, link } = this.#store
+    const { isLocal = false } = this.#options
+    const { lastCommit } = link
+    const revision = shortcut.findRevision(isLocal) ?? (await shortcut.catchUp())
+    if (revision !== null) return await this.#beginAt(revision, keys)
+    const local = isLocal ? await this.#requestBeginning(keys, true) : null
+    return local && local.revision >= lastCommit ? local : await this.#requestBeginning(keys, false)
+  }
+
+  async get(keys: readonly string[], revision: number): Promise<Stored[]> {
+    const stored = this.#store.shortcut.get(keys, revision)
+    if (stored !== null) return stored
+    const { results } = await this.#requestAt(revision, (etcd, at, options) =>
+      etcd.txn({ success: keys.map((get) => ({ get, ...at })) }, options),
+    )
+    return keys.map((key, at) => toStored(key, results[at]?.[0]))
+  }
+
+  async scan(range: Range, { limit, reverse }: ScanOptions, revision: number): Promise<Stored[]> {
+    // etcd reads the whole range for every page in descending order, so those are kept few.
+    const isDescending = reverse && limit !== Infinity
+    const found: Stored[] = []
+    let rest: Rest = range
+    for (let rows = isDescending ? MAX_PAGE_ROWS : FIRST_PAGE_ROWS; ;) {
+      const wanted = { limit: Math.min(rows, limit - found.length), reverse: isDescending }
+      const { page, more } = await this.#readPage(rest, wanted, revision)
+      found.push(...page)
+      const last = page.at(-1)
+      if (!more || last === undefined || found.length === limit) break
+      rest = isDescending
+        ? { ...range, to: last.keyBytes ?? last.key }
+        : { ...range, from: after(last) }
+      const bytes = page.reduce((sum, { key, value = '' }) => sum + key.length + value.length, 0)
+      rows = Math.min(Math.ceil((page.length * PAGE_BYTES) / bytes), MAX_PAGE_ROWS)
+      await this.#store.pacer.rest()
+    }
+    return reverse && !isDescending ? found.reverse() : found
+  }
+
+  async count(range: Range, revision: number): Promise<number> {
+    const { count } = await this.#requestAt(revision, (etcd, at, options) =>
+      etcd.range(range, { ...options, ...at, countOnly: true }),
+    )
+    return count
+  }
+
+  async #beginAt(revision: number, keys: readonly string[]): Promise<Beginning> {
+    const stored = await this.get(keys, revision)
+    if (!this.#options.isForCommit) return { revision, stored, ...NO_RIVALS }
+    const [reservations = [], queue = []] = await Promise.all(
+      this.#listRivals().map(({ range, limit }) =>
+        this.scan(range, { limit, reverse: false }, revision),
+      ),
+    )
+    return { revision, stored, reservations, hasTurnQueue: queue.length > 0 }
+  }
+
+  async #requestBeginning(keys: readonly string[], serializable: boolean): Promise<Beginning> {
+    const rivals = this.#options.isForCommit ? this.#listRivals() : []
+    const success: Operation[] = [
+      ...keys.map((get) => ({ get, serializable })),
+      ...rivals.map(({ range, limit }) => ({ get: range, limit, serializable })),
+    ]
+    const { results, revision } = await this.#request(serializable, (etcd, options) =>
+      etcd.txn({ success }, options),
+    )
+    const [reservations = [], queue = []] = results.slice(keys.length)
+    return {
+      revision,
+      stored: keys.map((key, at) => toStored(key, results[at]?.[0])),
+      reservations: reservations.map(toFound),
+      hasTurnQueue: queue.length > 0,
+    }
+  }
+
+  /** The reservations, and the queue of the turn. */
+  #listRivals(): { readonly range: Range; readonly limit: number }[] {
+    const { reservations, locks } = this.#store.layout
+    return [
+      { range: prefixRange(reservations), limit: MAX_RESERVATIONS },
+      { range: prefixRange(`${locks}${TURN_LOCK}/`), limit: 1 },
+    ]
+  }
+
+  async #readPage(
+    { from, to }: Rest,
+    { limit, reverse }: ScanOptions,
+    revision: number,
+  ): Promise<{ readonly page: Stored[]; readonly more: boolean }> {
+    const { shortcut, pacer } = this.#store
+    const isText = typeof from === 'string' && typeof to === 'string'
+    if (shortcut.isSpent) await pacer.rest()
+    const page = isText ? shortcut.scan({ from, to, limit, reverse }, revision) : null
+    if (page !== null) return { page, more: page.length === limit }
+    const order = reverse ? 'descending' : 'ascending'
+    const { pairs, more } = await this.#requestAt(revision, (etcd, at, options) =>
+      etcd.range({ from, to }, { ...options, ...at, order, limit }),
+    )
+    return { page: await pacer.map(pairs, toFound), more }
+  }
+
+  /** Any member that has the revision can answer. After a failover, one may have to catch up first. */
+  async #requestAt<Answer>(
+    revision: number,
+    read: (etcd: EtcdClient, at: At, options: CallOptions) => Promise<Answer>,
+  ): Promise<Answer> {
+    const request = (serializable: boolean): Promise<Answer> =>
+      this.#request(serializable, (etcd, options) =>
+        read(etcd, { revision, serializable }, options),
+      )
+    try {
+      return await request(true)
+    } catch (error) {
+      if (!hasMessage(error, /future revision$/)) throw error
+      return await request(false)
+    }
+  }
+
+  /** A member without a leader answers a local read, so that says nothing about the cluster. */
+  #request<Answer>(
+    serializable: boolean,
+    send: (etcd: EtcdClient, options: CallOptions) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { etcd, link, closed } = this.#store
+    return serializable && this.#options.isLocal
+      ? send(etcd, { ...WITHOUT_LEADER, signal: closed })
+      : link.ask(send)
+  }
+}
+
+function after({ key, keyBytes }: Stored): string | Uint8Array {
+  return keyBytes === undefined ? successor(key) : Buffer.concat([keyBytes, Buffer.of(0)])
+}

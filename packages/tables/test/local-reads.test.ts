@@ -1,0 +1,118 @@
+import type { ClusterMember } from '@coracle/etcd-api'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { VirtualCluster, VirtualLink } from '@coracle/tooling-tables'
+import { virtualWorld } from '@coracle/tooling-virtual-time'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
+import { database, table } from '../src/index.ts'
+import { range, toCode, useServer } from './support.ts'
+
+const tables = {
+  rows: table({ schema: z.object({ n: z.number() }), indexes: { byN: { on: ['n'] } } }),
+}
+const LOCAL = { consistency: 'local' } as const
+
+/** A copy with a method of its own has no shortcut. */
+const byRequests = (client: EtcdClient): EtcdClient => ({
+  ...client,
+  txn: (txn, options) => client.txn(txn, options),
+})
+
+async function startThree(connect = (client: EtcdClient): EtcdClient => client) {
+  const world = virtualWorld()
+  const cluster = await VirtualCluster.start(world, 3)
+  onTestFinished(async () => void (await cluster.stop()))
+  const open = (client: EtcdClient) =>
+    database(connect(client), { prefix: 'db/', tables, timeoutMs: 5_000, onError() {} })
+  const leader = await cluster.admin.leader()
+  const follower = cluster.admin.members.find((each) => each !== leader) as ClusterMember
+  const [near, far] = [open(follower.client), open(leader.client)]
+  await Promise.all([near.ready(), far.ready()])
+  return { world, cluster, leader, follower, near, far, open }
+}
+
+describe.for([
+  ['by the shortcut', undefined],
+  ['by requests', byRequests],
+] as const)('%s', ([, connect]) => {
+  test('a member without a majority answers local reads, and no others', async () => {
+    const { cluster, follower, near, far, open } = await startThree(connect)
+    await near.transaction(({ rows }) => rows.put('a', { n: 1 }))
+    await cluster.admin.partition([follower])
+    await far.transaction(({ rows }) => rows.put('a', { n: 2 }))
+    const old = [{ key: 'a', value: { n: 1 } }]
+    expect(await near.read(({ rows }) => rows.byN.list(1), LOCAL)).toEqual(old)
+    expect(await near.read(({ rows }) => rows.count(), LOCAL)).toBe(1)
+    expect(await open(follower.client).read(({ rows }) => rows.list(), LOCAL)).toEqual(old)
+    expect(await toCode(near.read(({ rows }) => rows.get('a')))).toBe('TIMEOUT')
+    expect(await toCode(near.transaction(({ rows }) => rows.get('a')))).toBe('TIMEOUT')
+    expect(await toCode(near.transaction(({ rows }) => rows.put('b', { n: 3 })))).toBe('TIMEOUT')
+    const helper = () => near.read(({ rows }) => rows.get('a'), { timeoutMs: 100 })
+    expect(await near.read(() => toCode(helper()), LOCAL)).toBe('TIMEOUT')
+    await cluster.admin.heal()
+  })
+
+  test('a local read includes the commits that went through another member', async () => {
+    const { cluster, leader, follower, open } = await startThree(connect)
+    let member = leader
+    const db = open({
+      ...leader.client,
+      txn: (txn, options) => member.client.txn(txn, options),
+      range: (keys, options) => member.client.range(keys, options),
+    })
+    await db.ready()
+    await cluster.admin.partition([follower])
+    await db.transaction(({ rows }) => rows.put('a', { n: 1 }))
+    member = follower
+    const read = db.read(({ rows }) => rows.get('a'), { ...LOCAL, timeoutMs: 60_000 })
+    await cluster.admin.heal()
+    expect(await read).toEqual({ n: 1 })
+  })
+})
+
+test('a transaction that begins behind the cluster ends as one that does not', async () => {
+  const { world, cluster, far } = await startThree()
+  const link = new VirtualLink(world, cluster, 1)
+  link.hasLocalMember = true
+  const db = database(link.client, { prefix: 'db/', tables })
+  await db.ready()
+  const seen = new Set<number>()
+  for (const n of range(30)) {
+    await db.read(({ rows }) => rows.get('a'))
+    await far.transaction(({ rows }) => rows.put('a', { n }))
+    const result = db.transaction(async ({ rows }) => {
+      const row = await rows.get('a')
+      if (row?.n !== n) seen.add(n % 3)
+      if (n % 3 === 1) rows.put('b', { n: row?.n ?? -1 })
+      if (n % 3 === 2) throw new Error(`${row?.n}`)
+      return row?.n
+    })
+    expect(await result.catch((error: Error) => Number(error.message))).toBe(n)
+  }
+  expect(seen.size).toBe(3)
+})
+
+describe('with the member in the process', () => {
+  const server = useServer()
+
+  test('a loop of reads leaves the event loop its turns', async () => {
+    const db = server.open(tables)
+    await db.transaction(({ rows }) => rows.put('a', { n: 1 }))
+    let [reads, hasTurned] = [0, false]
+    setImmediate(() => (hasTurned = true))
+    for (; !hasTurned && reads < 5_000; reads++) await db.read(({ rows }) => rows.get('a'), LOCAL)
+    expect(reads).toBeLessThan(1_000)
+  })
+
+  test('an error of a read has the function that awaits it in its stack', async () => {
+    const db = server.open(tables)
+    await db.ready()
+    const lookUp = async () => void (await db.read(() => new Promise(() => {}), { timeoutMs: 1 }))
+    await expect(lookUp()).rejects.toHaveProperty('stack', expect.stringMatching(/lookUp/))
+  })
+
+  test('another consistency is refused', async () => {
+    const read = server.open(tables).read(() => 0, { consistency: 'stale' as never })
+    await expect(read).rejects.toThrow(/consistency must be linearizable or local, not stale/)
+  })
+})
