@@ -1,5 +1,5 @@
 /** What a transaction does if it runs alone. */
-import { keysRead, type Row, rowsWritten, type Step } from './steps.ts'
+import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
 export type Rows = ReadonlyMap<number, Row>
 /** What each step has read, or that the unique index has refused. */
@@ -41,6 +41,15 @@ function run(
     if (step.type === 'list') {
       const all = sorted().filter(({ key }) => key >= step.from)
       output.push((step.reverse ? all.reverse() : all).slice(0, step.limit))
+    } else if (step.type === 'count') {
+      output.push([...rows.keys()].filter((key) => key >= step.from).length)
+    } else if (step.type === 'count-items' || step.type === 'by-item') {
+      const found = sorted()
+        .flatMap((row) => Array.from(new Set(row.value.log), (item) => ({ item, row })))
+        .filter(({ item }) => item >= step.from)
+        .sort((a, b) => a.item - b.item)
+        .map(({ row }) => row)
+      output.push(step.type === 'by-item' ? found.slice(0, PAGE_ITEMS) : found.length)
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {

@@ -1,30 +1,38 @@
 /** The steps as the body of a transaction. */
 import {
-  type Database,
+  type OpenDatabase,
   table,
   type TableDefinition,
   TablesError,
-  type Transaction,
+  type TransactionTables,
   typed,
 } from '@coracle/tables'
 import type { Output } from './model.ts'
-import { keysRead, mayWrite, type Row, rowsWritten, type Step } from './steps.ts'
+import { keysRead, mayWrite, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
 export const ROWS: TableDefinition<{
   key: number
   row: Row
   input: Row
-  indexes: { byColor: { on: ['color'] }; byBadge: { on: ['badge']; unique: true } }
+  indexes: {
+    byColor: { on: ['color'] }
+    byBadge: { on: ['badge']; unique: true }
+    byItem: { on: [{ path: readonly ['log']; each: true }] }
+  }
 }> = table({
   key: typed<number>(),
   schema: typed<Row>(),
-  indexes: { byColor: { on: ['color'] }, byBadge: { on: ['badge'], unique: true } },
+  indexes: {
+    byColor: { on: ['color'] },
+    byBadge: { on: ['badge'], unique: true },
+    byItem: { on: [{ path: ['log'], each: true }] },
+  },
 })
 
 type Tables = { readonly rows: typeof ROWS }
 
 export interface Surroundings {
-  readonly db: Pick<Database<Tables>, 'transaction' | 'read'>
+  readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
   /** What a step of that type waits for. */
   readonly pause: () => Promise<void>
 }
@@ -34,7 +42,7 @@ class Thrown extends Error {
 }
 
 export async function runSteps(
-  { rows }: Transaction<Tables>,
+  { rows }: TransactionTables<Tables>,
   steps: readonly Step[],
   around: Surroundings,
 ): Promise<Output> {
@@ -45,7 +53,12 @@ export async function runSteps(
     if (step.type === 'list') {
       const { from, limit, reverse } = step
       output.push(await rows.list({ from, limit, reverse }))
-    } else if (step.type === 'by-color') output.push(await rows.byColor.list(step.color))
+    } else if (step.type === 'by-item') {
+      output.push((await rows.byItem.page([], { from: step.from, limit: PAGE_ITEMS })).rows)
+    } else if (step.type === 'count') output.push(await rows.count({ from: step.from }))
+    else if (step.type === 'count-items')
+      output.push(await rows.byItem.count([], { from: step.from }))
+    else if (step.type === 'by-color') output.push(await rows.byColor.list(step.color))
     else if (step.type === 'by-badge') output.push((await rows.byBadge.get(step.badge)) ?? null)
     else if (step.type === 'nested') output.push(await runHelper(step.steps, around))
     else if (step.type === 'side-by-side')
@@ -70,7 +83,7 @@ export function toOutput(error: unknown): Output {
 
 function runHelper(steps: readonly Step[], around: Surroundings): Promise<Output> {
   const body = (tables: object): Promise<Output> =>
-    runSteps(tables as Transaction<Tables>, steps, around)
+    runSteps(tables as TransactionTables<Tables>, steps, around)
   return (mayWrite(steps) ? around.db.transaction(body) : around.db.read(body)).catch(toOutput)
 }
 

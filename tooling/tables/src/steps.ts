@@ -19,6 +19,8 @@ export type Step =
       readonly limit: number
       readonly reverse: boolean
     }
+  /** `from` is a key for the first, and an item of a row's `log` for the others. */
+  | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
   | { readonly type: 'by-badge'; readonly badge: number }
   /** A helper that calls the database itself. The body catches what it throws. */
@@ -29,6 +31,8 @@ export type Step =
 
 /** More than a range validates key by key. */
 export const KEYS = 24
+/** The limit of a page of items. */
+export const PAGE_ITEMS = 5
 const COLORS = ['red', 'green', 'blue']
 
 export function newRow(balance: number, color = 'red', badge: number | null = null): Row {
@@ -45,6 +49,8 @@ export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
 export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },
   ...COLORS.map((color) => ({ type: 'by-color', color }) as const),
+  { type: 'by-item', from: 0 },
+  { type: 'count-items', from: 0 },
 ]
 
 export function mayWrite(steps: readonly Step[]): boolean {
@@ -103,6 +109,9 @@ function randomStep(below: (bound: number) => number): Step {
     { type: 'transfer', key, to: (key + 1 + below(3)) % KEYS },
     { type: 'list', from: key, limit, reverse: below(2) === 0 },
     below(2) === 0 ? { type: 'by-color', color } : { type: 'by-badge', badge: below(4) },
+    below(2) === 0
+      ? { type: 'count', from: key }
+      : { type: below(2) === 0 ? 'count-items' : 'by-item', from: below(1_000) },
     { type: below(2) === 0 ? 'pause' : 'throw' },
   ]
   return steps[below(steps.length)] as Step

@@ -36,6 +36,8 @@ export class VirtualLink implements Carrier, Connection {
   readonly delayMs: number
   /** The share of requests that meet a fault. */
   faults = 0
+  /** By so much, the wall clock of the process is ahead. */
+  skewMs = 0
   /** After its death, a process gets no answer and runs no timer. */
   isAlive = true
   /** The process also reads by the shortcut, as from a member of its own that lags behind. */
@@ -59,7 +61,7 @@ export class VirtualLink implements Carrier, Connection {
     const steady = steadyEnvironment(world.clock, world.random)
     const environment: Environment = {
       ...steady,
-      date: () => Math.floor(steady.now()),
+      date: () => Math.floor(steady.now()) + this.skewMs,
       schedule: (turn) => steady.schedule(() => this.isAlive && turn()),
       every: (intervalMs, beat) => steady.every(intervalMs, () => this.isAlive && beat()),
     }

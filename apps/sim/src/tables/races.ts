@@ -90,7 +90,8 @@ async function race(
 function readThenWrite(world: World): Step[] {
   const { random, below } = world
   const list: Step = { type: 'list', from: random.pick([0, below(24)]), limit: 24, reverse: false }
-  return [...random.pick([[list], randomSteps(below).slice(0, 1)]), put(world)]
+  const count: Step = { type: 'count', from: 0 }
+  return [...random.pick([[list], [list], [count], randomSteps(below).slice(0, 1)]), put(world)]
 }
 
 function put({ below }: World, key = below(24)): Step {

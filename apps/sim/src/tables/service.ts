@@ -1,14 +1,14 @@
 /** One process of a service: its database, its callers, a worker and a live query. */
 import { ClientError } from '@coracle/etcd-client'
 import {
-  type Database,
+  type OpenDatabase,
   database,
   queue,
   type QueueDefinition,
   table,
   type TableDefinition,
   TablesError,
-  type Transaction,
+  type TransactionTables,
 } from '@coracle/tables'
 import {
   mayWrite,
@@ -64,7 +64,7 @@ export interface CallOptions {
 
 export class Service {
   readonly link: VirtualLink
-  readonly db: Database<typeof TABLES>
+  readonly db: OpenDatabase<typeof TABLES>
   /** The latest result of its live query. */
   shown: unknown
   readonly #world: World
@@ -148,7 +148,7 @@ export class Service {
         operation,
         timeoutMs,
         isQuery
-          ? this.db.read((tables) => body(tables as Transaction<typeof TABLES>), {
+          ? this.db.read((tables) => body(tables as TransactionTables<typeof TABLES>), {
               ...options,
               consistency,
             })
@@ -171,7 +171,7 @@ export class Service {
   #toBody(
     { id, steps }: Operation,
     isLarge: boolean,
-  ): (tables: Transaction<typeof TABLES>) => Promise<Output> {
+  ): (tables: TransactionTables<typeof TABLES>) => Promise<Output> {
     const hasJob = this.#world.plan.hasFollowers && this.#world.random.chance(0.2)
     return async (tables) => {
       const output = await runSteps(tables, steps, { db: this.db, pause: () => this.#pause() })

@@ -3,7 +3,9 @@ import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
 import { EVENTS } from './events.ts'
 import { isSame, readLog, readPuts } from './ledger.ts'
+import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
+import { expireSessions } from './sessions.ts'
 import { World } from './world.ts'
 
 /** Runs the processes of a service on real tables and real members, through faults, overload and restores. */
@@ -28,6 +30,7 @@ async function serve(world: World): Promise<void> {
   }
   await clock.sleep(100)
   await settle(deployment)
+  if (random.chance(0.2)) await random.pick([expireSessions, migrateRows])(deployment)
   await close(deployment)
 }
 

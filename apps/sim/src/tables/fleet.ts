@@ -1,0 +1,46 @@
+/** Processes with a database of their own, for what the ledger's model does not have. */
+import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
+import { VirtualLink } from '@coracle/tooling-tables'
+import type { Parts } from './service.ts'
+
+export const FLEET_PREFIX = 'fleet/'
+
+export interface Process<Tables extends Definitions> {
+  readonly db: OpenDatabase<Tables>
+  readonly link: VirtualLink
+}
+
+/** One for each delay of the plan, with its faults. */
+export async function startFleet<Tables extends Definitions>(
+  { world, cluster }: Parts,
+  tables: Tables,
+): Promise<Process<Tables>[]> {
+  const { delaysMs, faults, maxTxnOps } = world.plan
+  const onError = ({ message }: Error): void => {
+    if (!message.includes('does not answer')) world.violated('no unexpected error', message)
+  }
+  const fleet = delaysMs.map((delayMs) => {
+    const link = new VirtualLink(world, cluster, delayMs)
+    const options = { prefix: FLEET_PREFIX, tables, limits: { maxTxnOps }, onError }
+    return { db: database(link.client, options), link }
+  })
+  await Promise.all(fleet.map(({ db }) => db.ready()))
+  for (const { link } of fleet) link.faults = faults
+  return fleet
+}
+
+/** Closes the living processes, after one of them has compared the indexes with their rows. */
+export async function stopFleet<Tables extends Definitions>(
+  { world }: Parts,
+  fleet: readonly Process<Tables>[],
+  indexes: readonly string[],
+): Promise<void> {
+  const living = fleet.filter(({ link }) => link.isAlive)
+  for (const { link } of living) link.faults = 0
+  for (const index of indexes) {
+    const report = await world.random.pick(living).db.checkIndex(index)
+    if (report.missing + report.stale > 0)
+      world.violated('indexes agree with rows', `${index} has ${JSON.stringify(report)}`)
+  }
+  await Promise.all(living.map(({ db }) => db.close()))
+}

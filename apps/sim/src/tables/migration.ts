@@ -1,0 +1,65 @@
+/** All processes start one migration, while its rows are written, and its lock is lost or its process dies. */
+import { table, typed } from '@coracle/tables'
+import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
+import type { Parts } from './service.ts'
+
+const ROWS = 60
+const TABLES = {
+  rows: table({
+    key: typed<number>(),
+    schema: typed<{ visits: number; edits: number }>(),
+    indexes: { byVisits: { on: ['visits'] } },
+  }),
+}
+
+type Member = Process<typeof TABLES>
+
+export async function migrateRows(parts: Parts): Promise<void> {
+  const { world, cluster } = parts
+  const { clock, random, below } = world
+  world.record('event: a migration', '')
+  const fleet = await startFleet(parts, TABLES)
+  const [editor, victim] = fleet as [Member, Member]
+  for (let first = 0; first < ROWS; first += 20)
+    await editor.db.transaction(({ rows }) => {
+      for (let key = first; key < first + 20; key++) rows.put(key, { visits: 0, edits: 0 })
+    })
+
+  const running = new Set(fleet)
+  for (const member of fleet) world.spawn(migrate(member).then(() => running.delete(member)))
+  const edits = 8
+  const troubleAt = below(edits)
+  for (let count = 0; count < edits; count++) {
+    await edit(editor, below(ROWS))
+    await clock.sleep(random.exponential(5))
+    if (count !== troubleAt) continue
+    if (random.chance(0.5)) victim.link.isAlive = false
+    // In place of the wait for a dead holder's lease.
+    await cluster.admin.client.delete({ prefix: `${FLEET_PREFIX}.locks/` })
+  }
+  await world.eventually('the migration has ended', () =>
+    [...running].every(({ link }) => !link.isAlive),
+  )
+
+  await migrate(editor)
+  const all = await editor.db.read(({ rows }) => rows.list())
+  const wrong = all.find(({ value }) => value.visits !== 1)
+  if (wrong !== undefined)
+    world.violated('exactly once', `a migration left ${JSON.stringify(wrong)}`)
+  if (all.reduce((sum, { value }) => sum + value.edits, 0) !== edits)
+    world.violated('serializability', 'a migration has overwritten an edit')
+  await stopFleet(parts, fleet, ['rows.byVisits'])
+}
+
+function migrate({ db }: Member): Promise<number> {
+  return db.each('rows', { name: 'visit', once: true }, ({ rows }, { key, value }) =>
+    rows.put(key, { ...value, visits: value.visits + 1 }),
+  )
+}
+
+function edit({ db }: Member, key: number): Promise<void> {
+  return db.transaction(async ({ rows }) => {
+    const row = await rows.get(key)
+    if (row) rows.put(key, { ...row, edits: row.edits + 1 })
+  })
+}

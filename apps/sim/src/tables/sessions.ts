@@ -1,0 +1,113 @@
+/** Sessions expire, lose their tokens to others, or are kept for ever, among processes whose clocks differ. */
+import { Clock } from '@coracle/etcd-client/carrier'
+import { table, typed } from '@coracle/tables'
+import { toOutput } from '@coracle/tooling-tables'
+import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
+import { isSame } from './ledger.ts'
+import type { Parts } from './service.ts'
+import type { World } from './world.ts'
+
+const TABLES = {
+  sessions: table({
+    key: typed<number>(),
+    schema: typed<{ token: number; until: number | null }>(),
+    indexes: { byToken: { on: ['token'], unique: true } },
+    expiresAt: 'until',
+  }),
+}
+/** Longer than a round waits for a body. */
+const SLOW_MS = 300
+
+type Member = Process<typeof TABLES>
+
+export async function expireSessions(parts: Parts): Promise<void> {
+  const { world, cluster } = parts
+  world.record('event: sessions expire', '')
+  const fleet = await startFleet(parts, TABLES)
+  const sessions = new Sessions(world)
+  const [slowest, ...others] = fleet as [Member, ...Member[]]
+  for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
+  await Promise.all(fleet.map((member) => sessions.use(member)))
+
+  // Each deletion of the sweep is overtaken by a process whose clock still has time for the sessions.
+  await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
+  for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
+  const countRows = async (): Promise<number> =>
+    (await cluster.admin.client.range({ prefix: `${FLEET_PREFIX}sessions/` })).count
+  await world.eventually(
+    'the expired sessions are deleted',
+    async () => (await countRows()) <= sessions.kept.size,
+  )
+  const left = (await slowest.db.read((tables) => tables.sessions.list())).map(({ key }) => key)
+  const kept = [...sessions.kept].sort((a, b) => a - b)
+  if (!isSame(left, kept))
+    world.violated('expiry', `[${kept.join()}] were kept, and [${left.join()}] are left`)
+  await stopFleet(parts, fleet, ['sessions.byToken', 'sessions._expiry'])
+}
+
+class Sessions {
+  /** The keys of those that were told to stay for ever. */
+  readonly kept = new Set<number>()
+  latest = 0
+  readonly #world: World
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  async use(member: Member): Promise<void> {
+    const { clock, random, below } = this.#world
+    for (let count = 0; count < 5; count++) {
+      await this.open(member, below(400))
+      await clock.sleep(below(100))
+      await this.#look(member)
+      if (random.chance(0.3)) await this.keep(member, this.latest, random.pick([0, SLOW_MS]))
+    }
+  }
+
+  /** This may find its token taken. */
+  async open(member: Member, lifeMs: number): Promise<void> {
+    const key = ++this.latest
+    const token = this.#world.random.pick([key % 3, key])
+    await member.db
+      .transaction(({ sessions }) =>
+        sessions.put(key, { token, until: this.#date(member) + lifeMs }),
+      )
+      .catch(toOutput)
+  }
+
+  async keep(member: Member, key: number, pauseMs = 0): Promise<void> {
+    const leftMs = await member.db.transaction(async ({ sessions }) => {
+      const row = await sessions.get(key)
+      if (row === undefined) return null
+      sessions.put(key, { ...row, until: null })
+      if (pauseMs > 0) await this.#world.clock.sleep(pauseMs)
+      return (row.until ?? Infinity) - this.#date(member)
+    })
+    if (leftMs === null) return
+    this.kept.add(key)
+    if (pauseMs > 0 && leftMs < 0)
+      this.#world.violated('expiry', `session ${key} was kept ${-leftMs} ms after its end`)
+  }
+
+  async #look(member: Member): Promise<void> {
+    const date = this.#date(member)
+    const found = await member.db.read(({ sessions }) =>
+      Promise.all([sessions.list(), sessions.byToken.list()]),
+    )
+    const [byKey, byToken] = found
+    if (found.flat().some(({ value }) => (value.until ?? Infinity) <= date))
+      this.#world.violated('expiry', `at ${date}, a read returned ${JSON.stringify(found)}`)
+    if (
+      !isSame(
+        byKey,
+        byToken.sort((a, b) => a.key - b.key),
+      )
+    )
+      this.#world.violated('indexes agree with rows', `a read returned ${JSON.stringify(found)}`)
+  }
+
+  #date({ link }: Member): number {
+    return new Clock(link.client).date()
+  }
+}
