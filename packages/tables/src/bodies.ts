@@ -14,7 +14,7 @@ import { evictDuplicates } from './tables/expiry.ts'
 import { checkOwnRows, writeEntries } from './tables/moves.ts'
 import type { Run } from './tables/nesting.ts'
 import { TableHandle } from './tables/table-handle.ts'
-import { formatValue, peekCatalog, readCatalog } from './tables/values.ts'
+import { declareFeature, formatValue, peekCatalog, readCatalog } from './tables/values.ts'
 
 export type Handles = Record<string, TableHandle | QueueHandle>
 export type UserBody = (tables: Handles) => unknown
@@ -36,6 +36,7 @@ export class Bodies {
     const result = await this.#runFunction(context, body)
     if (context.draft.ownWrites.size === 0 || (context.isNested && !context.shared.isStrict))
       return result
+    for (const feature of context.shared.features) await declareFeature(context.draft, feature)
     await this.#followIndexes(context)
     // A helper that was between two reads a moment ago is seen now.
     await context.drain()

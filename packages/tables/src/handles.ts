@@ -16,13 +16,13 @@ import type {
 } from './tables/definition.ts'
 
 /** What the body of a transaction gets: its tables and queues by name. */
-export type TransactionTables<Tables extends Definitions> = Transaction<Tables> & {
+export type TransactionTables<Tables extends Definitions> = {
   readonly [Name in keyof Tables]: Tables[Name] extends TableDefinition<infer Types>
     ? TableInTransaction<Types>
     : Tables[Name] extends QueueDefinition<infer Payload, infer Input>
       ? QueueInTransaction<Payload, Input>
       : never
-}
+} & Transaction<Tables>
 
 /** What a query gets: the tables and queues by name, at one revision. */
 export type QueryTables<Tables extends Definitions> = View<Tables> & {

@@ -16,14 +16,17 @@ export type {
   TransactionOptions,
 } from './options.ts'
 export {
+  type AddOptions,
   type Delivery,
   type Job,
+  type JobPage,
   type Queue,
   queue,
   type QueueDefinition,
   type ReadonlyQueue,
   type WorkOptions,
 } from './queues/definition.ts'
+export { JobError } from './queues/failures.ts'
 export {
   type Entry,
   type Index,

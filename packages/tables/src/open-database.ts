@@ -112,8 +112,9 @@ export class Assembly {
     if (this.#tables[name]?.kind !== 'queue')
       throw new TypeError(`${name} is not a queue of this database`)
     const store = this.#store
-    const jobs = new JobStore(name, { store, scheduler: this.#scheduler, changes: this.#changes })
-    const parts = { store, jobs, probation: this.#probation, finisher: this.#finisher }
+    const [scheduler, changes, probation] = [this.#scheduler, this.#changes, this.#probation]
+    const jobs = new JobStore(name, store, scheduler)
+    const parts = { store, scheduler, changes, jobs, probation, finisher: this.#finisher }
     const worker = new Worker(parts, handler, options)
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, options.signal)

@@ -242,7 +242,7 @@ test('a job that has killed all its workers is dead without another attempt', as
 test.for([
   ['#a0 odd', 'no JSON'],
   ['#a0 odd', '{"payload":"no id"}'],
-  ['!no time', '{"id":"odd","payload":"x","attempts":0}'],
+  ['#0 no time', '{"id":"odd","payload":"x","attempts":0}'],
 ])('what is no job, as %s with %s, goes to the dead and stops no worker', async ([key, text]) => {
   await server.etcd.put(`db/jobs/${key}`, text!)
   const db = server.open(TABLES)

@@ -318,7 +318,7 @@ export function testTables(start: () => Promise<Server>): void {
       'is dead after attempt 3: no mailbox',
     ])
     expect(await db.read(({ mails }) => mails.listDead())).toEqual([
-      { id, payload: 'soon', attempts: 3, error: 'no mailbox' },
+      { id, payload: 'soon', attempts: 3, error: 'no mailbox', failedAt: expect.any(Number) },
     ])
     expect(
       await db.transaction(async ({ mails }) => [await mails.retry(id), await mails.discard(id)]),
@@ -353,6 +353,44 @@ export function testTables(start: () => Promise<Server>): void {
     expect(late).toMatchObject({ code: 'JOB_LOST' })
     expect(await second.read(({ counts }) => counts.list())).toEqual([{ key: 'second', value: 2 }])
     await Promise.all([second.close(), ...working])
+  })
+
+  test('keys keep duplicates out, and groups keep their limit, with many jobs in one claim', async () => {
+    const dbs = [open(), open()]
+    await times(90, (at) =>
+      dbs[0]!.transaction(({ mails }) =>
+        mails.add(`${at % 3}`, { key: at % 81, group: `${at % 3}` }),
+      ),
+    )
+    expect(await dbs[1]!.read(({ mails }) => mails.count({ group: '1' }))).toBe(27)
+    let [started, isOpen] = [0, false]
+    const handle = () => (started++, until(() => isOpen))
+    const options = { concurrency: 100, concurrencyPerGroup: 25 }
+    const working = dbs.map((db) => db.work('mails', handle, options))
+    await until(
+      async () => (await connect().range({ prefix: `${prefix}mails.groups/` })).count === 0,
+    )
+    await until(() => started >= 75)
+    const { rows } = await dbs[0]!.read(({ mails }) => mails.page({ group: '1' }))
+    expect([started, rows.length]).toEqual([75, 2])
+    expect(await dbs[0]!.transaction(({ mails }) => mails.cancel(rows[0]!))).toBe(true)
+    isOpen = true
+    for await (const count of dbs[0]!.watch(({ mails }) => mails.count())) if (count === 0) break
+    await Promise.all([...working, ...dbs.map((db) => db.close())])
+    expect([started, reported]).toEqual([80, []])
+  })
+
+  test('a queue in a full database can be emptied', async () => {
+    const db = open()
+    await db.transaction(async ({ mails }) => {
+      mails.add('plain')
+      await mails.add('special', { key: 1, group: 'a' })
+    })
+    await using _ = await pretendFull(cluster.connect({ user: ROOT }))
+    await db.transaction(async ({ mails }) => {
+      for (const job of await mails.list()) await mails.cancel(job)
+    })
+    expect(await db.read(({ mails }) => mails.count())).toBe(0)
   })
 
   test('a full database takes transactions that only delete, and refuses their neighbours', async () => {

@@ -115,7 +115,8 @@ export class Changes {
     using scope = feed.scope
     const { listeners } = feed
     try {
-      for await (const { events } of link.watch(space, { retry: false, signal: scope.signal })) {
+      const options = { retry: false, signal: scope.signal }
+      for await (const { events } of link.watch({ prefix: space }, options)) {
         if (feed.since === Infinity) {
           feed.since = clock.now()
           for (const listener of listeners) this.#maybeCompare(listener)

@@ -4,6 +4,7 @@ import {
   ClientError,
   Code,
   type EtcdClient,
+  type Keys,
   type Txn,
   type TxnOutcome,
   type WatchBatch,
@@ -93,10 +94,10 @@ export class Link {
     return this.ask((etcd, all) => etcd.txn(txn, all), options)
   }
 
-  async *watch(prefix: string, options: WatchOptions): AsyncGenerator<WatchBatch, void> {
+  async *watch(keys: Keys, options: WatchOptions): AsyncGenerator<WatchBatch, void> {
     const traced = { ...options, traceRetry: this.#note }
     try {
-      for await (const batch of this.#parts.etcd.watchBatches({ prefix }, traced)) {
+      for await (const batch of this.#parts.etcd.watchBatches(keys, traced)) {
         this.#noteAnswer()
         yield batch
       }

@@ -1,5 +1,7 @@
 /** How a queue is declared, and what transactions and workers can do with it. */
 import { checkOptions } from '../base/checks.ts'
+import type { Key } from '../format/keys.ts'
+import type { PageOptions } from '../tables/definition.ts'
 import { checkSchema, type Schema } from '../tables/schema.ts'
 
 /** What {@link queue} returns. */
@@ -16,11 +18,24 @@ export interface Job<Payload = unknown> {
   readonly attempts: number
   /** The message of the latest failure. */
   readonly error?: string
+  /** The messages of that error's causes, if it has any: `fetch failed` alone does not say why. */
+  readonly cause?: string
+  /** The time of that failure, in milliseconds since 1970. */
+  readonly failedAt?: number
+  /** When it is due, or was, in milliseconds since 1970. A dead job has no such time. */
+  readonly dueAt?: number
+  /** As it was given to `add`. */
+  readonly key?: Key
+  /** As it was given to `add`. */
+  readonly group?: string
 }
 
 /** A queue in a query. */
 export interface ReadonlyQueue<Payload = unknown> {
-  /** The jobs that wait or run, in the order in which they are due. Default: all. */
+  /**
+   * The jobs that wait or run, in the order in which they are due. Those that have a group come first, group
+   * by group. Default: all.
+   */
   list(options?: { readonly limit?: number }): Promise<Job<Payload>[]>
   /**
    * The jobs that have used up their attempts, by id. They stay until they are retried or discarded. One
@@ -43,10 +58,54 @@ export interface Queue<Payload = unknown, Input = Payload> extends ReadonlyQueue
 }
 
 /** What a query can do with a queue. */
-export type QueueInQuery<Payload> = ReadonlyQueue<Payload>
+export interface QueueInQuery<Payload> extends ReadonlyQueue<Payload> {
+  /** How many jobs wait or run. With `group`, how many wait in that group. */
+  count(options?: { readonly group?: string | undefined }): Promise<number>
+  /** How many jobs are dead. */
+  countDead(): Promise<number>
+  /** A part of `list`. With `group`, of the jobs that wait in that group. */
+  page(
+    options?: JobPageOptions & { readonly group?: string | undefined },
+  ): Promise<JobPage<Payload>>
+  /** A part of `listDead`. */
+  pageDead(options?: JobPageOptions): Promise<JobPage<Payload>>
+}
+
+export type JobPageOptions = Pick<PageOptions<never>, 'cursor' | 'limit' | 'reverse'>
+
+export interface JobPage<Payload = unknown> {
+  readonly rows: Job<Payload>[]
+  /** The cursor for the next page, which can go into a URL; undefined if no job follows. */
+  readonly next: string | undefined
+}
+
+export interface AddOptions {
+  /** The job is due so many milliseconds from now, by the clock of this process. Default 0. */
+  readonly delayMs?: number | undefined
+  /**
+   * Groups, such as tenants, take turns at the workers, and `concurrencyPerGroup` limits each. After the first
+   * job with a group or a key, processes of release 0.3 can no longer use the database.
+   */
+  readonly group?: string | undefined
+}
 
 /** What a transaction can do with a queue. */
-export type QueueInTransaction<Payload, Input> = QueueInQuery<Payload> & Queue<Payload, Input>
+export interface QueueInTransaction<Payload, Input>
+  extends QueueInQuery<Payload>, Queue<Payload, Input> {
+  /**
+   * Adds a job, unless one with this key waits, which then stays as it is. Resolves with the id of the one that
+   * waits now. A job that runs keeps no other out, since it may have read its rows already. This reads the
+   * queue, so await it.
+   */
+  add(payload: Input, options: AddOptions & { readonly key: Key }): Promise<string>
+  /** Adds a job when the transaction commits, and returns its id. Throws as the `put` of a table does. */
+  add(payload: Input, options?: AddOptions & { readonly key?: undefined }): string
+  /**
+   * Deletes a job that waits: one from a list or page, or the one with a key. False if there is none, as when a
+   * worker has started it. A job that has failed since it was listed must be listed again.
+   */
+  cancel(job: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean>
+}
 
 /** What a handler is told besides the payload. */
 export interface Delivery<Tables> {
@@ -54,7 +113,7 @@ export interface Delivery<Tables> {
   readonly id: string
   /** 1 for the first. */
   readonly attempt: number
-  /** Aborts when the worker stops, or has lost its claim, so that another may get the job. */
+  /** Aborts after `timeoutMs`, when the worker stops, or when it has lost its claim, so that another may get the job. */
   readonly signal: AbortSignal
   /**
    * Runs a transaction that also finishes the job, so its writes happen once however often the job is
@@ -68,6 +127,16 @@ export interface Delivery<Tables> {
 export interface WorkOptions {
   /** How many handlers run at a time in this worker. Default 1. */
   readonly concurrency?: number
+  /**
+   * How many jobs of one group run at a time, in all processes together. Give all workers of a queue the same.
+   * Default: no limit.
+   */
+  readonly concurrencyPerGroup?: number
+  /**
+   * After so many milliseconds, an attempt has failed: its signal aborts, its `finish` rejects, and its place
+   * goes to another job, even if the handler goes on. Default: no limit.
+   */
+  readonly timeoutMs?: number
   /** After this many attempts, a job is dead. One whose worker died or lost its claim counts too. Default 10. */
   readonly maxAttempts?: number
   /** The pause after the first failure, in milliseconds. It doubles each time, up to an hour. Default 1,000. */

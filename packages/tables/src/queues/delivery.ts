@@ -1,10 +1,14 @@
 /** One attempt at a job: its handler runs, and how that ends decides what becomes of the job. */
 import { captureContext } from '@coracle/etcd-client/carrier'
 import { checkType } from '../base/checks.ts'
-import { isTablesError } from '../base/errors.ts'
+import { isTablesError, TablesError } from '../base/errors.ts'
+import { Scope, unlessAborted } from '../base/waiting.ts'
 import type { Draft } from '../commit/draft.ts'
+import type { Store } from '../commit/store.ts'
 import type { Delivery } from './definition.ts'
-import { type JobStore, type StoredJob, withError } from './job-store.ts'
+import { findDelay, JobError, type RetryPolicy, withFailure } from './failures.ts'
+import type { JobStore } from './job-store.ts'
+import type { StoredJob } from './jobs.ts'
 
 export type Handler<Tables> = (payload: unknown, delivery: Delivery<Tables>) => unknown
 
@@ -14,13 +18,12 @@ export type Finisher<Tables> = (
   body: (tables: Tables) => unknown,
 ) => { readonly isNested: boolean; readonly result: Promise<unknown> }
 
-export interface DeliveryParts<Tables> {
+export interface DeliveryParts<Tables> extends RetryPolicy {
+  readonly store: Store
   readonly jobs: JobStore
   readonly handler: Handler<Tables>
   readonly finisher: Finisher<Tables>
-  readonly maxAttempts: number
-  readonly backoffMs: number
-  readonly report: (what: string, cause?: unknown) => void
+  readonly timeoutMs: number
   /** Repeats a write to the queue through outages. */
   readonly persist: (write: () => Promise<void>) => Promise<void>
 }
@@ -36,41 +39,47 @@ type Ending =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
 
-const MAX_BACKOFF_MS = 3_600_000
-
-/** Resolves when the outcome is stored, or the job is another worker's. */
+/** Resolves with true when the outcome is stored, and with false if the job is no longer as it was claimed. */
 export async function deliver<Tables>(
   parts: DeliveryParts<Tables>,
   claimed: StoredJob,
   { signal, isStop }: Interruption,
-): Promise<void> {
-  const { jobs, persist, report, maxAttempts } = parts
+): Promise<boolean> {
+  const { jobs, persist, maxAttempts } = parts
+  const { report } = parts.store
   const { job } = claimed
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
     return await fail(parts, claimed, uncounted, new Error('its worker stopped or lost its claim'))
   // An attempt that a deployment cuts short does not count, so deployments kill no jobs.
-  const giveBack = (): Promise<void> =>
+  const giveBack = (): Promise<boolean> =>
     unlessLost(persist(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
   const ending = await runHandler(parts, claimed, signal)
-  if (ending.type === 'returned') await unlessLost(persist(() => jobs.finish(claimed)))
-  else if (ending.type === 'threw-when-finished')
+  if (ending.type === 'returned') return await unlessLost(persist(() => jobs.finish(claimed)))
+  if (ending.type === 'threw') {
+    const isCutShort = isStop() && !(ending.error instanceof JobError)
+    return await (isCutShort ? giveBack() : fail(parts, claimed, job, ending.error))
+  }
+  if (ending.type === 'threw-when-finished')
     report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, ending.error)
-  else if (ending.type === 'threw')
-    await (isStop() ? giveBack() : fail(parts, claimed, job, ending.error))
+  return true
 }
 
 async function runHandler<Tables>(
-  { jobs, handler, finisher }: DeliveryParts<Tables>,
+  { store, jobs, handler, finisher, timeoutMs }: DeliveryParts<Tables>,
   claimed: StoredJob,
-  signal: AbortSignal,
+  interrupted: AbortSignal,
 ): Promise<Ending> {
+  using timeout = new Timeout(store, timeoutMs)
+  using scope = timeoutMs === Infinity ? null : new Scope(interrupted, timeout.signal)
+  const signal = scope?.signal ?? interrupted
   const { id, payload, attempts } = claimed.job
   let isFinished = false
   const finishing = new Set<Promise<unknown>>()
   const commit = async (body: (tables: Tables) => unknown): Promise<unknown> => {
     checkType('body', body, 'function')
+    timeout.signal.throwIfAborted()
     const { isNested, result } = finisher((draft) => jobs.remove(draft, claimed), body)
     const value = await result
     isFinished ||= !isNested
@@ -83,46 +92,62 @@ async function runHandler<Tables>(
     finishing.add(finished)
     return finished
   }
-  try {
+  const run = async (): Promise<void> => {
     // In a context of its own, or an `enterWith` would reach the jobs that start after it.
     await captureContext()(() =>
       handler(structuredClone(payload), { id, attempt: attempts, signal, finish }),
     )
     // If the handler has not awaited `finish`, the job must not end without those writes.
     await Promise.all(finishing)
+  }
+  try {
+    await unlessAborted(run(), timeout.signal)
     return { type: isFinished ? 'finished' : 'returned' }
   } catch (error) {
     return { type: isFinished ? 'threw-when-finished' : 'threw', error }
   }
 }
 
+class Timeout extends AbortController implements Disposable {
+  readonly #stop: () => void
+
+  constructor({ clock }: Store, timeoutMs: number) {
+    super()
+    const expire = (): void =>
+      this.abort(new TablesError('TIMEOUT', `the handler has not ended within ${timeoutMs} ms`))
+    this.#stop = timeoutMs === Infinity ? () => {} : clock.after(timeoutMs, expire)
+  }
+
+  [Symbol.dispose](): void {
+    this.#stop()
+  }
+}
+
 async function fail<Tables>(
-  { jobs, persist, report, maxAttempts, backoffMs }: DeliveryParts<Tables>,
+  { store: { clock, report }, jobs, persist, ...policy }: DeliveryParts<Tables>,
   claimed: StoredJob,
   before: StoredJob['job'],
   error: unknown,
-): Promise<void> {
-  const job = withError(before, error)
-  const isDead = job.attempts >= maxAttempts
-  const delayMs = Math.min(
-    backoffMs * 2 ** Math.min(job.attempts - 1, 32),
-    Math.max(backoffMs, MAX_BACKOFF_MS),
-  )
-  let fate = isDead ? 'is dead' : `runs again in ${delayMs} ms`
-  await unlessLost(
+): Promise<boolean> {
+  const job = withFailure(before, error, clock.date())
+  const delayMs = findDelay(policy, job.attempts, error)
+  const isStored = await unlessLost(
     persist(() =>
-      isDead ? jobs.moveToDead(claimed, job) : jobs.reschedule(claimed, job, delayMs),
+      delayMs === null ? jobs.moveToDead(claimed, job) : jobs.reschedule(claimed, job, delayMs),
     ),
-    () => (fate = 'is no longer with this worker'),
   )
+  const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
+  const fate = isStored ? outcome : 'is no longer with this worker'
   report(`the job ${job.id} of ${jobs.name} ${fate} after attempt ${job.attempts}`, error)
+  return isStored
 }
 
-async function unlessLost(write: Promise<void>, onLost = (): unknown => null): Promise<void> {
+async function unlessLost(write: Promise<void>): Promise<boolean> {
   try {
     await write
+    return true
   } catch (error) {
-    if (!isTablesError(error, 'JOB_LOST')) throw error
-    onLost()
+    if (isTablesError(error, 'JOB_LOST')) return false
+    throw error
   }
 }

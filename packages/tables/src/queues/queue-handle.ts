@@ -1,19 +1,37 @@
 /** A queue, as one attempt sees it. */
 import { checkOptions, checkType } from '../base/checks.ts'
+import type { Found } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
-import { prefixRange } from '../format/keys.ts'
+import { encodeKey, type Key, prefixRange, type Range } from '../format/keys.ts'
 import type { Context } from '../tables/context.ts'
 import type { ListOptions } from '../tables/definition.ts'
-import { planListing } from '../tables/listing.ts'
+import { page, planListing, type Selection } from '../tables/listing.ts'
 import { validate } from '../tables/schema.ts'
 import { formatValue } from '../tables/values.ts'
-import type { Job, Queue, QueueDefinition } from './definition.ts'
-import { nextJobId, parseJob, QueueLayout } from './jobs.ts'
+import type {
+  AddOptions,
+  Job,
+  JobPage,
+  JobPageOptions,
+  QueueDefinition,
+  QueueInTransaction,
+} from './definition.ts'
+import { type JobEntry, listWrites, loadHolder, recallHolder } from './enqueue.ts'
+import { checkDelay } from './failures.ts'
+import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
 /** A job that fails is written again with its error, which must fit too. */
 const SPARE_BYTES = 8_192
+/** Its key and its group are parts of several keys, which such a request compares and writes. */
+const NAMES_PER_REQUEST = 10
 
-export class QueueHandle implements Queue {
+interface Contents {
+  readonly payload: unknown
+  readonly key?: Key | undefined
+  readonly group?: string | undefined
+}
+
+export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   readonly #context: Context
   readonly #name: string
   readonly #definition: QueueDefinition
@@ -26,15 +44,63 @@ export class QueueHandle implements Queue {
     this.#layout = new QueueLayout(context.store.layout, name)
   }
 
-  add(input: unknown, options: { readonly delayMs?: number } = {}): string {
-    checkOptions('the options of add', options, ['delayMs'])
-    const { delayMs = 0 } = options
-    checkType('delayMs', delayMs, 'number')
-    if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs must be finite, not ${delayMs}`)
+  add(input: unknown, options: AddOptions & { readonly key: Key }): Promise<string>
+  add(input: unknown, options?: AddOptions): string
+  add(input: unknown, options: AddOptions & { readonly key?: Key } = {}): Promise<string> | string {
+    checkOptions('the options of add', options, ['delayMs', 'key', 'group'])
+    const { delayMs = 0, key, group } = options
+    checkDelay('delayMs', delayMs)
+    checkGroup(group)
     const payload = validate(`${this.#name}.payload`, this.#definition.schema, input)
-    const id = nextJobId()
-    this.#enqueue({ id, payload, attempts: 0 }, delayMs)
-    return id
+    const entry = this.#toEntry(nextJobId(), { payload, key, group }, delayMs)
+    if (key === undefined) return this.#enqueue(entry)
+    return this.#context.read(async (draft) => {
+      await loadHolder(draft, this.#layout, key)
+      const holder = recallHolder(draft, this.#layout, key)
+      return holder === null ? this.#enqueue(entry) : parseJob(holder.key, holder.text).id
+    })
+  }
+
+  cancel(target: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean> {
+    return this.#context.read(async (draft) => {
+      const layout = this.#layout
+      const key = await this.#locate(draft, target)
+      const text = key === undefined ? undefined : await draft.get(key)
+      if (key === undefined || text === undefined) return false
+      const job = parseJob(key, text)
+      // A claim changes the job, so one without attempts needs no comparison of its claim.
+      if (job.attempts > 0 && (await draft.get(layout.claim(job.id))) !== undefined) return false
+      const holder = job.key === undefined ? undefined : layout.holder(job.key)
+      if (holder !== undefined && (await draft.get(holder)) === layout.toPointer(key))
+        this.#context.write(holder, undefined)
+      this.#context.write(key, undefined)
+      return true
+    })
+  }
+
+  count(options: { readonly group?: string | undefined } = {}): Promise<number> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of count', options, ['group'])
+      return draft.count(this.#select(options.group))
+    })
+  }
+
+  countDead(): Promise<number> {
+    return this.#context.read((draft) => draft.count(prefixRange(this.#layout.dead)))
+  }
+
+  page(options: JobPageOptions & { readonly group?: string | undefined } = {}): Promise<JobPage> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of page', options, ['group', 'cursor', 'limit', 'reverse'])
+      return this.#page(draft, this.#name, this.#select(options.group), options)
+    })
+  }
+
+  pageDead(options: JobPageOptions = {}): Promise<JobPage> {
+    return this.#context.read((draft) => {
+      checkOptions('the options of pageDead', options, ['cursor', 'limit', 'reverse'])
+      return this.#page(draft, `${this.#name}.dead`, prefixRange(this.#layout.dead), options)
+    })
   }
 
   list(options: { readonly limit?: number } = {}): Promise<Job[]> {
@@ -52,27 +118,59 @@ export class QueueHandle implements Queue {
   }
 
   retry(id: string): Promise<boolean> {
-    return this.#takeDead(id, ({ payload }) => this.#enqueue({ id, payload, attempts: 0 }, 0))
+    return this.#takeDead(id, async (draft, job) => {
+      if (job.key !== undefined) await loadHolder(draft, this.#layout, job.key)
+      this.#enqueue(this.#toEntry(id, job, 0))
+    })
   }
 
   discard(id: string): Promise<boolean> {
     return this.#takeDead(id, () => {})
   }
 
-  #enqueue(job: Job, delayMs: number): void {
+  #toEntry(id: string, { payload, key, group }: Contents, delayMs: number): JobEntry {
     const { store } = this.#context
-    const key = this.#layout.job(Math.ceil(store.clock.date() + delayMs), job.id)
-    this.#context.write(key, formatValue(store, this.#name, job, SPARE_BYTES))
+    const job = { id, payload, attempts: 0, key, group } as Job
+    const place = this.#layout.job({ id, dueAt: Math.ceil(store.clock.date() + delayMs), group })
+    const names = (key === undefined ? '' : encodeKey(key)) + (group ? encodeKey(group) : '')
+    const spareBytes = SPARE_BYTES + NAMES_PER_REQUEST * Buffer.byteLength(names)
+    return { key: place, text: formatValue(store, this.#name, job, spareBytes), job }
   }
 
-  #takeDead(id: string, use: (job: Job) => void): Promise<boolean> {
+  /** Returns the id. */
+  #enqueue(entry: JobEntry): string {
+    const { current, shared } = this.#context
+    const { id, key, group } = entry.job
+    for (const write of listWrites(current.draft, this.#layout, entry)) current.write(...write)
+    if (key !== undefined || group !== undefined) shared.features.add(KEYS_AND_GROUPS)
+    return id
+  }
+
+  /** Where the job is if it waits. */
+  async #locate(draft: Draft, target: Partial<Job>): Promise<string | undefined> {
+    const { id, dueAt, group, key } = target ?? {}
+    checkGroup(group)
+    if (typeof id === 'string' && typeof dueAt === 'number')
+      return this.#layout.job({ id, dueAt, group })
+    if (key === undefined || id !== undefined)
+      throw new TypeError('cancel takes a job from a list or page, with its dueAt, or { key }')
+    await loadHolder(draft, this.#layout, key)
+    return recallHolder(draft, this.#layout, key)?.key
+  }
+
+  #select(group: string | undefined): Range {
+    checkGroup(group)
+    return group === undefined ? prefixRange(this.#layout.jobs) : this.#layout.pendingIn(group)
+  }
+
+  #takeDead(id: string, use: (draft: Draft, job: Job) => unknown): Promise<boolean> {
     return this.#context.read(async (draft) => {
       checkType('id', id, 'string')
       const key = this.#layout.deadJob(id)
       const text = await draft.get(key)
       if (text === undefined) return false
       this.#context.write(key, undefined)
-      use(parseJob(key, text))
+      await use(draft, parseJob(key, text))
       return true
     })
   }
@@ -81,6 +179,31 @@ export class QueueHandle implements Queue {
     const locate = (id: string): string => this.#layout.deadJob(id)
     const listing = planListing(prefixRange(space), options, { bound: locate, cursor: locate })
     const found = await draft.scan(listing.range, listing)
-    return await draft.store.pacer.map(found, ([key, text]) => parseJob(key, text))
+    return await draft.store.pacer.map(found, (each) => this.#toJob(each))
   }
+
+  async #page(draft: Draft, name: string, whole: Range, options: JobPageOptions): Promise<JobPage> {
+    const { layout, pacer } = draft.store
+    const selection: Selection<never, never> = {
+      name,
+      space: layout.space(name),
+      whole,
+      bound: String,
+      cursor: String,
+      scan: (range, scanOptions) => draft.scan(range, scanOptions),
+      toRows: (found) => pacer.map(found, (each) => ({ key: each[0], value: this.#toJob(each) })),
+    }
+    const { rows, next } = await page(selection, options)
+    return { rows: rows.map(({ value }) => value as Job), next }
+  }
+
+  #toJob([key, text]: Found): Job {
+    const job = parseJob(key, text)
+    const place = key.startsWith(this.#layout.jobs) ? this.#layout.findPlace(key) : null
+    return place === null ? job : { ...job, dueAt: place.dueAt }
+  }
+}
+
+function checkGroup(group: string | undefined): void {
+  if (group !== undefined) checkType('group', group, 'string')
 }

@@ -1,18 +1,27 @@
 /** Keeps the places of a worker filled with the jobs that are due, through outages of any length. */
 import { Code, type Lease } from '@coracle/etcd-client'
 import { onAbort } from '@coracle/etcd-client/carrier'
-import { checkInteger, checkLimit, checkOptions, checkSignal, checkType } from '../base/checks.ts'
+import { checkType } from '../base/checks.ts'
 import { hasCode, isFull, isTablesError, isTransient } from '../base/errors.ts'
 import { RETRY_MS, Scope, Tasks, unlessAborted, whenAborted } from '../base/waiting.ts'
+import type { Changes } from '../commit/changes.ts'
 import { CLEAN_UP } from '../commit/link.ts'
+import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import type { WorkOptions } from './definition.ts'
 import { deliver, type DeliveryParts, type Finisher, type Handler } from './delivery.ts'
-import type { JobStore, StoredJob, Survey } from './job-store.ts'
+import type { JobStore } from './job-store.ts'
+import type { StoredJob } from './jobs.ts'
+import { Line } from './line.ts'
 import type { Probation } from './probation.ts'
+import { Scout } from './scout.ts'
+import type { Survey } from './survey.ts'
+import { resolveWorkOptions, type WorkSettings } from './work-options.ts'
 
 export interface WorkerParts<Tables> {
   readonly store: Store
+  readonly scheduler: Scheduler
+  readonly changes: Changes
   readonly jobs: JobStore
   readonly probation: Probation
   readonly finisher: Finisher<Tables>
@@ -24,6 +33,10 @@ interface Tenure {
   /** Aborts when the worker stops, or the lease ends. */
   readonly scope: Scope
   readonly handlers: Tasks
+  readonly scout: Scout
+  readonly line: Line
+  /** Whether it has met another worker. One that is alone saves the writes of the line. */
+  hasRivals: boolean
 }
 
 /** A clock may be set while a timer runs. */
@@ -36,8 +49,8 @@ export class Worker<Tables> {
   readonly #jobs: JobStore
   readonly #probation: Probation
   readonly #delivery: DeliveryParts<Tables>
-  readonly #concurrency: number
-  readonly #ttl: number
+  readonly #settings: WorkSettings
+  readonly #newScout: (lease: Lease) => Scout
   /** The ids of the jobs that are being handled, under any lease. */
   readonly #running = new Set<string>()
   /** The ends of the leases, each of which follows its last handler. */
@@ -50,35 +63,15 @@ export class Worker<Tables> {
 
   constructor(parts: WorkerParts<Tables>, handler: Handler<Tables>, options: WorkOptions) {
     checkType('handler', handler, 'function')
-    checkOptions('the options of work', options, [
-      'concurrency',
-      'maxAttempts',
-      'backoffMs',
-      'ttl',
-      'signal',
-    ])
-    const { concurrency = 1, maxAttempts = 10, backoffMs = 1_000, ttl = 10, signal } = options
-    checkInteger('concurrency', concurrency, 1)
-    checkLimit('maxAttempts', maxAttempts, 1)
-    checkInteger('backoffMs', backoffMs, 0)
-    checkInteger('ttl', ttl, 1)
-    checkSignal(signal)
+    const settings = resolveWorkOptions(options)
     const { store, jobs, probation, finisher } = parts
     const persist = (write: () => Promise<void>): Promise<void> => this.#persist(write)
     this.#store = store
     this.#jobs = jobs
     this.#probation = probation
-    this.#delivery = {
-      jobs,
-      handler,
-      finisher,
-      maxAttempts,
-      backoffMs,
-      report: store.report,
-      persist,
-    }
-    this.#concurrency = concurrency
-    this.#ttl = ttl
+    this.#settings = settings
+    this.#delivery = { ...settings, store, jobs, handler, finisher, persist }
+    this.#newScout = (lease) => new Scout(parts, jobs.layout, lease, settings)
   }
 
   /**
@@ -104,9 +97,12 @@ export class Worker<Tables> {
   async #grantLease(): Promise<Lease | null> {
     const { signal } = this.#stop
     try {
-      return await this.#store.link.ask((etcd, options) => etcd.lease(this.#ttl, options), {
-        signal,
-      })
+      return await this.#store.link.ask(
+        (etcd, options) => etcd.lease(this.#settings.ttl, options),
+        {
+          signal,
+        },
+      )
     } catch (error) {
       if (!signal.aborted) await this.#waitOut(error)
       return null
@@ -119,6 +115,9 @@ export class Worker<Tables> {
       lease,
       scope: new Scope(this.#stop.signal, lease.ended),
       handlers: new Tasks(),
+      scout: this.#newScout(lease),
+      line: new Line(this.#store, this.#jobs.layout.line, lease),
+      hasRivals: false,
     }
     try {
       while (!tenure.scope.signal.aborted) await this.#step(tenure)
@@ -131,10 +130,12 @@ export class Worker<Tables> {
     }
   }
 
-  async #end({ lease, scope, handlers }: Tenure): Promise<void> {
+  async #end({ lease, scope, handlers, line }: Tenure): Promise<void> {
     using open = new Scope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
+    // The lease lasts until the handlers have ended, and the next in the line should not wait for that.
+    this.#store.tasks.add(Promise.allSettled([line.leave(CLEAN_UP)]))
     // Once the database is closed, no handler can finish its job any more, so another worker should have it.
     await Promise.race([handlers.settled(), closed])
     // If this fails, the lease expires.
@@ -144,24 +145,12 @@ export class Worker<Tables> {
     await handlers.settled()
   }
 
-  /** Starts what is due, or else waits until that may have changed. */
   async #step(tenure: Tenure): Promise<void> {
-    const { lease, scope } = tenure
-    const { clock } = this.#store
+    const { scope } = tenure
     using waiting = new Scope(scope.signal)
     this.#wake = () => waiting.abort()
-    const count = this.#concurrency - this.#running.size
-    if (count === 0) return await whenAborted(waiting.signal)
-    const { ended } = this.#probation
-    const wanted = { lease, count, running: this.#running, maySuspectRun: ended === null }
     try {
-      const survey = await unlessAborted(this.#jobs.survey(wanted), scope.signal)
-      if (survey.claimed.length + survey.due.length > 0) return await this.#take(survey, tenure)
-      await Promise.race([
-        clock.sleep(Math.min(survey.nextAt - clock.date(), MAX_SLEEP_MS), waiting.signal),
-        this.#jobs.waitForChange(survey, waiting.signal),
-        ...(ended === null ? [] : [ended]),
-      ])
+      await this.#startOrWait(tenure, waiting.signal)
     } catch (error) {
       // The lease has ended, and its keep-alive has not noticed yet.
       if (hasCode(error, Code.NOT_FOUND)) scope.abort(error)
@@ -169,40 +158,63 @@ export class Worker<Tables> {
     }
   }
 
-  async #take(survey: Survey, tenure: Tenure): Promise<void> {
-    const hasSuspect = [...survey.claimed, ...survey.due].some(({ isSuspect }) => isSuspect)
+  /** Starts what is due, or else waits until that may have changed. `woken` aborts when a handler ends. */
+  async #startOrWait(tenure: Tenure, woken: AbortSignal): Promise<void> {
+    const { scout, line, scope } = tenure
+    const { clock } = this.#store
+    const count = this.#settings.concurrency - this.#running.size
+    if (count === 0) return await line.leave().then(() => whenAborted(woken))
+    const { ended } = this.#probation
+    const wanted = { count, running: this.#running, maySuspectRun: ended === null }
+    const survey = await unlessAborted(scout.survey(wanted), scope.signal)
+    const hasWork = survey.found.length + survey.chores.length > 0
+    if (hasWork && (await this.#take(survey, tenure))) return await line.maybeEndShift()
+    tenure.hasRivals ||= hasWork || survey.hasOthers
+    if (tenure.hasRivals && !line.isFirst) return await line.wait(survey.revision, scope.signal)
+    if (hasWork) return
+    await Promise.race([
+      clock.sleep(Math.min(survey.nextAt - clock.date(), MAX_SLEEP_MS), woken),
+      scout.waitForChange(survey, woken),
+      ...(ended === null ? [] : [ended]),
+    ])
+  }
+
+  /** False if other workers were faster at everything. */
+  async #take(survey: Survey, tenure: Tenure): Promise<boolean> {
+    const hasSuspect = survey.found.some(({ isSuspect }) => isSuspect)
     // Another worker of this process has begun one meanwhile.
-    if (hasSuspect && this.#probation.ended !== null) return
+    if (hasSuspect && this.#probation.ended !== null) return true
     const endProbation = hasSuspect ? this.#probation.begin() : (): void => {}
     let suspect: Promise<void> | undefined
     try {
-      for (const claimed of [
-        ...survey.claimed,
-        ...(await this.#jobs.claim(survey, tenure.lease)),
-      ]) {
+      const taken = await tenure.scout.claim(survey)
+      for (const claimed of taken) {
         const handled = this.#handle(claimed, tenure)
         tenure.handlers.add(handled)
         if (claimed.isSuspect) suspect = handled
       }
+      return (await tenure.scout.doChores(survey)) || taken.length > 0
     } finally {
       Promise.resolve(suspect).then(endProbation, endProbation)
     }
   }
 
   /** Never rejects. */
-  async #handle(claimed: StoredJob, { lease, scope: { signal } }: Tenure): Promise<void> {
+  async #handle(claimed: StoredJob, { scout, scope: { signal } }: Tenure): Promise<void> {
     const { clock, report } = this.#store
     const { id } = claimed.job
     const isStop = (): boolean => signal.aborted && signal.reason === this.#stop.signal.reason
     this.#awaited = null
     this.#running.add(id)
     try {
-      await deliver(this.#delivery, claimed, { signal, isStop })
+      const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
+      // If another tool has deleted the job, its claim is still there, and would count as that of another job.
+      if (!isStored && !signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
       // If this fails too, the worker finds its own claim in the next survey.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
-      if (!signal.aborted) await Promise.allSettled([this.#jobs.dropClaim(claimed, lease)])
+      if (!signal.aborted) await Promise.allSettled([scout.dropClaim(claimed)])
     } finally {
       this.#running.delete(id)
       this.#wake()

@@ -28,6 +28,8 @@ export function outsideBodies<Result>(store: Store, action: () => Result): Resul
 interface Shared {
   /** The tables that they have used. */
   readonly tables: Set<string>
+  /** What their writes need the catalog to list. */
+  readonly features: Set<string>
   /** Whether a nested transaction rejects if it leaves a duplicate. */
   readonly isStrict: boolean
 }
@@ -56,7 +58,9 @@ export class Context {
     this.kind = kind
     this.draft = isNested ? new Draft(within.draft.attempt, within.draft) : new Draft(within)
     this.store = within.store
-    this.shared = isNested ? within.shared : { tables: new Set(), isStrict: isStrict ?? false }
+    this.shared = isNested
+      ? within.shared
+      : { tables: new Set(), features: new Set(), isStrict: isStrict ?? false }
     this.#parent = isNested ? within : null
     if (isNested) within.#hasChildren = true
   }

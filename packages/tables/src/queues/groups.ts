@@ -1,0 +1,96 @@
+/**
+ * Finds jobs in the groups, which take turns.
+ *
+ * Whoever adds a job to a group, or ends one, sets the *flag* of the group, without reading anything. Workers go
+ * round the flags. They take the flag from a group in which nothing can start, and leave an *alarm* if its next
+ * job is due later. So a worker reads neither the backlog of a full group, nor the groups that only wait.
+ */
+import type { Operation, Txn } from '@coracle/etcd-client'
+import type { Stored } from '../commit/snapshot.ts'
+import { narrow, successor } from '../format/keys.ts'
+import type { DatedJob, Survey } from './survey.ts'
+
+interface Group {
+  readonly name: string
+  readonly flag: Stored
+  /** The first jobs that wait, as far as the group has room for them. */
+  readonly next: readonly DatedJob[]
+}
+
+export class GroupRound {
+  readonly #concurrency: number
+  /** The flag that had the latest turn. */
+  #latest = ''
+
+  constructor(concurrencyPerGroup: number) {
+    this.#concurrency = concurrencyPerGroup
+  }
+
+  async search(survey: Survey): Promise<void> {
+    if (survey.room === 0) return
+    const [flags] = await Promise.all([this.#readFlags(survey), ringAlarms(survey)])
+    const share = Math.floor(survey.room / flags.length)
+    const groups = await Promise.all(
+      flags.map(async (each) => ({
+        ...each,
+        next: await this.#readNext(survey, each.name, share),
+      })),
+    )
+    for (const group of groups) {
+      if (survey.room === 0) return
+      this.#latest = group.flag.key
+      serve(survey, group)
+    }
+  }
+
+  /** The flags whose turn it is. */
+  async #readFlags(survey: Survey): Promise<Omit<Group, 'next'>[]> {
+    const { layout, room } = survey
+    const parse = (flag: Stored): Omit<Group, 'next'> => ({
+      name: layout.parseFlag(flag.key),
+      flag,
+    })
+    const turn = successor(this.#latest)
+    const parts = [narrow(layout.flags, { from: turn }), narrow(layout.flags, { to: turn })]
+    const flags = await Promise.all(
+      parts.map((range) => survey.read(range, { limit: room, reverse: false }, parse)),
+    )
+    return flags.flat().slice(0, room)
+  }
+
+  async #readNext(survey: Survey, group: string, share: number): Promise<DatedJob[]> {
+    const { attempt, layout } = survey
+    const running = await attempt.count(layout.runningIn(group))
+    const limit = Math.max(0, Math.min(share, this.#concurrency - running))
+    return await survey.readJobs(layout.pendingIn(group), { limit, reverse: false })
+  }
+}
+
+function serve(survey: Survey, { name, flag, next }: Group): void {
+  const { layout, revision } = survey
+  const due = next.filter(({ dueAt }) => survey.isDue(dueAt))
+  // The limit holds if no other worker has started a job of the group since the count.
+  const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
+  for (const each of due) survey.offer({ ...each, isSuspect: false, condition })
+  if (due.length > 0) return
+  const alarms = next
+    .slice(0, 1)
+    .map(({ dueAt }) => ({ put: layout.alarm(dueAt, name), value: '' }))
+  survey.chores.push(replace(flag, alarms))
+}
+
+async function ringAlarms(survey: Survey): Promise<void> {
+  const { layout, room } = survey
+  const alarms = await survey.read(layout.alarms, { limit: room, reverse: false }, (stored) => ({
+    ...layout.parseAlarm(stored.key),
+    stored,
+  }))
+  for (const { dueAt, group, stored } of alarms)
+    if (survey.isDue(dueAt))
+      survey.chores.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
+}
+
+/** A flag that was set again since the survey stands for a change that the survey has not seen. */
+function replace({ key, modRevision }: Stored, puts: readonly Operation[]): Txn {
+  return { compare: [{ key, modRevision }], success: [{ delete: key }, ...puts] }
+}

@@ -1,0 +1,190 @@
+/**
+ * Finds and claims jobs for a worker, under one lease.
+ *
+ * Its writes are no transactions: workers race for the same jobs, and a lost race must not fail a batch.
+ */
+import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
+import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
+import type { Changes } from '../commit/changes.ts'
+import { AT_ONCE } from '../commit/link.ts'
+import type { Scheduler } from '../commit/scheduler.ts'
+import type { Stored } from '../commit/snapshot.ts'
+import type { Store } from '../commit/store.ts'
+import { prefixRange } from '../format/keys.ts'
+import { peekCatalog } from '../tables/values.ts'
+import { withFailure } from './failures.ts'
+import { FrontSearch } from './front.ts'
+import { GroupRound } from './groups.ts'
+import { nextJobId, type QueueLayout, type StoredJob } from './jobs.ts'
+import { type Candidate, ForeignKeyError, Survey, type Wanted } from './survey.ts'
+import type { WorkSettings } from './work-options.ts'
+
+export interface ScoutParts {
+  readonly store: Store
+  readonly scheduler: Scheduler
+  readonly changes: Changes
+}
+
+/** A sweep reads all claims, and all jobs that run. Without it, a claim that another tool has left could hide a job. */
+const SWEEP_MS = 60_000
+/** For so long after a request has failed, every survey is a sweep, since the request may yet leave a claim. */
+const DOUBT_MS = 3_000
+const ALL = { limit: Infinity, reverse: false }
+
+export class Scout {
+  readonly #parts: ScoutParts
+  readonly #store: Store
+  readonly #layout: QueueLayout
+  readonly #lease: Lease
+  /** The value of its claims. */
+  readonly #name: string
+  readonly #groups: GroupRound
+  /** The groups and the other jobs take turns at being first. */
+  #areGroupsFirst = false
+  #sweepAt = 0
+  #doubtUntil = 0
+
+  constructor(parts: ScoutParts, layout: QueueLayout, lease: Lease, settings: WorkSettings) {
+    this.#parts = parts
+    this.#store = parts.store
+    this.#layout = layout
+    this.#lease = lease
+    this.#name = lease.id.toString(16)
+    this.#groups = new GroupRound(settings.concurrencyPerGroup)
+  }
+
+  /** The next jobs. What is no job goes to the dead on the way. */
+  async survey(wanted: Wanted): Promise<Survey> {
+    for (;;) {
+      try {
+        // A handler that ends during the reads may still have its claim in the snapshot.
+        return await this.#survey({ ...wanted, running: new Set(wanted.running) })
+      } catch (error) {
+        if (error instanceof BinaryKeyError) await this.#moveUnreadable(error.stored, error)
+        else if (error instanceof ForeignKeyError)
+          await this.#moveUnreadable(error.stored, error.cause)
+        else throw error
+      }
+    }
+  }
+
+  /** Resolves when the survey is out of date, or the signal aborts. */
+  waitForChange({ attempt }: Survey, signal: AbortSignal): Promise<void> {
+    return this.#parts.changes.wait(attempt, signal)
+  }
+
+  /** The jobs of the survey that are now this worker's. */
+  async claim({ found }: Survey): Promise<StoredJob[]> {
+    const wanted = found.filter(({ isOwn }) => !isOwn)
+    const own = found.filter(({ isOwn }) => isOwn)
+    if (wanted.length === 0) return own
+    const front = wanted.findLast(({ isFront }) => isFront)
+    const claims = wanted.map((each) => this.#planClaim(each, each === front))
+    const success = claims.map(({ operation }) => operation)
+    // The claim of a job in a group deletes a key, which a transaction may have listed.
+    if (wanted.some(({ job }) => job.group !== undefined))
+      success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
+    const { answers } = await this.#orDoubt(this.#store.link.txn({ success }, AT_ONCE))
+    const won = claims.filter((_, at) => this.#hasWon(answers[at]))
+    return [...own, ...won.map(({ claimed }) => claimed)]
+  }
+
+  /** Whether any was still to be done. */
+  async doChores({ chores }: Survey): Promise<boolean> {
+    const outcomes = await Promise.all(chores.map((txn) => this.#store.link.txn(txn, AT_ONCE)))
+    return outcomes.some(({ succeeded }) => succeeded)
+  }
+
+  /** Lets any worker take the job, as the end of the lease would. */
+  async dropClaim({ job }: StoredJob): Promise<void> {
+    const key = this.#layout.claim(job.id)
+    const compare = [{ key, value: this.#name }]
+    await this.#orDoubt(this.#store.link.txn({ compare, success: [{ delete: key }] }))
+  }
+
+  async #survey(wanted: Wanted): Promise<Survey> {
+    const layout = this.#layout
+    const attempt = new Attempt(this.#store, this.#parts.scheduler.takeSnapshot())
+    const startedAt = this.#store.clock.now()
+    await attempt.load([layout.front])
+    peekCatalog(attempt)
+    const survey = new Survey(attempt, layout, wanted)
+    const isSweep = startedAt >= this.#sweepAt
+    const [claims, groups] = await Promise.all([
+      isSweep
+        ? attempt.scan(prefixRange(layout.claims), ALL).then(({ length }) => length)
+        : attempt.count(prefixRange(layout.claims)),
+      attempt.count(prefixRange(layout.groups)),
+    ])
+    survey.hasOthers = claims > wanted.running.size
+    const front = new FrontSearch(survey, this.#name)
+    const areGroupsFirst = (this.#areGroupsFirst = !this.#areGroupsFirst && !isSweep)
+    if (groups > 0 && areGroupsFirst) await this.#groups.search(survey)
+    await (isSweep ? front.fromBeginning() : front.fromFront(claims))
+    if (groups > 0 && !areGroupsFirst) await this.#groups.search(survey)
+    if (isSweep && startedAt >= this.#doubtUntil) this.#sweepAt = startedAt + SWEEP_MS
+    return survey
+  }
+
+  #planClaim(candidate: Candidate, isFront: boolean): { claimed: StoredJob; operation: Operation } {
+    const layout = this.#layout
+    const { stored, condition, isSuspect } = candidate
+    const job = { ...candidate.job, attempts: candidate.job.attempts + 1 }
+    const [key, text] = [layout.started(stored.key), JSON.stringify(job)]
+    const [claim, pointer] = [layout.claim(job.id), layout.toPointer(stored.key)]
+    const success: Operation[] = [
+      { put: key, value: text },
+      { put: claim, value: this.#name, lease: this.#lease },
+    ]
+    if (key !== stored.key) success.push({ delete: stored.key })
+    if (isFront) success.push({ put: layout.front, value: pointer })
+    if (job.key !== undefined) {
+      const holder = layout.holder(job.key)
+      const compare = [{ key: holder, value: pointer }]
+      success.push({ txn: { compare, success: [{ delete: holder }] } })
+    }
+    const unchanged = { key: stored.key, modRevision: stored.modRevision }
+    const compare = condition === undefined ? [unchanged] : [unchanged, condition]
+    const operation = { txn: { compare, success, failure: [{ get: claim }] } }
+    return { claimed: { key, text, job, isSuspect }, operation }
+  }
+
+  #hasWon(answer: OperationAnswer | undefined): boolean {
+    if (answer?.type !== 'txn') return false
+    // A proxy has sent the request twice, or an earlier one has arrived late.
+    if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#doubt()
+    return answer.succeeded
+  }
+
+  async #orDoubt(request: Promise<TxnOutcome>): Promise<TxnOutcome> {
+    try {
+      return await request
+    } catch (error) {
+      this.#doubt()
+      throw error
+    }
+  }
+
+  #doubt(): void {
+    this.#sweepAt = 0
+    this.#doubtUntil = this.#store.clock.now() + DOUBT_MS
+  }
+
+  /** Moves what another program has written into the queue to the dead, with its text as the payload. */
+  async #moveUnreadable(stored: Stored, cause: unknown): Promise<void> {
+    const { key, keyBytes, value = '', modRevision } = stored
+    const { link, layout, clock, maxRequestBytes, report } = this.#store
+    // JSON needs up to six bytes for a character.
+    const payload = value.slice(0, maxRequestBytes / 8)
+    const job = withFailure({ id: nextJobId(), payload, attempts: 0 }, cause, clock.date())
+    const compare = [{ key: keyBytes ?? key, modRevision }]
+    const success = [
+      { delete: keyBytes ?? key },
+      { put: layout.deletionMarker(this.#layout.jobs), value: '' },
+      { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
+    ]
+    // Another worker may be faster.
+    if ((await link.txn({ compare, success })).succeeded)
+      report(`the job ${job.id} of ${this.#layout.name} is dead, since it cannot be read`, cause)
+  }
+}

@@ -1,0 +1,91 @@
+/** The cost of a job does not grow with the number of workers, and what saves it loses no job. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { until } from '@coracle/tooling-virtual-time'
+import { expect, test } from 'vitest'
+import { database, queue } from '../src/index.ts'
+import { range } from './support.ts'
+import { startBench } from './virtual.ts'
+
+const TABLES = { jobs: queue<string>() }
+const NEVER = new Promise<void>(() => {})
+
+/** The requests and pairs for each of some jobs, beside workers of which each has one that hangs. */
+async function measure(workers: number, group: string | undefined): Promise<number> {
+  const { open, clock } = await startBench()
+  const producer = open(TABLES)
+  let [cost, done] = [0, 0]
+  const dbs = range(workers).map(() => {
+    const { client } = open({}).link
+    const etcd: EtcdClient = {
+      ...client,
+      txn: (...all) => (cost++, client.txn(...all)),
+      range: (...all) =>
+        client.range(...all).then((answer) => ((cost += 1 + answer.pairs.length), answer)),
+    }
+    return database(etcd, { prefix: 'db/', tables: TABLES, onError() {} })
+  })
+  await producer.transaction(({ jobs }) => range(workers).forEach(() => jobs.add('hangs')))
+  const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
+  const working = dbs.map((db) => db.work('jobs', handle, { concurrency: 2 }))
+  await clock.sleep(500)
+  cost = 0
+  for (const at of range(10)) {
+    await producer.transaction(({ jobs }) => jobs.add('quick', { group }))
+    await until(() => done > at)
+  }
+  const total = cost
+  await Promise.all([...dbs.map((db) => db.close({ timeoutMs: 0 })), ...working])
+  return total / 10
+}
+
+test.each([undefined, 'a'])(
+  'a job in the group %s costs 16 workers what it costs 3',
+  async (group) => {
+    expect(await measure(16, group)).toBeLessThan((await measure(3, group)) * 1.5)
+  },
+)
+
+test.each([1, 20])(
+  '%i jobs that are committed behind the front are found at once',
+  async (count) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES)
+    const started: string[] = []
+    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+    const working = db.work('jobs', handle, { concurrency: 2 })
+    await db.transaction(({ jobs }) => jobs.add('hangs'))
+    await clock.sleep(100)
+    await db.transaction(({ jobs }) =>
+      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+    )
+    await clock.sleep(1_000)
+    expect(started).toEqual(['hangs', ...range(count).map(String)])
+    await Promise.all([db.close({ timeoutMs: 0 }), working])
+  },
+)
+
+test.each([
+  ['dies', 1_100],
+  ['stops while a handler hangs', 50],
+] as const)('if the first in the line %s, a job waits for %i ms at most', async (fate, waitMs) => {
+  const { open, clock, cluster } = await startBench()
+  const [producer, first, ...others] = range(4).map(() => open(TABLES))
+  const stop = new AbortController()
+  let done = 0
+  const work = (db: typeof first, signal?: AbortSignal): void => {
+    const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
+    db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
+  }
+  // A worker that is alone does not line up, so another must have a job.
+  await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
+  for (const db of [producer, first, ...others]) {
+    work(db, db === first ? stop.signal : undefined)
+    await clock.sleep(50)
+  }
+  expect((await cluster.admin.client.range({ prefix: 'db/jobs.line/' })).count).toBe(3)
+  if (fate === 'dies') first!.link.isAlive = false
+  else stop.abort()
+  await producer!.transaction(({ jobs }) => jobs.add('quick'))
+  await clock.sleep(waitMs)
+  expect(done).toBe(1)
+})
