@@ -219,9 +219,6 @@ importers:
       jose:
         specifier: ^6.2.17
         version: 6.2.17
-      p-map:
-        specifier: ^7.0.3
-        version: 7.1.2
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
@@ -675,6 +672,9 @@ importers:
 
   packages/backup:
     dependencies:
+      '@coracle/cluster':
+        specifier: workspace:^
+        version: link:../cluster
       '@coracle/coordination':
         specifier: workspace:^
         version: link:../coordination
@@ -696,9 +696,6 @@ importers:
       '@coracle/storage-file':
         specifier: workspace:^
         version: link:../storage-file
-      p-map:
-        specifier: 'catalog:'
-        version: 7.1.2
     devDependencies:
       '@aws-sdk/client-s3':
         specifier: 'catalog:'

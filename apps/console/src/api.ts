@@ -87,6 +87,8 @@ export interface Cluster {
   readonly alarms: readonly Alarm[]
   /** The newest first. etcd does not tell. */
   readonly elections?: readonly { leaderId: Id; term: number; ageMs: number }[]
+  /** Of a continuous backup, if the user may read of it. The revision is 0 before the first. */
+  readonly backup?: { to: string | null; revision: number; ageMs: number }
   readonly findings: readonly {
     severity: 'ok' | 'warning' | 'critical'
     text: string

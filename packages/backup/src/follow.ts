@@ -4,10 +4,10 @@
  * @internal
  * @packageDocumentation
  */
+export { alongside, inParallel, sleep, type Task } from './base/tasks.ts'
 export type { Batch, Copy } from './follow/copy.ts'
 export { Follower } from './follow/follower.ts'
 export { fetchLeaseIds, fetchTtls, toGrants, without } from './follow/leases.ts'
 export { CompactedError, countBytes, type Revision } from './follow/revisions.ts'
 export { ANY_KEY, fetchRevision, hasCode, nullIf, type Source } from './follow/source.ts'
-export { alongside, inParallel, type Task } from './follow/tasks.ts'
 export { fetchUsers } from './follow/users.ts'

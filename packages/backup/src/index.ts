@@ -3,4 +3,19 @@
  *
  * @packageDocumentation
  */
+export type { ArchiveOptions } from './archive/open.ts'
+export { BackupError, type BackupErrorCode, type Moment } from './base/error.ts'
 export { readRange, spool } from './base/spool.ts'
+export type { ApplyOptions } from './put-back/apply.ts'
+export { planPutBack, type PutBack, type PutBackOptions } from './put-back/plan.ts'
+export { skipTo, toFirstContents } from './restore/first-contents.ts'
+export {
+  type ArchiveReport,
+  listBackups,
+  type TimelineReport,
+  verifyBackups,
+} from './restore/inspect.ts'
+export { type BackupState, type BumpOptions, openBackup } from './restore/open-state.ts'
+export type { MomentOptions, SourceOptions } from './restore/target.ts'
+export type { BackupOptions } from './run/options.ts'
+export { prepareBackup, type RunningBackup, startBackup } from './run/start.ts'

@@ -3,12 +3,16 @@
  *
  * @packageDocumentation
  */
-export { toFirstContents } from './backups/contents.ts'
+export { BackupError, type Moment } from '@coracle/backup'
+export type { EmbeddedBackupOptions } from './backups/continuous.ts'
 export { type BackupFile, openBackupFile } from './backups/file.ts'
 export {
   recoverEmbedded,
   type RecoverEmbeddedOptions,
+  type RestoredMoment,
   restoreEmbedded,
+  restoreEmbeddedAt,
+  type RestoreEmbeddedAtOptions,
   type RestoreEmbeddedOptions,
 } from './offline.ts'
 export { type Embedded, type EmbeddedOptions, startEmbedded } from './start.ts'

@@ -1,5 +1,11 @@
 /** What an operator does with the directory of a member that is not running. */
-import { spool } from '@coracle/backup'
+import {
+  type BackupState,
+  type MomentOptions,
+  openBackup,
+  spool,
+  toFirstContents,
+} from '@coracle/backup'
 import {
   type BackupInfo,
   type BackupSource,
@@ -11,11 +17,10 @@ import {
   restoreSnapshot,
   unpackBackup,
 } from '@coracle/cluster'
-import { encodeSnapshot } from '@coracle/kv-state-machine'
+import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
 import { type Recovery, systemEnvironment } from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
 import { fileStorage, isFileStorage } from '@coracle/storage-file'
-import { toFirstContents } from './backups/contents.ts'
 import { openBackupFile } from './backups/file.ts'
 import { skipRevisions } from './backups/skip-revisions.ts'
 import { locateLog, openKeys, resolveLocation } from './directory.ts'
@@ -31,6 +36,10 @@ export interface RecoverEmbeddedOptions {
 
 export interface RestoreEmbeddedOptions
   extends RecoverEmbeddedOptions, Pick<RestoreOptions, 'bumpTerm'> {}
+
+export interface RestoreEmbeddedAtOptions extends RestoreEmbeddedOptions, MomentOptions {}
+
+export type RestoredMoment = Pick<BackupState, 'moment' | 'warnings'>
 
 /** For a snapshot of a server, which names neither its cluster nor a place in the log. */
 const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
@@ -57,9 +66,7 @@ export async function restoreEmbedded(
   checkBumps({ bumpRevision, bumpTerm: others.bumpTerm })
   const directory = resolveLocation(options.location)
   await using source = await unpackBackup(backup)
-  const location = await locateLog(directory)
-  // Before the copy takes the space of a member that may be running.
-  if (await isFileStorage(location)) await checkEmpty({ location })
+  const location = await locateEmptyLog(directory)
   await using copy = await spool(source, directory)
   const file = await openBackupFile(copy)
   if (file.digest !== 'present')
@@ -67,10 +74,40 @@ export async function restoreEmbedded(
   await file.checkDigest()
   const saved = await file.contents()
   const contents = toFirstContents(saved, raise(saved.revision, bumpRevision, systemEnvironment()))
-  // Members compare the lengths of their logs, and each revision has taken an entry.
-  const last = file.info ?? { ...NO_INFO, index: Math.min(saved.revision, MAX_FIRST_INDEX) }
+  const last = file.info ?? toInfo(saved)
   await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location })
   return file.info ?? NO_INFO
+}
+
+/**
+ * Like {@link restoreEmbedded}, from the archive of a continuous backup: the state at a time, at a revision, or
+ * the latest. Rejects with a {@link BackupError} if the archive does not have that state whole.
+ *
+ * @example
+ * await restoreEmbeddedAt({ from: 's3://bucket/shop', at: new Date('2026-12-24T17:59Z'), location: './data' })
+ */
+export async function restoreEmbeddedAt(
+  options: RestoreEmbeddedAtOptions,
+): Promise<RestoredMoment> {
+  checkObject('options', options)
+  const { location: given, bumpRevision, bumpTerm, ...source } = options
+  checkBumps({ bumpRevision, bumpTerm })
+  const directory = resolveLocation(given)
+  const location = await locateEmptyLog(directory)
+  await using state = await openBackup({ ...source, scratch: source.scratch ?? directory })
+  const first = state.toFirstContents({ bumpRevision })
+  // The clock also exceeds the revisions of an earlier restore that was never backed up.
+  const revision = raise(
+    first.revision,
+    bumpRevision === undefined ? undefined : 0,
+    systemEnvironment(),
+  )
+  const chunks = encodeSnapshot(toFirstContents(first, revision))
+  await restoreSnapshot(toInfo(state.contents), chunks, {
+    location,
+    ...(bumpTerm !== undefined && { bumpTerm }),
+  })
+  return { moment: state.moment, warnings: state.warnings }
 }
 
 /**
@@ -96,4 +133,16 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
     raise(revision, bumpRevision, systemEnvironment()),
   )
   return recovery
+}
+
+/** Refuses before a copy of the backup takes the space of a member that may be running. */
+async function locateEmptyLog(directory: string): Promise<string> {
+  const location = await locateLog(directory)
+  if (await isFileStorage(location)) await checkEmpty({ location })
+  return location
+}
+
+/** Members compare the lengths of their logs, and each revision has taken an entry. */
+function toInfo({ revision }: KvContents): BackupInfo {
+  return { ...NO_INFO, index: Math.min(revision, MAX_FIRST_INDEX) }
 }

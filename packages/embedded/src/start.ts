@@ -1,5 +1,6 @@
 /** Composes a member of a cluster, a key-value store on disk and etcd's services. */
 import { setTimeout } from 'node:timers/promises'
+import type { RunningBackup } from '@coracle/backup'
 import {
   type ClusterOptions,
   consoleLog,
@@ -17,6 +18,7 @@ import {
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
+import { type EmbeddedBackupOptions, prepareRunner } from './backups/continuous.ts'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
 
@@ -34,6 +36,11 @@ export interface EmbeddedOptions
   readonly listenClients?: readonly string[]
   /** The history to keep, or null for all. Default: five minutes. */
   readonly autoCompaction?: NonNullable<EtcdServerOptions['autoCompaction']> | null
+  /**
+   * Backs the cluster up continuously. Give all members the same: one works at a time. `restoreEmbeddedAt`
+   * restores any moment. Default: no backup.
+   */
+  readonly backup?: EmbeddedBackupOptions | undefined
   /** The same on all members. Default: etcd's, but a quota of 8 GiB. */
   readonly limits?: NonNullable<EtcdServerOptions['limits']>
 }
@@ -81,6 +88,7 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
     autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
     limits = {},
     auth = {},
+    backup,
     ...member
   } = options
   for (const name of UNSUPPORTED)
@@ -88,6 +96,7 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
   checkArray('listenClients', listenClients)
   checkObject('limits', limits)
   const location = await locateLog(member.location)
+  const startBackup = backup === undefined ? null : await prepareRunner(backup, member)
   const space = loggedDiskSpace(guardLog(member.log ?? consoleLog))
   const keys = openKeys(member.location, space)
   const forwarding = new Forwarding()
@@ -125,17 +134,22 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
         }),
     })
     forwarding.server = server
-    return toEmbedded(server, keys)
+    return toEmbedded(server, keys, startBackup?.(server))
   } catch (error) {
     await keys[Symbol.asyncDispose]()
     throw error
   }
 }
 
-function toEmbedded(server: ClusteredServer<RunningMember<KvResult>>, keys: Keys): Embedded {
+function toEmbedded(
+  server: ClusteredServer<RunningMember<KvResult>>,
+  keys: Keys,
+  backup: RunningBackup | undefined,
+): Embedded {
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = keys
+    await backup?.close()
     await server.close()
   }
   const close = (): Promise<void> => (closed ??= stop())
@@ -143,6 +157,7 @@ function toEmbedded(server: ClusteredServer<RunningMember<KvResult>>, keys: Keys
   // A member that has left, was removed or has failed frees the rest too. `close` reports a failure of that.
   member.stopped.then(close).catch(() => {})
   const leave = async (waiting?: Waiting): Promise<void> => {
+    await backup?.close()
     // A removed member no longer learns what has become of its writes.
     using _ = await server.drain?.()
     await member.leave(waiting)

@@ -4,8 +4,8 @@
 export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
-  /** The name of the election. Each runner has a key under this name and a slash. */
-  runners: '.coracle/backup/runners',
+  /** The name of the election, after the prefix. */
+  election: 'runners',
 } as const
 
 /**
@@ -14,19 +14,21 @@ export const BACKUP_KEYS = {
  * @internal
  */
 export interface BackupStatus {
-  /** Random, and inherited by every cluster that is restored from this one. */
-  readonly lineage: string
+  /** Random, and inherited by every cluster that is restored from this one. Null until an archive has taken it. */
+  readonly lineage: string | null
   /** Null in a cluster that was restored from the archive, until a runner begins its timeline. */
   readonly timeline: string | null
   /** Where the timeline has branched off. */
   readonly parent: { readonly timeline: string; readonly revision: number } | null
-  /** The address of the archive. */
-  readonly to: string
+  /** The address of the archive; null after a restore. */
+  readonly to: string | null
   /** The last revision that can be restored, and that of the newest full backup; 0 before the first. */
   readonly revision: number
   readonly fullRevision: number
   /** The archive has every write from before this time, in milliseconds since 1970. */
   readonly time: number
+  /** When a full backup last had to bridge a gap in the history; 0 if never. */
+  readonly gapTime: number
   /** What the runner currently fails at. */
   readonly problem: string | null
 }
@@ -39,28 +41,25 @@ export interface BackupStatus {
 export function parseBackupStatus(text: string): BackupStatus | null {
   try {
     const status = JSON.parse(text) as BackupStatus
-    const { lineage, to, revision, fullRevision, time } = status
-    const hasTexts = typeof lineage === 'string' && typeof to === 'string'
-    return hasTexts && [revision, fullRevision, time].every(Number.isSafeInteger) ? status : null
+    const { lineage, timeline, problem, to, revision, fullRevision, time, gapTime } = status
+    const isText = (each: unknown): boolean => each === null || typeof each === 'string'
+    const hasTexts = [lineage, timeline, problem, to].every(isText)
+    const hasNumbers = [revision, fullRevision, time, gapTime].every(Number.isSafeInteger)
+    return hasTexts && hasNumbers ? status : null
   } catch {
     return null
   }
 }
 
 /**
- * Returns the function that gives the age of the backup in seconds: 0 while the write of the status is the
- * last one in the cluster. An idle cluster keeps an old status, so after the next write the age counts from the
- * last call that found nothing to save.
+ * For how long writes may have gone without a backup, in milliseconds. A runner leaves an idle cluster alone,
+ * so the age is 0 while its status is the last write. A runner that ends makes one more: its key is deleted.
  *
  * @internal
  */
-export function backupAgeMeter(
-  now: () => number,
-): (status: BackupStatus, isLastWrite: boolean) => number {
-  let wasCurrentAt = 0
-  return ({ revision, time, problem }, isLastWrite) => {
-    const at = now()
-    if (isLastWrite && revision > 0 && problem === null) wasCurrentAt = at
-    return Math.max(0, at - Math.max(time, wasCurrentAt)) / 1_000
-  }
+export function measureBackupAge(
+  { revision, time, problem }: BackupStatus,
+  { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
+): number {
+  return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(0, now - time)
 }

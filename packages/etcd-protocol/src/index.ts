@@ -6,8 +6,8 @@
  */
 export {
   BACKUP_KEYS,
-  backupAgeMeter,
   type BackupStatus,
+  measureBackupAge,
   parseBackupStatus,
 } from './backup-status.ts'
 export { UNKNOWN_CLUSTER_ID } from './cluster-id.ts'

@@ -64,7 +64,7 @@ function Findings({ cluster }: { cluster: Cluster }) {
 }
 
 function Summary({ cluster }: { cluster: Cluster }) {
-  const { members } = cluster
+  const { members, backup } = cluster
   const statuses = members.flatMap(({ status }) => status ?? [])
   const [status] = statuses.toSorted((a, b) => b.appliedIndex - a.appliedIndex)
   const quorum = Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1
@@ -83,6 +83,11 @@ function Summary({ cluster }: { cluster: Cluster }) {
       <Fact label="Database" note={`${bytes(status.sizeInUseBytes)} in use`}>
         {bytes(status.sizeBytes)}
       </Fact>
+      {backup && (
+        <Fact label="Last backup" note={`revision ${number(backup.revision)}`}>
+          {backup.revision === 0 ? 'None' : backup.ageMs === 0 ? 'Up to date' : ago(backup.ageMs)}
+        </Fact>
+      )}
     </dl>
   )
 }

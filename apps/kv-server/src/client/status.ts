@@ -1,5 +1,6 @@
 /** `coracle status`. */
 import { formatTable } from '../base/text/table.ts'
+import { type BackupFacts, fetchBackup } from '../console/health/backup.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
 import {
   ClusterClients,
@@ -7,7 +8,7 @@ import {
   type Survey,
   type SurveyedMember,
 } from '../console/health/survey.ts'
-import { formatBytes } from '../base/text/units.ts'
+import { formatBytes, formatDuration } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
 import { printIfRead } from './output.ts'
 
@@ -19,7 +20,7 @@ export const status: ClientCommand = {
   formats: ['json', 'table'],
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)
-    const facts = await survey(clients)
+    const facts = { ...(await survey(clients)), backup: await fetchBackup(clients.any) }
     const findings = diagnose(facts)
     if (flags.writeOut === 'json') await printIfRead([JSON.stringify({ ...facts, findings })])
     else await printIfRead(formatSurvey(facts, findings))
@@ -27,17 +28,26 @@ export const status: ClientCommand = {
   },
 }
 
-function* formatSurvey({ members }: Survey, findings: readonly Finding[]): Iterable<string> {
+function* formatSurvey(
+  { members, backup }: Survey,
+  findings: readonly Finding[],
+): Iterable<string> {
   yield* formatTable(
     TITLES,
     members.toSorted((a, b) => a.name.localeCompare(b.name)).map(formatCells),
   )
   for (const { name, failure } of members) if (failure) yield `${name}: ${failure}`
+  if (backup?.revision) yield formatBackup(backup)
   for (const { severity, text, advice } of findings) {
     yield ''
     yield severity === 'ok' ? text : `${severity.toUpperCase()}: ${text}`
     if (advice !== '') yield advice
   }
+}
+
+function formatBackup({ to, revision, ageMs, runners }: BackupFacts): string {
+  const age = ageMs === 0 ? 'up to date' : `${formatDuration(ageMs)} old`
+  return `Backup: ${age}, revision ${revision}, in ${to}; runners: ${runners}`
 }
 
 function formatCells(member: SurveyedMember): readonly string[] {

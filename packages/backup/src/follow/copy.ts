@@ -6,13 +6,13 @@ import type { Revision } from './revisions.ts'
 export interface Batch {
   readonly granted?: readonly GrantedLease[]
   readonly revisions?: readonly Revision[]
-  /** A lease with keys stays. */
+  /** At a cluster, a lease with keys stays. */
   readonly ended?: readonly bigint[]
 }
 
 export interface Copy {
   /** The last revision that it has. */
-  fetchRevision(): Promise<number>
+  fetchRevision(signal: AbortSignal): Promise<number>
   /** The leases that it has. One that is left out is granted again. */
   fetchLeaseIds(): Promise<Iterable<bigint>>
   /** Is called with one batch at a time, whose revisions continue those before. */

@@ -5,7 +5,7 @@ import type { Batch, Copy } from './copy.ts'
 import { LeaseCopies } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
-import { alongside } from './tasks.ts'
+import { alongside } from '../base/tasks.ts'
 
 /** Listing leases takes the source no more than a twentieth of the time. */
 const IDLE_PER_SURVEY = 20
@@ -53,7 +53,7 @@ export class Follower {
   async run(signal: AbortSignal): Promise<never> {
     // After a failure, nobody knows whether the last batch took effect. So every run asks the
     // copy what it has, and trusts nothing that an earlier run remembered.
-    const copied = await this.#copy.fetchRevision()
+    const copied = await this.#copy.fetchRevision(signal)
     await this.#inTurn(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
     this.#advance(copied)
     const queue = new RevisionQueue(copied)
@@ -75,7 +75,7 @@ export class Follower {
     // A lease that has ended took its keys with it, in a revision that the copy may still lack.
     // Removing the lease first would have no effect, since a lease with keys stays.
     await this.reached(await fetchRevision(this.#source, signal), signal)
-    await this.#inTurn(() => this.#apply(batch, signal))
+    await this.#inTurn(() => this.#apply(this.#leases.withoutReused(batch), signal))
     this.#leases.surveyApplied()
   }
 
@@ -90,7 +90,7 @@ export class Follower {
       const revisions = await queue.take(signal)
       assert(revisions[0]?.number === this.#revision + 1, "a batch continues the copy's history")
       await this.#inTurn(async () =>
-        this.#apply({ granted: await this.#leases.neededBy(revisions), revisions }, signal),
+        this.#apply({ granted: await this.#leases.neededBy(revisions, signal), revisions }, signal),
       )
       // Only now, because a switch takes this number as proof that the copy has the revisions.
       this.#advance(this.#revision + revisions.length)

@@ -1,10 +1,10 @@
 /** Finds the leases to copy. A watch tells only the ids of those with keys; the rest takes a list of all. */
-import type { GrantedLease } from '@coracle/etcd-client'
+import type { CallOptions, GrantedLease } from '@coracle/etcd-client'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Batch } from './copy.ts'
 import type { Revision } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
-import { inParallel } from './tasks.ts'
+import { inParallel } from '../base/tasks.ts'
 
 /** For a lease that has ended at the source: its copy lives until the deletion of its keys has arrived. */
 export const FORMER_TTL_SECONDS = 60
@@ -31,13 +31,16 @@ export class LeaseCopies {
   }
 
   /** The leases that the copy lacks for these revisions. */
-  async neededBy(revisions: readonly Revision[]): Promise<readonly GrantedLease[]> {
+  async neededBy(
+    revisions: readonly Revision[],
+    signal?: AbortSignal,
+  ): Promise<readonly GrantedLease[]> {
     const ids = new Set(
       revisions.flatMap(({ events }) => events.map(({ kv }) => toBigInt(kv?.lease))),
     )
     ids.delete(0n)
     const missing = without(ids, this.#copied)
-    const ttls = await fetchTtls(this.#source, missing)
+    const ttls = await fetchTtls(this.#source, missing, { signal })
     for (const id of ids) if (!ttls.has(id)) this.#doubtful.add(id)
     return missing.map((id) => ({ id, ttl: ttls.get(id) ?? FORMER_TTL_SECONDS }))
   }
@@ -52,11 +55,17 @@ export class LeaseCopies {
     this.#doubtful.clear()
     const doubtful = [...this.#surveyed]
     const originals = await fetchLeaseIds(source, signal)
-    const ttls = await fetchTtls(source, [
-      ...without(originals, this.#copied),
-      ...doubtful.filter((id) => originals.has(id)),
-    ])
+    const ttls = await fetchTtls(
+      source,
+      [...without(originals, this.#copied), ...doubtful.filter((id) => originals.has(id))],
+      { signal },
+    )
     return { granted: toGrants(ttls), ended: without(copied, originals) }
+  }
+
+  /** A lease that has got keys since the survey began may be a new one with the same id. */
+  withoutReused({ ended = [], ...batch }: Batch): Batch {
+    return { ...batch, ended: without(ended, this.#doubtful) }
   }
 
   /** The copy has the result of the last survey. */
@@ -81,7 +90,7 @@ export async function fetchLeaseIds(source: Source, signal?: AbortSignal): Promi
 export async function fetchTtls(
   { client }: Source,
   ids: readonly bigint[],
-  { keylessOnly = false }: { readonly keylessOnly?: boolean } = {},
+  { keylessOnly = false, signal }: CallOptions & { readonly keylessOnly?: boolean } = {},
 ): Promise<ReadonlyMap<bigint, number>> {
   const ttls = new Map<bigint, number>()
   await inParallel(ids, async (id) => {
@@ -89,6 +98,7 @@ export async function fetchTtls(
     const { grantedTTL, keys } = await client.raw.call(
       'etcdserverpb.Lease/LeaseTimeToLive',
       request,
+      { signal },
     )
     const ttl = toSafeInteger(grantedTTL)
     if (ttl > 0 && keys.length === 0) ttls.set(id, ttl)

@@ -1,22 +1,24 @@
 /** Users and roles, to tell whether they differ. Passwords cannot be read. */
 import { ROOT } from '@coracle/kv-state-machine'
 import type { Source } from './source.ts'
-import { inParallel } from './tasks.ts'
+import { inParallel } from '../base/tasks.ts'
 
 /** The roles of each user, and the permissions of each role, as texts. */
-export async function fetchUsers({
-  client: { raw },
-}: Source): Promise<ReadonlyMap<string, string>> {
+export async function fetchUsers(
+  { client: { raw } }: Source,
+  signal?: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
-  await inParallel((await raw.call('etcdserverpb.Auth/UserList', {})).users, async (name) => {
-    const { roles } = await raw.call('etcdserverpb.Auth/UserGet', { name })
+  const { users } = await raw.call('etcdserverpb.Auth/UserList', {}, { signal })
+  await inParallel(users, async (name) => {
+    const { roles } = await raw.call('etcdserverpb.Auth/UserGet', { name }, { signal })
     found.set(`user ${name}`, roles.toSorted().join())
   })
-  const { roles: names } = await raw.call('etcdserverpb.Auth/RoleList', {})
+  const { roles: names } = await raw.call('etcdserverpb.Auth/RoleList', {}, { signal })
   // The role root has all permissions, and versions of etcd list them differently.
   const limited = names.filter((role) => role !== ROOT)
   await inParallel(limited, async (role) => {
-    const { perm } = await raw.call('etcdserverpb.Auth/RoleGet', { role })
+    const { perm } = await raw.call('etcdserverpb.Auth/RoleGet', { role }, { signal })
     const permissions = perm.map(({ permType, key, range_end: end }) =>
       [permType, Buffer.from(key).toString('hex'), Buffer.from(end).toString('hex')].join(),
     )

@@ -2,9 +2,9 @@
  * Raises the revision of a member that was just recovered. No command does that, so the keys are
  * written anew. If this is interrupted, the member is recovered and whole, at its old revision.
  */
+import { skipTo } from '@coracle/backup'
 import { type DurableKvStateMachine, encodeSnapshot } from '@coracle/kv-state-machine'
 import type { Recovery, Storage, Stored } from '@coracle/raft-core'
-import { skipTo } from './contents.ts'
 
 const BATCH = { maxBytes: 1 << 20 }
 

@@ -1,6 +1,7 @@
 /** What is wrong with a cluster and what to do about it, for the console and `coracle status`. */
-import { freezeOf } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, freezeOf } from '@coracle/etcd-protocol'
 import { formatBytes, formatCount, formatDuration } from '../../base/text/units.ts'
+import type { BackupFacts } from './backup.ts'
 
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
@@ -9,6 +10,7 @@ export interface ClusterFacts {
   readonly elections?: readonly { readonly ageMs: number }[]
   /** Whether a request that needs a quorum has succeeded, if one was made. */
   readonly hasQuorum?: boolean
+  readonly backup?: BackupFacts | null
 }
 
 export interface MemberFacts {
@@ -56,11 +58,24 @@ const QUOTA_SHARE = 0.8
 /** Two heartbeat intervals, since the figure is the bound of a bucket: up to twice the true one. */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
+/** As in the alerts. */
+const BACKUP_AGE_MS = 300_000
+const RECENT_GAP_MS = 86_400_000
 const SEVERITIES = ['critical', 'warning', 'ok']
 
 /** The findings, worst first. A healthy cluster has exactly one, of severity `ok`. */
 export function diagnose(facts: ClusterFacts): readonly Finding[] {
-  const findings = [availability, alarms, migration, space, replication, disks, elections, versions]
+  const findings = [
+    availability,
+    alarms,
+    migration,
+    space,
+    replication,
+    disks,
+    elections,
+    versions,
+    backups,
+  ]
     .flatMap((check) => Array.from(check(facts)))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return findings.length > 0 ? findings : [healthy(facts)]
@@ -237,6 +252,24 @@ function* versions({ members }: ClusterFacts): Iterable<Finding> {
     `The members run different versions: ${list}.`,
     'Finish the upgrade, one member at a time.',
   )
+}
+
+function* backups({ backup }: ClusterFacts): Iterable<Finding> {
+  if (!backup) return
+  const { ageMs, runners, problem, gapAgeMs } = backup
+  const age = `The backup is ${formatDuration(ageMs)} old.`
+  if (problem !== null) yield warning(`${age} Its runner reports: ${problem}.`, 'See its log.')
+  else if (runners === 0)
+    yield warning(
+      `${age} No runner is working.`,
+      `Start \`coracle backup run\`. If the backup has ended for good, run \`coracle del ${BACKUP_KEYS.status}\`.`,
+    )
+  else if (ageMs > BACKUP_AGE_MS) yield warning(age, 'See the log of its runner.')
+  if (gapAgeMs !== null && gapAgeMs < RECENT_GAP_MS)
+    yield warning(
+      `The backup had a gap ${formatDuration(gapAgeMs)} ago: the history was compacted before it was saved.`,
+      '`coracle backup list` shows what can be restored. Keep more history, or start a second runner.',
+    )
 }
 
 /** How many more voters may fail; negative without a quorum that follows a leader. */

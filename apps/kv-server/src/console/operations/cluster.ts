@@ -1,4 +1,5 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
+import { fetchBackup } from '../health/backup.ts'
 import { diagnose, isFreeze, findLeader, type MemberFacts } from '../health/diagnosis.ts'
 import { type ClusterClients, survey } from '../health/survey.ts'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'
@@ -21,16 +22,18 @@ export function clusterOperations(
     async cluster(_request, caller) {
       const reported = await reportedSurvey(caller).catch(nullIfUnsupported)
       const surveyed = reported ?? (await surveyOfEtcd(caller))
+      const backup = await fetchBackup(caller.etcd, caller.options)
       // Otherwise the members would count as silent.
       caller.options.signal?.throwIfAborted()
       const members = withSilences(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
-      const facts = { ...surveyed, members }
+      const facts = { ...surveyed, members, backup }
       return {
         id: facts.clusterId,
         leaderId: findLeader(facts)?.id ?? null,
         members,
         alarms: facts.alarms.map((alarm) => ({ ...alarm, isFreeze: isFreeze(alarm) })),
         ...(reported && { elections: reported.elections }),
+        ...(backup && { backup }),
         findings: diagnose(facts),
       }
     },

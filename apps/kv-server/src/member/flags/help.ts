@@ -28,7 +28,7 @@ const USAGE = `[flags]                one member of a distributed key-value stor
        coracle status|member|endpoint looks after a cluster; also move-leader, compaction, defrag, alarm
        coracle auth|user|role         decides who may read and write
        coracle console|du             shows a cluster in the browser, or what fills its database
-       coracle snapshot <command>     saves, inspects or restores a backup
+       coracle backup|snapshot        backs up continuously or into one file, and restores
        coracle migrate [flags]        moves data and clients from etcd, or back
        coracle repair [flags]         replaces a corrupted state by that of another member`
 

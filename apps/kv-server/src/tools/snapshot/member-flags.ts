@@ -17,8 +17,11 @@ export interface MemberFlags {
 }
 
 /** With the names and defaults of etcdutl. */
-export function addMemberFlags(command: Command): Command {
-  return command
+export function addMemberFlags(
+  command: Command,
+  { canFollow = true }: { readonly canFollow?: boolean } = {},
+): Command {
+  command
     .option('--data-dir <path>', 'path of the data directory (default: <name>.coracle)', '')
     .option('--name <name>', 'name of the member', 'default')
     .option(
@@ -31,15 +34,16 @@ export function addMemberFlags(command: Command): Command {
       CLUSTER_FLAGS['initial-cluster-token'].default,
     )
     .option('--initial-advertise-peer-urls <urls>', 'peer URLs of the member')
-    .option(
+  if (canFollow)
+    command.option(
       '--follow',
       'for a live move: reject writes and keep leases until `coracle migrate` switches',
     )
-    .addOption(
-      new Option('--storage <kind>', 'storage of the data directory: log files, or LevelDB')
-        .choices(['file', 'level'])
-        .default('file'),
-    )
+  return command.addOption(
+    new Option('--storage <kind>', 'storage of the data directory: log files, or LevelDB')
+      .choices(['file', 'level'])
+      .default('file'),
+  )
 }
 
 export interface NewMember extends Pick<

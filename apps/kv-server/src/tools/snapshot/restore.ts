@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { toFirstContents } from '@coracle/embedded'
-import type { KvContents } from '@coracle/kv-state-machine'
+import { toFirstContents } from '@coracle/backup'
+import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
 import type { Position } from '@coracle/raft-core'
 import { OperatorError } from '../../base/operator-error.ts'
 import { type BeginningSettings, resolveBeginning } from '../../member/config/initial-cluster.ts'
@@ -47,6 +47,8 @@ export interface RestoreOptions {
   readonly besides?: readonly string[]
 }
 
+type Destination = Pick<RestoreOptions, 'dataDir' | 'beginning' | 'storage' | 'besides'>
+
 /** Writes a snapshot to this path. It is called once the data directory is reserved. */
 type Download = (path: string) => Promise<void>
 
@@ -60,10 +62,34 @@ const BEGINNING: Position = { term: 1, index: 1 }
  * with the same members. An interrupted restore can be repeated. Rejects with an {@link OperatorError} if the
  * file is corrupt or the directory is not empty; then the directory is as before.
  */
-export async function restoreSnapshot(
+export function restoreSnapshot(
   source: string | Download,
   options: RestoreOptions,
 ): Promise<number> {
+  const { dataDir } = options
+  return inFreeDirectory(options, async () => {
+    using scratch = scratchIn(dataDir)
+    const path = typeof source === 'string' ? source : scratch.makePath('snapshot.db')
+    if (typeof source !== 'string') await source(path)
+    const restore = async (file: SnapshotFile): Promise<number> => {
+      for (const damage of file.damage) options.onDamage?.(damage)
+      if (!options.skipHashCheck) await file.checkDigest()
+      return await restoreInto(
+        toInitialContents(await file.contents(), options),
+        options,
+        file.encode,
+      )
+    }
+    // The directory for temporary files is often in memory, or read-only.
+    return await withSnapshot(path, restore, { temporaryDir: dataDir })
+  })
+}
+
+/** Reserves the data directory for a restore. If that fails, it removes what the restore has written. */
+export async function inFreeDirectory<Result>(
+  options: Destination,
+  restore: () => Promise<Result>,
+): Promise<Result> {
   const { dataDir } = options
   await checkFree(options)
   await using _ = await reserveDirectory(dataDir)
@@ -72,19 +98,10 @@ export async function restoreSnapshot(
   // Of a restore that was killed.
   for (const name of await readdir(dataDir))
     if (name.startsWith(SCRATCH_PREFIX)) await remove(join(dataDir, name))
-  using scratch = scratchIn(dataDir)
-  const path = typeof source === 'string' ? source : scratch.makePath('snapshot.db')
-  if (typeof source !== 'string') await source(path)
   const log = storageLocation(options)
   const hadLog = existsSync(log)
-  const restore = async (file: SnapshotFile): Promise<number> => {
-    for (const damage of file.damage) options.onDamage?.(damage)
-    if (!options.skipHashCheck) await file.checkDigest()
-    return await restoreInto(file, options)
-  }
   try {
-    // The directory for temporary files is often in memory, or read-only.
-    return await withSnapshot(path, restore, { temporaryDir: dataDir })
+    return await restore()
   } catch (error) {
     if (hadLog) for (const name of await filesIn(log)) await remove(join(log, name))
     else await remove(log)
@@ -98,7 +115,7 @@ function remove(path: string): Promise<void> {
 }
 
 /** Rejects unless the directory is missing, empty, or left by an interrupted restore. */
-async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<void> {
+async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> {
   const found = await readFileNames(dataDir).catch((error: unknown) => {
     if ((error as { code?: unknown }).code === 'ENOENT') return []
     throw new OperatorError(`data-dir "${dataDir}" could not be read: ${String(error)}`)
@@ -116,13 +133,17 @@ async function checkFree({ dataDir, besides = [] }: RestoreOptions): Promise<voi
     throw new OperatorError(`data-dir "${dataDir}" not empty or could not be read`)
 }
 
-async function restoreInto(file: SnapshotFile, options: RestoreOptions): Promise<number> {
+/** Writes the first state of a member, within {@link inFreeDirectory}. Resolves with its revision. */
+export async function restoreInto(
+  contents: KvContents,
+  options: Destination,
+  encode: typeof encodeSnapshot = encodeSnapshot,
+): Promise<number> {
   const { dataDir, beginning } = options
-  const contents = toInitialContents(await file.contents(), options)
   const { revision } = contents
   await writeRestored(dataDir, { beginning, state: '', isWhole: false })
   let checksum = ''
-  const chunks = withChecksum(file.encode(contents), (text) => {
+  const chunks = withChecksum(encode(contents), (text) => {
     checksum = text
   })
   await writeState(chunks, options)
@@ -165,7 +186,7 @@ async function* withChecksum(
 
 async function writeState(
   chunks: AsyncIterable<Uint8Array>,
-  { dataDir, beginning, storage }: RestoreOptions,
+  { dataDir, beginning, storage }: Destination,
 ): Promise<void> {
   const members = beginning === null ? [] : resolveBeginning(beginning).initialMembers
   await using log = await openStorage({ dataDir, storage, fsync: true }, { createIfMissing: true })

@@ -3,6 +3,7 @@ import type { Registry } from 'prom-client'
 import type { ServiceContext } from '../context/context.ts'
 import { reportedQuota } from '../context/quota.ts'
 import { ETCD_VERSION } from '../../protocol/version.ts'
+import { backupMetrics } from './backup-metrics.ts'
 import { counter, gauge, gauges } from './collect.ts'
 import { type MaintenanceTimes, maintenanceMetrics } from './maintenance-metrics.ts'
 import { mvccMetrics } from './mvcc-metrics.ts'
@@ -21,6 +22,7 @@ export function serverMetrics(registry: Registry, context: ServiceContext): Serv
   membership(registry, context)
   proposals(registry, context)
   state(registry, context)
+  backupMetrics(registry, context)
   const events = watchMetrics(registry, stateMachine)
   mvccMetrics(registry, stateMachine, events)
   return {

@@ -6,13 +6,13 @@ import {
   Follower,
   hasCode,
   nullIf,
+  sleep,
 } from '@coracle/backup/follow'
 import { Code } from '@coracle/etcd-client'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { findOldestRevision } from './cluster.ts'
 import { fetchBothRevisions, fetchFollowingState } from './move-status.ts'
 import type { Clusters } from './target.ts'
-import { sleep } from './tasks.ts'
 
 /** A conflict may come from a batch whose answer was lost. If it repeats, the data differs. */
 const MAX_CONFLICTS = 3

@@ -1,7 +1,8 @@
 /** Renews the copied leases at a cluster that would let them expire. Clients renew the originals only. */
+import { sleep } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
-import { sleep, splitIntoChunks } from './tasks.ts'
+import { splitIntoChunks } from './tasks.ts'
 
 const CHECK_INTERVAL_MS = 200
 const RENEWALS_PER_TTL = 4

@@ -1,10 +1,9 @@
 /** Shows how far the target is behind: a terminal in one line, a log in a line every few seconds. */
-import { fetchRevision } from '@coracle/backup/follow'
+import { fetchRevision, sleep } from '@coracle/backup/follow'
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'
 import type { Cluster } from './cluster.ts'
 import type { TargetFollower } from './follower.ts'
-import { sleep } from './tasks.ts'
 
 const TERMINAL_INTERVAL_MS = 250
 const LOG_INTERVAL_MS = 5_000

@@ -1,12 +1,11 @@
 /** The pause of a move: from the last write at the source until the target accepts writes. */
-import { alongside, fetchRevision } from '@coracle/backup/follow'
+import { alongside, fetchRevision, sleep } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import type { TargetFollower } from './follower.ts'
 import { freeze, freezeFor, unfreeze } from './freeze.ts'
 import { fetchBothRevisions, fetchFollowingState, follow } from './move-status.ts'
 import type { Clusters } from './target.ts'
-import { sleep } from './tasks.ts'
 
 /** If the target takes longer to catch up, writes continue at the source. */
 const LONGEST_PAUSE_MS = 5_000

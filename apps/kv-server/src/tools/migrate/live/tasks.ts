@@ -1,6 +1,5 @@
 /** Concurrency for a move. */
-import { setTimeout } from 'node:timers/promises'
-import { hasCode, type Task } from '@coracle/backup/follow'
+import { hasCode, sleep, type Task } from '@coracle/backup/follow'
 import { ClientError, Code } from '@coracle/etcd-client'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 
@@ -28,10 +27,6 @@ function isRefusal(error: ClientError): boolean {
   if (error.message === authOldRevision.message) return false
   if (error.message === noSpace.message || error.message.includes('larger than max')) return true
   return hasCode(error, Code.INVALID_ARGUMENT, Code.PERMISSION_DENIED, Code.UNIMPLEMENTED)
-}
-
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return setTimeout(ms, undefined, { signal })
 }
 
 export function* splitIntoChunks<Item>(

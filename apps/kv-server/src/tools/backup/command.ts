@@ -1,0 +1,59 @@
+/** `coracle backup`: a continuous backup, and what is done with its archive. */
+import { BackupError } from '@coracle/backup'
+import { Command } from 'commander'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { progressBar } from '../../base/terminal/status-line.ts'
+import { describeFailure } from '../../client/failure.ts'
+import { parseFlags } from '../../client/flags.ts'
+import { print, warn } from '../../client/output.ts'
+import { type BackupCommand, formatMoment } from './flags.ts'
+import { list, verify } from './inspect.ts'
+import { putBack } from './put-back.ts'
+import { restore } from './restore.ts'
+import { run } from './run.ts'
+
+const OK = 0
+const FAILED = 1
+
+const COMMANDS = new Map<string, BackupCommand>(
+  Object.entries({ run, list, verify, restore, 'put-back': putBack }),
+)
+
+const ABOUT_S3 = `
+A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; also read: AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL.`
+
+/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+export async function runBackupCommand([name = '', ...args]: readonly string[]): Promise<number> {
+  if (name === '--help' || name === '-h') {
+    const lines = Array.from(
+      COMMANDS,
+      ([each, { description }]) => `coracle backup ${each.padEnd(10)}${description}`,
+    )
+    await print([...lines, ABOUT_S3])
+    return OK
+  }
+  const command = COMMANDS.get(name)
+  if (command === undefined)
+    throw new UsageError(`backup needs one of ${[...COMMANDS.keys()].join(', ')}; see --help`)
+  const parser = command.addFlags(new Command(`coracle backup ${name}`))
+  if (!parseFlags(parser.description(command.description).addHelpText('after', ABOUT_S3), args))
+    return OK
+  try {
+    using bar = progressBar(process.stderr)
+    return (await command.run(parser.opts(), bar)) ?? OK
+  } catch (error) {
+    if (error instanceof UsageError) throw error
+    warn([describeFailure(error), ...advise(error)].join('\n'))
+    return FAILED
+  }
+}
+
+function* advise(error: unknown): Iterable<string> {
+  if (!(error instanceof BackupError)) return
+  const { code, lastWhole } = error
+  if (code === 'AMBIGUOUS') yield 'Name it with --timeline. `coracle backup list` describes them.'
+  if (code === 'WRONG_KEY') yield 'Check --encryption-key-file.'
+  if (lastWhole === null) return
+  yield `Nothing was restored. The last whole state before is that of ${formatMoment(lastWhole)}:`
+  yield `  --timeline ${lastWhole.timeline} --revision ${lastWhole.revision}`
+}

@@ -1,0 +1,90 @@
+/** What the commands of `coracle backup` share. */
+import type {
+  ArchiveOptions,
+  BackupState,
+  Moment,
+  MomentOptions,
+  SourceOptions,
+} from '@coracle/backup'
+import { type Command, Option } from 'commander'
+import { UsageError } from '../../base/arguments/usage.ts'
+import type { ProgressBar } from '../../base/terminal/status-line.ts'
+import { whole } from '../../client/flags.ts'
+import { printError } from '../../client/output.ts'
+import { formatTime, parseTime } from './time.ts'
+
+export interface BackupCommand<Flags = object> {
+  readonly description: string
+  addFlags(command: Command): Command
+  /** May resolve with an exit code. Default 0. */
+  run(flags: Flags, bar: ProgressBar): Promise<number | void>
+}
+
+export interface ArchiveFlags {
+  readonly encryptionKeyFile?: string
+  readonly scratchDir?: string
+}
+
+export interface SourceFlags extends ArchiveFlags {
+  readonly from: string
+}
+
+export interface MomentFlags extends SourceFlags {
+  readonly at?: string
+  readonly revision?: number
+  readonly timeline?: string
+}
+
+/** Clocks differ a little. More is a wrong date or zone. */
+const FUTURE_MS = 60_000
+
+export function addArchiveFlags(command: Command, address: 'to' | 'from'): Command {
+  return command
+    .requiredOption(`--${address} <archive>`, 'a directory, or s3://BUCKET/PREFIX')
+    .option(
+      '--encryption-key-file <file>',
+      'the key of the archive, as from `openssl rand -hex 32`',
+    )
+    .option('--scratch-dir <path>', 'where a full backup is kept for a moment (default: TMPDIR)')
+}
+
+export function addMomentFlags(command: Command): Command {
+  return addArchiveFlags(command, 'from')
+    .addOption(
+      new Option('--at <time>', "such as '2026-12-24 17:59'; local unless it has a zone").conflicts(
+        'revision',
+      ),
+    )
+    .addOption(whole('revision', 'a revision instead of a time'))
+    .option('--timeline <name>', 'if several have that moment')
+}
+
+export function toArchiveOptions(flags: ArchiveFlags): ArchiveOptions {
+  return { keyFile: flags.encryptionKeyFile, scratch: flags.scratchDir }
+}
+
+export function toSourceOptions(flags: SourceFlags, bar: ProgressBar): SourceOptions {
+  const progress: SourceOptions['progress'] = (what, totalBytes) => bar.begin(what, totalBytes)
+  return { ...toArchiveOptions(flags), from: flags.from, progress }
+}
+
+/** Throws a UsageError. */
+export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOptions {
+  const { revision, timeline } = flags
+  const at = flags.at === undefined ? undefined : parseTime(flags.at)
+  if (at !== undefined && at.getTime() > Date.now() + FUTURE_MS)
+    throw new UsageError(
+      `--at is in the future: ${formatTime(at)}. It is now ${formatTime(new Date())}`,
+    )
+  return { ...toSourceOptions(flags, bar), at, revision, timeline }
+}
+
+/** Says which state was taken, with all doubts about it. */
+export function reportMoment({ moment, warnings }: Pick<BackupState, 'moment' | 'warnings'>): void {
+  for (const warning of warnings) printError(`warning: ${warning}`)
+  printError(`the state is that of ${formatMoment(moment)}, in timeline ${moment.timeline}`)
+}
+
+export function formatMoment({ revision, time }: Moment): string {
+  return `${formatTime(time)}, revision ${revision}`
+}

@@ -1,0 +1,67 @@
+/** `coracle backup list` and `coracle backup verify`. */
+import {
+  type ArchiveReport,
+  listBackups,
+  type TimelineReport,
+  verifyBackups,
+} from '@coracle/backup'
+import { type Command, Option } from 'commander'
+import { formatBytes, formatCount } from '../../base/text/units.ts'
+import { printError, printIfRead } from '../../client/output.ts'
+import {
+  addArchiveFlags,
+  type BackupCommand,
+  formatMoment,
+  type SourceFlags,
+  toSourceOptions,
+} from './flags.ts'
+
+interface Flags extends SourceFlags {
+  readonly writeOut: 'simple' | 'json'
+}
+
+export const list: BackupCommand<Flags> = {
+  description: 'Shows the times and revisions that can be restored, by the names of the files.',
+  addFlags,
+  async run(flags, bar) {
+    await printReport(await listBackups(toSourceOptions(flags, bar)), flags)
+  },
+}
+
+export const verify: BackupCommand<Flags> = {
+  description: 'Reads and restores every file. Exits with 1 if one is damaged, missing or foreign.',
+  addFlags,
+  async run(flags, bar) {
+    const report = await verifyBackups(toSourceOptions(flags, bar))
+    bar[Symbol.dispose]()
+    await printReport(report, flags)
+    if (report.problems.length > 0) return 1
+    printError('all files are whole')
+    return 0
+  },
+}
+
+function addFlags(command: Command): Command {
+  return addArchiveFlags(command, 'from').addOption(
+    new Option('-w, --write-out <format>', 'output format')
+      .choices(['simple', 'json'])
+      .default('simple'),
+  )
+}
+
+async function printReport(report: ArchiveReport, { writeOut }: Flags): Promise<void> {
+  if (writeOut === 'json') return await printIfRead([JSON.stringify(report)])
+  await printIfRead(report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))))
+  for (const problem of report.problems) printError(`warning: ${problem}`)
+}
+
+function* formatTimeline(timeline: TimelineReport): Iterable<string> {
+  const { name, parent, spans, fullBackups, files, bytes } = timeline
+  yield `timeline ${name}: ${formatBytes(bytes)}, files: ${formatCount(files)}, full backups: ${fullBackups}`
+  if (parent !== null) yield `  after revision ${parent.revision} of ${parent.timeline}`
+  for (const [at, { first, last }] of spans.entries()) {
+    if (at > 0) yield '  GAP: nothing in between can be restored'
+    yield `  from ${formatMoment(first)}`
+    yield `  to   ${formatMoment(last)}`
+  }
+}

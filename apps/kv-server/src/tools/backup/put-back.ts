@@ -1,0 +1,81 @@
+/** `coracle backup put-back`. */
+import { openBackup, planPutBack, type PutBack } from '@coracle/backup'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { readLine } from '../../base/terminal/read-line.ts'
+import { goQuoted } from '../../base/text/escapes.ts'
+import { formatCount } from '../../base/text/units.ts'
+import {
+  addConnectionFlags,
+  type ConnectionFlags,
+  openClient,
+  readClientOptions,
+} from '../../client/connection.ts'
+import { toggle, whole } from '../../client/flags.ts'
+import { printError, printIfRead } from '../../client/output.ts'
+import {
+  addMomentFlags,
+  type BackupCommand,
+  type MomentFlags,
+  reportMoment,
+  toMomentOptions,
+} from './flags.ts'
+
+interface Flags extends MomentFlags, ConnectionFlags {
+  readonly prefix: string
+  readonly limit: number
+  readonly yes?: boolean
+}
+
+const TYPES = ['create', 'change', 'delete'] as const
+
+export const putBack: BackupCommand<Flags> = {
+  description:
+    'Makes the keys under a prefix of the running cluster as they were. Shows the changes first.',
+  addFlags: (command) =>
+    addConnectionFlags(
+      addMomentFlags(command)
+        .requiredOption('--prefix <prefix>', "the keys to put back; '' for all")
+        .addOption(whole('limit', 'keys to show of each kind of change').default(20))
+        .addOption(toggle('yes', 'make the changes without a question')),
+    ),
+  async run(flags, bar) {
+    if ((flags.at ?? flags.revision) === undefined)
+      throw new UsageError(
+        'put-back needs --at or --revision: the latest state has the accident too',
+      )
+    const options = toMomentOptions(flags, bar)
+    await using etcd = openClient(await readClientOptions(flags))
+    // Before the download, which may be long.
+    await etcd.range({ prefix: flags.prefix }, { limit: 1, keysOnly: true })
+    await using state = await openBackup(options)
+    const plan = await planPutBack(etcd, state, { prefix: flags.prefix })
+    bar[Symbol.dispose]()
+    reportMoment(state)
+    await printIfRead(formatPlan(plan, flags.limit))
+    if (plan.changes.length === 0) return
+    if (!(flags.yes ?? (await confirm())))
+      return printError('nothing was changed; --yes makes these changes')
+    printError(`if this is interrupted, repeat it. To undo it, use --revision ${plan.revision}`)
+    await plan.apply({ count: bar.begin('putting back', plan.changes.length) })
+    bar[Symbol.dispose]()
+    printError('the keys are put back')
+  },
+}
+
+function* formatPlan({ changes, leased }: PutBack, limit: number): Iterable<string> {
+  const counts: string[] = []
+  for (const type of TYPES) {
+    const keys = changes.filter((change) => change.type === type)
+    for (const { key } of keys.slice(0, limit)) yield `${type} ${goQuoted(key)}`
+    if (keys.length > limit) yield `${type} ${formatCount(keys.length - limit)} more`
+    counts.push(`${formatCount(keys.length)} to ${type}`)
+  }
+  if (leased > 0) counts.push(`${formatCount(leased)} left alone, since they have leases`)
+  yield `keys: ${counts.join(', ')}`
+}
+
+async function confirm(): Promise<boolean> {
+  if (!process.stdin.isTTY) return false
+  process.stderr.write('Make these changes? [y/N] ')
+  return /^y(?:es)?$/i.test(String(await readLine()).trim())
+}

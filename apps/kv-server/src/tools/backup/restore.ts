@@ -1,0 +1,96 @@
+/** `coracle backup restore`. */
+import { existsSync } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { type BumpOptions, type MomentOptions, openBackup } from '@coracle/backup'
+import { restoreEmbeddedAt } from '@coracle/embedded'
+import { syncDirectory } from '@coracle/storage-file'
+import { Option } from 'commander'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { OperatorError } from '../../base/operator-error.ts'
+import type { ProgressBar } from '../../base/terminal/status-line.ts'
+import { whole } from '../../client/flags.ts'
+import { printError } from '../../client/output.ts'
+import { addMemberFlags, type MemberFlags, resolveNewMember } from '../snapshot/member-flags.ts'
+import { inFreeDirectory, restoreInto } from '../snapshot/restore.ts'
+import { scratchIn } from '../snapshot/scratch.ts'
+import {
+  addMomentFlags,
+  type BackupCommand,
+  type MomentFlags,
+  reportMoment,
+  toMomentOptions,
+} from './flags.ts'
+
+interface Flags extends MomentFlags, MemberFlags, BumpOptions {
+  readonly embeddedDir?: string
+  readonly snapshot?: string
+}
+
+export const restore: BackupCommand<Flags> = {
+  description:
+    'Makes a data directory or a snapshot of the state at a time, at a revision, or the latest.',
+  addFlags(command) {
+    addMemberFlags(addMomentFlags(command), { canFollow: false })
+    return command
+      .addOption(
+        new Option(
+          '--embedded-dir <path>',
+          'instead of --data-dir: the location of an embedded member',
+        ),
+      )
+      .addOption(
+        new Option('--snapshot <file>', 'instead of --data-dir: a file that etcdutl also restores'),
+      )
+      .addOption(
+        whole('bump-revision', 'added to the revision (default: to a billion above the archive)'),
+      )
+  },
+  async run(flags, bar) {
+    const { dataDir, embeddedDir, snapshot, bumpRevision } = flags
+    if ([dataDir, embeddedDir, snapshot].filter(Boolean).length !== 1)
+      throw new UsageError('restore needs one of --data-dir, --embedded-dir and --snapshot')
+    const options = toMomentOptions(flags, bar)
+    if (snapshot) return await toSnapshot(snapshot, options, flags, bar)
+    if (!embeddedDir) return await toMember(options, flags, bar)
+    const bump = bumpRevision === undefined ? {} : { bumpRevision }
+    const restored = await restoreEmbeddedAt({ ...options, ...bump, location: embeddedDir })
+    bar[Symbol.dispose]()
+    reportMoment(restored)
+    printError(`restored ${embeddedDir}. Start this member, and the others empty: they join it`)
+  },
+}
+
+async function toMember(options: MomentOptions, flags: Flags, bar: ProgressBar): Promise<void> {
+  const { text, ...member } = resolveNewMember(flags)
+  const revision = await inFreeDirectory(member, async () => {
+    await using state = await openBackup({ ...options, scratch: options.scratch ?? member.dataDir })
+    bar[Symbol.dispose]()
+    reportMoment(state)
+    return await restoreInto(state.toFirstContents(flags), member)
+  })
+  bar[Symbol.dispose]()
+  printError(`restored: data-dir ${member.dataDir}, ${text}; it goes on at revision ${revision}`)
+}
+
+async function toSnapshot(
+  path: string,
+  options: MomentOptions,
+  flags: Flags,
+  bar: ProgressBar,
+): Promise<void> {
+  if (existsSync(path)) throw new OperatorError(`${path} exists, and is unchanged`)
+  const directory = dirname(resolve(path))
+  using scratch = scratchIn(directory)
+  const partial = scratch.makePath('snapshot.db')
+  await using state = await openBackup({ ...options, scratch: options.scratch ?? directory })
+  bar[Symbol.dispose]()
+  reportMoment(state)
+  await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
+  await rename(partial, path)
+  await syncDirectory(directory)
+  bar[Symbol.dispose]()
+  printError(
+    `wrote ${path}; a cluster from it goes on at revision ${state.toFirstContents(flags).revision}`,
+  )
+}

@@ -1,0 +1,70 @@
+/** `coracle backup run`. */
+import { once } from 'node:events'
+import { startBackup } from '@coracle/backup'
+import { InvalidArgumentError, Option } from 'commander'
+import { stopSignal } from '../../base/terminal/stop-signal.ts'
+import { parseDuration } from '../../base/text/duration.ts'
+import {
+  addConnectionFlags,
+  type ConnectionFlags,
+  openClient,
+  readClientOptions,
+} from '../../client/connection.ts'
+import { printError } from '../../client/output.ts'
+import {
+  addArchiveFlags,
+  type ArchiveFlags,
+  type BackupCommand,
+  toArchiveOptions,
+} from './flags.ts'
+import { formatTime } from './time.ts'
+
+/** Times are in milliseconds. */
+interface Flags extends ArchiveFlags, ConnectionFlags {
+  readonly to: string
+  readonly keep?: number
+  readonly interval?: number
+  readonly fullInterval?: number
+}
+
+const DAY_MS = 86_400_000
+
+export const run: BackupCommand<Flags> = {
+  description: 'Saves every write until it is stopped. Of several runners, one works at a time.',
+  addFlags: (command) =>
+    addConnectionFlags(
+      addArchiveFlags(command, 'to')
+        .addOption(period('keep', 'how far back a restore can go, or `forever` (default: 14d)'))
+        .addOption(period('interval', 'time between two files of changes (default: 5s)'))
+        .addOption(
+          period('full-interval', 'time between two full backups (default: 1d, or half of --keep)'),
+        ),
+    ),
+  async run(flags) {
+    await using etcd = openClient(await readClientOptions(flags))
+    // Later failures are tried again. This shows a wrong endpoint, or a user without the role root, at once.
+    await etcd.users.list()
+    const stop = stopSignal()
+    await using backup = await startBackup(etcd, {
+      ...toArchiveOptions(flags),
+      to: flags.to,
+      keepMs: flags.keep,
+      intervalMs: flags.interval,
+      fullIntervalMs: flags.fullInterval,
+      log: ({ level, message }) => printError(`${formatTime(new Date())} ${level} ${message}`),
+    })
+    if (stop.aborted) return 0
+    return await Promise.race([backup.stopped.then(() => 1), once(stop, 'abort').then(() => 0)])
+  },
+}
+
+/** Like a duration of etcdctl, which may also begin with days. */
+function period(name: string, description: string): Option {
+  return new Option(`--${name} <duration>`, description).argParser((text) => {
+    if (text === 'forever' && name === 'keep') return Infinity
+    const [, days = 0, rest] = /^(?:(\d+(?:\.\d+)?)d)?(.*)$/s.exec(text) ?? []
+    const ms = Math.round(Number(days) * DAY_MS + (parseDuration(rest || '0') ?? Number.NaN))
+    if (ms > 0) return ms
+    throw new InvalidArgumentError('It must be a time above 0, such as 14d, 12h or 5s.')
+  })
+}

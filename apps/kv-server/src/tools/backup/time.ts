@@ -1,0 +1,51 @@
+/** The times of `--at`, and those that the commands print. */
+import { UsageError } from '../../base/arguments/usage.ts'
+
+const FORM =
+  /^(\d{4}-\d\d-\d\d)(?:T| +)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)? *(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i
+const MINUTE_MS = 60_000
+const DAY_MS = 86_400_000
+
+/** Without a zone it is local. Throws a UsageError unless the text names exactly one instant. */
+export function parseTime(text: string): Date {
+  const [, day, hour = '', minute, second = '00', fraction = '', zone] =
+    FORM.exec(text.trim()) ?? []
+  const iso = `${day}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`
+  // What the clock on the wall shows, as if it were in UTC.
+  const wall = Date.parse(iso)
+  if (Number.isNaN(wall) || new Date(wall).toISOString() !== iso)
+    throw new UsageError(
+      `--at must be a time like '2026-12-24 17:59', '2026-12-24 17:59:30 +01:00' or 2026-12-24T16:59Z, not '${text}'`,
+    )
+  if (zone !== undefined) return new Date(wall - parseOffsetMs(zone))
+  // Daylight saving skips some times, and repeats others.
+  const offsets = new Set([wall - DAY_MS, wall + DAY_MS].map(findOffsetMs))
+  const [first, other] = [...offsets]
+    .map((offset) => wall - offset)
+    .filter((time) => time + findOffsetMs(time) === wall)
+    .map((time) => new Date(time))
+  if (first === undefined)
+    throw new UsageError(`--at '${text}' did not exist here, since the clocks were put forward`)
+  if (other === undefined) return first
+  throw new UsageError(
+    `--at '${text}' occurred twice here, since the clocks were put back: choose '${formatTime(first)}' or '${formatTime(other)}'`,
+  )
+}
+
+/** Local, with its offset, and so that {@link parseTime} gives the same instant. */
+export function formatTime(date: Date): string {
+  const offset = findOffsetMs(date.getTime())
+  const wall = new Date(date.getTime() + offset).toISOString().replace('T', ' ')
+  const hoursAndMinutes = new Date(Math.abs(offset)).toISOString().slice(11, 16)
+  return `${wall.replace(/(?:\.000)?Z$/, '')} ${offset < 0 ? '-' : '+'}${hoursAndMinutes}`
+}
+
+function findOffsetMs(time: number): number {
+  return -new Date(time).getTimezoneOffset() * MINUTE_MS
+}
+
+function parseOffsetMs(zone: string): number {
+  const [, sign = '+', hours = 0, minutes = 0] = /([+-])(\d\d):?(\d\d)?/.exec(zone) ?? []
+  if (Number(hours) > 14 || Number(minutes) > 59) throw new UsageError(`--at has no zone ${zone}`)
+  return (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * MINUTE_MS
+}

@@ -1,0 +1,140 @@
+/**
+ * The files of an archive. Each is a header as a line of JSON, and a body; compressed with gzip, and then
+ * perhaps encrypted. The body of a full backup is a snapshot of etcd. This is a stored format.
+ */
+import type { KeyObject } from 'node:crypto'
+import { pipeline } from 'node:stream'
+import { createGunzip, createGzip } from 'node:zlib'
+import type { BackupStatus } from '@coracle/etcd-protocol'
+import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
+import { damaged } from '../base/error.ts'
+import type { Store } from '../store/store.ts'
+import { decrypt, encrypt } from './encryption.ts'
+import { type ArchiveFile, type FileFacts, formatName } from './names.ts'
+import { type Listing, toListing } from './timelines.ts'
+
+/** The same in all files of a timeline. */
+export interface Origin extends Pick<BackupStatus, 'parent'> {
+  readonly lineage: string
+  /** In hexadecimal. */
+  readonly clusterId: string
+}
+
+/** A key in base64, a revision that changed it, and a digest of the result; empty for a deletion. */
+export type Witness = readonly [key: string, revision: number, digest: string]
+
+export interface Header {
+  readonly origin: Origin
+  /** The file that was written before, by which a restore names one that is missing. */
+  readonly previous: string | null
+  /** By these, the next runner tells whether the cluster still has this history, and these users. */
+  readonly witnesses: readonly Witness[]
+  readonly usersMark: string
+}
+
+export interface OpenFile extends AsyncDisposable {
+  readonly header: Header
+  /** Ends without an error only if the whole file is intact. */
+  readonly body: AsyncIterable<Uint8Array>
+}
+
+export interface Reading {
+  readonly signal: AbortSignal
+  /** Is told of the bytes that have arrived from the store. */
+  readonly count?: (bytes: number) => void
+}
+
+const FORMAT = 1
+/** Higher levels take several times the work from the cluster's machine, for a tenth of the size. */
+const GZIP = { level: 1, chunkSize: 256 << 10 }
+
+/** Its methods reject as those of a store do, and with `DAMAGED` or `WRONG_KEY`. */
+export class Archive implements Disposable {
+  readonly address: string
+  readonly #store: Store
+  readonly #key: KeyObject | null
+
+  constructor(store: Store, key: KeyObject | null) {
+    this.address = store.address
+    this.#store = store
+    this.#key = key
+  }
+
+  async list(signal: AbortSignal, after = ''): Promise<Listing> {
+    return await toListing(await this.#store.list(after, signal))
+  }
+
+  async write(
+    facts: FileFacts,
+    { header, body }: { readonly header: Header; readonly body: Chunks },
+    signal: AbortSignal,
+  ): Promise<ArchiveFile> {
+    const name = formatName(facts)
+    const line = Buffer.from(`${JSON.stringify({ format: FORMAT, name, ...header })}\n`)
+    const packed = compress(concat(line, body))
+    const chunks = this.#key === null ? packed : encrypt(name, packed, this.#key)
+    return { ...facts, name, bytes: await this.#store.write(name, chunks, signal) }
+  }
+
+  async open(name: string, { signal, count }: Reading): Promise<OpenFile> {
+    const stored = counted(this.#store.read(name, signal), count)
+    const reader = new ByteReader(decompress(name, decrypt(name, stored, this.#key)))
+    const close = (): Promise<void> => reader[Symbol.asyncDispose]()
+    try {
+      const header = parseHeader(name, await reader.takeLine())
+      return { header, body: reader.rest(), [Symbol.asyncDispose]: close }
+    } catch (error) {
+      await close()
+      throw error
+    }
+  }
+
+  async readHeader(name: string, signal: AbortSignal): Promise<Header> {
+    await using file = await this.open(name, { signal })
+    return file.header
+  }
+
+  remove(name: string, signal: AbortSignal): Promise<void> {
+    return this.#store.remove(name, signal)
+  }
+
+  [Symbol.dispose](): void {
+    this.#store[Symbol.dispose]()
+  }
+}
+
+function parseHeader(name: string, line: string): Header {
+  let header: Header & { readonly format: unknown; readonly name: unknown }
+  try {
+    header = Object(JSON.parse(line)) as typeof header
+  } catch (cause) {
+    throw damaged(name, 'is damaged: its header is invalid', cause)
+  }
+  if (header.format !== FORMAT) throw damaged(name, 'is foreign, or of a later release')
+  if (header.name !== name)
+    throw damaged(name, `is foreign: it was written as ${String(header.name)}`)
+  const { origin, previous, witnesses, usersMark } = header
+  return { origin, previous, witnesses, usersMark }
+}
+
+/** The last stream of a pipeline fails with the error of any. Both work outside the event loop. */
+async function* compress(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  yield* pipeline(chunks, createGzip(GZIP), () => {})
+}
+
+async function* decompress(name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
+  try {
+    yield* pipeline(chunks, createGunzip({ chunkSize: GZIP.chunkSize }), () => {})
+  } catch (cause) {
+    const { code, message } = Object(cause) as NodeJS.ErrnoException
+    if (!String(code).startsWith('Z_')) throw cause
+    throw damaged(name, `is damaged: gzip reports ${message}`, cause)
+  }
+}
+
+async function* counted(chunks: Chunks, count: Reading['count']): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    count?.(chunk.length)
+    yield chunk
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * An encrypted file is a signature, the id of the key, a salt, and blocks in AES-256-GCM. Each file has a key of
+ * its own, derived from the salt and its name. The nonce of a block is its number and whether it is the last,
+ * so blocks can be neither moved nor cut off. This is a stored format.
+ */
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHmac,
+  hkdfSync,
+  type KeyObject,
+  randomBytes,
+} from 'node:crypto'
+import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
+import { BackupError, damaged } from '../base/error.ts'
+
+const SIGNATURE = Buffer.from('coracle encrypted 1\n')
+const GZIP_SIGNATURE = Buffer.of(0x1f, 0x8b)
+const CIPHER = 'aes-256-gcm'
+const KEY_ID_BYTES = 8
+const SALT_BYTES = 32
+const TAG_BYTES = 16
+/** The last block is shorter, and may be empty. */
+const BLOCK_BYTES = 64 << 10
+
+export async function* encrypt(
+  name: string,
+  chunks: Chunks,
+  key: KeyObject,
+): AsyncGenerator<Uint8Array> {
+  await using reader = new ByteReader(chunks)
+  const salt = randomBytes(SALT_BYTES)
+  const fileKey = deriveKey(key, salt, name)
+  yield Buffer.concat([SIGNATURE, toKeyId(key), salt])
+  for (let number = 0, isLast = false; !isLast; number++) {
+    const block = await reader.take(BLOCK_BYTES)
+    isLast = block.length < BLOCK_BYTES
+    const cipher = createCipheriv(CIPHER, fileKey, toNonce(number, isLast))
+    yield Buffer.concat([cipher.update(block), cipher.final(), cipher.getAuthTag()])
+  }
+}
+
+/** With a key, a file without encryption is refused: anybody who can write to the store could have made it. */
+export async function* decrypt(
+  name: string,
+  chunks: Chunks,
+  key: KeyObject | null,
+): AsyncGenerator<Uint8Array> {
+  await using reader = new ByteReader(chunks)
+  const wrongKey = (problem: string): BackupError =>
+    new BackupError('WRONG_KEY', `${name} ${problem}`)
+  const head = await reader.take(SIGNATURE.length)
+  if (head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE)) {
+    if (key !== null) throw wrongKey('is not encrypted, but a key is given')
+    return yield* concat(head, reader.rest())
+  }
+  if (!head.equals(SIGNATURE)) throw damaged(name, 'is damaged: it does not begin like a backup')
+  if (key === null) throw wrongKey('is encrypted: give its key file')
+  if (!toKeyId(key).equals(await reader.take(KEY_ID_BYTES)))
+    throw wrongKey('is encrypted with another key')
+  const fileKey = deriveKey(key, await reader.take(SALT_BYTES), name)
+  for (let number = 0, isLast = false; !isLast; number++) {
+    const block = await reader.take(BLOCK_BYTES + TAG_BYTES)
+    isLast = block.length < BLOCK_BYTES + TAG_BYTES
+    yield openBlock(name, block, { fileKey, nonce: toNonce(number, isLast) })
+  }
+}
+
+function openBlock(
+  name: string,
+  block: Buffer,
+  { fileKey, nonce }: { readonly fileKey: Buffer; readonly nonce: Buffer },
+): Buffer {
+  try {
+    const decipher = createDecipheriv(CIPHER, fileKey, nonce, { authTagLength: TAG_BYTES })
+    decipher.setAuthTag(block.subarray(-TAG_BYTES))
+    return Buffer.concat([decipher.update(block.subarray(0, -TAG_BYTES)), decipher.final()])
+  } catch (cause) {
+    throw damaged(name, 'is damaged or was renamed: it fails authentication', cause)
+  }
+}
+
+/** Tells a wrong key from a damaged file. */
+function toKeyId(key: KeyObject): Buffer {
+  return createHmac('sha256', key).update('key id').digest().subarray(0, KEY_ID_BYTES)
+}
+
+function deriveKey(key: KeyObject, salt: Buffer, name: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', key, salt, name, 32))
+}
+
+function toNonce(number: number, isLast: boolean): Buffer {
+  const nonce = Buffer.alloc(12)
+  nonce.writeUInt32BE(number, 7)
+  nonce.writeUInt8(Number(isLast), 11)
+  return nonce
+}

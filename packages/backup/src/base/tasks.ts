@@ -1,0 +1,90 @@
+/** Work that runs side by side. */
+import { addAbortListener, setMaxListeners } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
+import { ClientError } from '@coracle/etcd-client'
+
+export type Task<Result> = (signal: AbortSignal) => Promise<Result>
+
+/**
+ * Runs `main` while the others run, and ends when all have ended. If another fails, that aborts `main` and is the
+ * error, unless `main` still succeeds or fails for a reason of its own.
+ */
+export async function alongside<Result>(
+  others: readonly Task<never>[],
+  signal: AbortSignal,
+  main: Task<Result>,
+): Promise<Result> {
+  const end = new AbortController()
+  const ended = AbortSignal.any([signal, end.signal])
+  setMaxListeners(0, ended)
+  const running = others.map((task) => task(ended).catch((error: unknown) => end.abort(error)))
+  try {
+    return await main(ended)
+  } catch (error) {
+    const isEcho = error instanceof ClientError || (error as Error).name === 'AbortError'
+    throw ended.aborted && isEcho ? ended.reason : error
+  } finally {
+    end.abort()
+    await Promise.all(running)
+  }
+}
+
+const AT_ONCE = 64
+
+/** Works on up to 64 items at a time. Rejects with the first error. */
+export async function inParallel<Item>(
+  items: Iterable<Item>,
+  work: (item: Item) => Promise<unknown>,
+): Promise<void> {
+  const waiting = [...items].reverse()
+  const workOn = async (): Promise<void> => {
+    try {
+      while (waiting.length > 0) await work(waiting.pop() as Item)
+    } finally {
+      // After a failure, the others begin nothing new.
+      waiting.length = 0
+    }
+  }
+  await Promise.all(Array.from({ length: Math.min(AT_ONCE, waiting.length) }, workOn))
+}
+
+const AHEAD = 8
+
+/** The results in order, while the next few are under way. */
+export async function* readAhead<Item, Result>(
+  items: Iterable<Item>,
+  read: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result> {
+  const underWay: Promise<Result>[] = []
+  try {
+    for (const item of items) {
+      const result = read(item)
+      // Its failure is thrown in its turn, or no longer matters.
+      result.catch(() => {})
+      if (underWay.push(result) > AHEAD) yield await (underWay.shift() as Promise<Result>)
+    }
+    for (const result of underWay) yield await result
+  } finally {
+    await Promise.allSettled(underWay)
+  }
+}
+
+export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return delay(ms, undefined, { signal })
+}
+
+/** Ends the task after this time, which is no error. */
+export async function within(ms: number, signal: AbortSignal, task: Task<void>): Promise<void> {
+  signal.throwIfAborted()
+  const end = new AbortController()
+  // `AbortSignal.any` would leave a trace in the long-lived signal with every call.
+  using _ = addAbortListener(signal, () => end.abort(signal.reason))
+  const timer = setTimeout(() => end.abort(), Math.max(ms, 0))
+  try {
+    await task(end.signal)
+  } catch (error) {
+    if (signal.aborted || !end.signal.aborted) throw error
+  } finally {
+    clearTimeout(timer)
+  }
+}

@@ -1,0 +1,84 @@
+/** Builds a state from a full backup and the changes after it. Only leases and users are in memory. */
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import { type Event, Event_EventType } from '@coracle/etcd-protocol/wire'
+import type { KvChange, KvContents } from '@coracle/kv-state-machine'
+import { readFully } from '@coracle/storage-file'
+import { decodeRecords } from '../archive/records.ts'
+import type { Timeline } from '../archive/timelines.ts'
+import { spool } from '../base/spool.ts'
+import { type Full, type Reader, revisionOf } from './files.ts'
+import { Ledger } from './ledger.ts'
+import { type Piece, Replay } from './replay.ts'
+import type { Target } from './target.ts'
+
+/** Its contents can be read until it or the full backup is disposed. */
+export interface Built extends AsyncDisposable {
+  readonly replay: Replay
+  readonly contents: KvContents
+}
+
+/** About what a database takes for a change beside its key and value. */
+const CHANGE_BYTES = 48
+
+/** Events carry their versions and revisions, so the history is that of the full backup, and then theirs. */
+export async function build(
+  reader: Reader,
+  { timeline, full }: { readonly timeline: Timeline; readonly full: Full },
+  target: Target,
+): Promise<Built> {
+  const ledger = new Ledger(full.contents.auth, await full.contents.leases())
+  const replay = new Replay(timeline, full, ledger, target)
+  const pieces: (Omit<Piece, 'body'> & { readonly bytes: number })[] = []
+  async function* readBodies(): AsyncGenerator<Uint8Array> {
+    for await (const { body, ...range } of replay.run(reader)) {
+      pieces.push({ ...range, bytes: body.length })
+      yield body
+    }
+  }
+  const file = await spool(readBodies(), reader.scratch)
+  async function* changes(): AsyncGenerator<readonly KvChange[]> {
+    const count = reader.progress('restoring', full.sizeBytes + file.sizeBytes)
+    for await (const batch of full.contents.changes()) {
+      reader.signal.throwIfAborted()
+      count(batch.reduce((sum, { kv }) => sum + CHANGE_BYTES + kv.key.length + kv.value.length, 0))
+      yield batch
+    }
+    let position = 0
+    for (const { bytes, ...range } of pieces) {
+      reader.signal.throwIfAborted()
+      yield toChanges({ ...range, body: await readFully(file.source, position, bytes) })
+      position += bytes
+      count(bytes)
+    }
+  }
+  const { revision } = replay
+  const leases = ledger.leases()
+  return {
+    replay,
+    contents: { ...full.contents, revision, auth: ledger.auth, leases: () => leases, changes },
+    [Symbol.asyncDispose]: file[Symbol.asyncDispose],
+  }
+}
+
+function toChanges({ body, after, revision }: Piece): readonly KvChange[] {
+  const changes: KvChange[] = []
+  for (const { events } of decodeRecords(body))
+    for (const event of events)
+      if (revisionOf(event) > after && revisionOf(event) <= revision)
+        changes.push(toChange(event, changes.at(-1)))
+  return changes
+}
+
+function toChange(event: Event, before: KvChange | undefined): KvChange {
+  const pair = event.kv as NonNullable<Event['kv']>
+  const kv = {
+    key: pair.key,
+    value: pair.value,
+    createRevision: toSafeInteger(pair.create_revision),
+    modRevision: revisionOf(event),
+    version: toSafeInteger(pair.version),
+    lease: toBigInt(pair.lease),
+  }
+  const sub = before?.kv.modRevision === kv.modRevision ? before.sub + 1 : 0
+  return { kv, sub, isDeletion: event.type === Event_EventType.DELETE }
+}

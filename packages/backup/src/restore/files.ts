@@ -1,0 +1,82 @@
+/** Reads whole files. Nothing of a file is used before its end has shown that it is intact. */
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { Event } from '@coracle/etcd-protocol/wire'
+import type { Archive, Header, Reading } from '../archive/archive.ts'
+import type { ArchiveFile } from '../archive/names.ts'
+import { type ChangeRecord, decodeRecords } from '../archive/records.ts'
+import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
+import { BackupError, damaged, describe, isOfFile } from '../base/error.ts'
+import type { SourceOptions } from './target.ts'
+
+/** An archive that is open for a restore. */
+export interface Reader {
+  readonly archive: Archive
+  readonly scratch: string
+  readonly signal: AbortSignal
+  readonly progress: NonNullable<SourceOptions['progress']>
+}
+
+export interface Full extends Snapshot {
+  readonly file: ArchiveFile
+  readonly header: Header
+}
+
+export interface Changes {
+  readonly header: Header
+  readonly body: Buffer
+}
+
+/** For `catch`: an error about one file is a result. */
+export function asDamage(error: unknown): BackupError {
+  if (isOfFile(error)) return error
+  throw error
+}
+
+export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full> {
+  const { archive, scratch, signal, progress } = reader
+  const count = progress('reading the full backup', file.bytes)
+  await using open = await archive.open(file.name, { signal, count })
+  const snapshot = await spoolSnapshot(open.body, scratch).catch((error: unknown) => {
+    // The error of a full disk has the name of a system call.
+    if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
+    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+  })
+  if (snapshot.contents.revision === file.revision)
+    return { ...snapshot, file, header: open.header }
+  await snapshot[Symbol.asyncDispose]()
+  throw damaged(file.name, `is foreign: it has revision ${snapshot.contents.revision}`)
+}
+
+export async function readChanges(
+  archive: Archive,
+  file: ArchiveFile,
+  reading: Reading,
+): Promise<Changes> {
+  await using open = await archive.open(file.name, reading)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of open.body) chunks.push(chunk)
+  return { header: open.header, body: Buffer.concat(chunks) }
+}
+
+/** Throws `DAMAGED` unless they have exactly the revisions that the name of the file promises. */
+export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly ChangeRecord[] {
+  try {
+    const records = [...decodeRecords(body)]
+    let last = file.after
+    for (const { events } of records)
+      for (const [at, event] of events.entries()) {
+        const revision = revisionOf(event)
+        if (revision !== last + 1 && (revision !== last || at === 0))
+          throw new RangeError(`revision ${revision} follows ${last}`)
+        last = revision
+      }
+    if (last !== file.revision) throw new RangeError(`it ends at revision ${last}`)
+    return records
+  } catch (error) {
+    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+  }
+}
+
+export function revisionOf({ kv }: Event): number {
+  return toSafeInteger(kv?.mod_revision)
+}

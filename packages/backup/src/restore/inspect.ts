@@ -1,0 +1,134 @@
+/** What an archive has, by the names of its files or by restoring it. */
+import { encodeSnapshot } from '@coracle/kv-state-machine'
+import type { ArchiveFile } from '../archive/names.ts'
+import { findSpans, sumBytes, type Timeline } from '../archive/timelines.ts'
+import { BackupError, describe, type Moment } from '../base/error.ts'
+import { readAhead } from '../base/tasks.ts'
+import { build } from './build.ts'
+import { asDamage, decodeChanges, readChanges, readFull, type Reader } from './files.ts'
+import { describeForeign, withReader } from './reader.ts'
+import { Disagreement } from './replay.ts'
+import { checkSource, type SourceOptions, toMoment } from './target.ts'
+
+export interface ArchiveReport {
+  /** In the order in which they began. */
+  readonly timelines: readonly TimelineReport[]
+  /** A sentence for each file that is damaged, missing or foreign. */
+  readonly problems: readonly string[]
+}
+
+/** The history of a cluster until it is restored. */
+export interface TimelineReport {
+  readonly name: string
+  /** Where it has branched off. Null for the first of a cluster, or if that is not known. */
+  readonly parent: Pick<Moment, 'timeline' | 'revision'> | null
+  /** Every revision from the first to the last of a span can be restored. Between two spans is a gap. */
+  readonly spans: readonly { readonly first: Moment; readonly last: Moment }[]
+  readonly fullBackups: number
+  readonly files: number
+  readonly bytes: number
+}
+
+/** Reads the names of the files, and one header of each timeline. Rejects with `NOT_FOUND` if there are none. */
+export function listBackups(options: SourceOptions): Promise<ArchiveReport> {
+  return inspect(options, async (_, timeline) =>
+    findSpans(timeline).map(({ first, last }) => ({
+      first: toMoment(first),
+      last: toMoment(last),
+    })),
+  )
+}
+
+/**
+ * Reads every file, and restores each full backup with its changes, without keeping the result. The spans are
+ * those that it could restore. Rejects as {@link listBackups} does, and with `WRONG_KEY` if no file can be read.
+ */
+export function verifyBackups(options: SourceOptions): Promise<ArchiveReport> {
+  return inspect(options, verifyTimeline)
+}
+
+type Spans = TimelineReport['spans']
+
+async function inspect(
+  options: SourceOptions,
+  findWhole: (reader: Reader, timeline: Timeline, damage: Error[]) => Promise<Spans>,
+): Promise<ArchiveReport> {
+  checkSource(options)
+  return await withReader(options, async (reader, listing) => {
+    const timelines: TimelineReport[] = []
+    const damage: Error[] = []
+    const lineages = new Set<string>()
+    for (const timeline of listing.timelines) {
+      const { name, first, fulls, changes } = timeline
+      const header = await reader.archive.readHeader(first.name, reader.signal).catch(asDamage)
+      const origin = header instanceof BackupError ? null : header.origin
+      if (header instanceof BackupError) damage.push(header)
+      if (origin !== null && lineages.size > 0 && !lineages.has(origin.lineage))
+        damage.push(new Error(`timeline ${name} is of another cluster than those before it`))
+      if (origin !== null) lineages.add(origin.lineage)
+      if (fulls.length === 0) damage.push(new Error(`timeline ${name} has no full backup`))
+      timelines.push({
+        name,
+        parent: origin?.parent ?? null,
+        spans: await findWhole(reader, timeline, damage),
+        fullBackups: fulls.length,
+        files: fulls.length + changes.length,
+        bytes: sumBytes(fulls) + sumBytes(changes),
+      })
+    }
+    const messages = new Set(damage.map(({ message }) => message))
+    return { timelines, problems: [...messages, ...describeForeign(listing)] }
+  })
+}
+
+async function verifyTimeline(reader: Reader, timeline: Timeline, damage: Error[]): Promise<Spans> {
+  const spans: { first: Moment; last: Moment }[] = []
+  for (const [at, file] of timeline.fulls.entries()) {
+    const until = timeline.fulls[at + 1]?.revision ?? Infinity
+    const last = await verifyFull(reader, { timeline, file, until }, damage)
+    const before = spans.at(-1)
+    if (last === null) continue
+    if (before?.last.revision === file.revision) before.last = last
+    else spans.push({ first: toMoment(file), last })
+  }
+  // A replay stops at the first break, and the files behind it may be damaged too.
+  const unread = timeline.changes.filter(({ after, revision }) =>
+    spans.every(({ first, last }) => after < first.revision || revision >= last.revision),
+  )
+  const { archive, signal } = reader
+  const count = reader.progress('reading other files', sumBytes(unread))
+  const check = async (file: ArchiveFile): Promise<void> => {
+    decodeChanges(file, await readChanges(archive, file, { signal, count }))
+  }
+  for await (const error of readAhead(unread, (file) => check(file).catch(asDamage)))
+    if (error !== undefined) damage.push(error)
+  const [wrongKey] = damage.filter((error) => (error as BackupError).code === 'WRONG_KEY')
+  if (spans.length === 0 && wrongKey !== undefined) throw wrongKey
+  return spans
+}
+
+/** Resolves with the last moment up to the revision `until` that this full backup leads to. */
+async function verifyFull(
+  reader: Reader,
+  { timeline, file, until }: { timeline: Timeline; file: ArchiveFile; until: number },
+  damage: Error[],
+): Promise<Moment | null> {
+  try {
+    await using full = await readFull(reader, file)
+    await using built = await build(reader, { timeline, full }, { revision: until, time: Infinity })
+    const { revision, time } = built.replay
+    damage.push(...built.replay.damage)
+    try {
+      for await (const _ of encodeSnapshot(built.contents));
+    } catch (error) {
+      reader.signal.throwIfAborted()
+      damage.push(new Error(`${file.name} and its changes cannot be restored: ${describe(error)}`))
+      return null
+    }
+    return toMoment({ ...file, revision, time })
+  } catch (error) {
+    damage.push(error instanceof Disagreement ? error : asDamage(error))
+    if (!(error instanceof Disagreement)) return null
+    return await verifyFull(reader, { timeline, file, until: error.revision - 1 }, damage)
+  }
+}

@@ -1,0 +1,48 @@
+/** Everything but the keys, as records change it. No clock runs here, so no lease ends by itself. */
+import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
+import type { Event } from '@coracle/etcd-protocol/wire'
+import type { AuthState, Lease } from '@coracle/kv-state-machine'
+import type { ChangeRecord } from '../archive/records.ts'
+import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
+
+export class Ledger {
+  auth: AuthState
+  readonly #ttls: Map<bigint, number>
+
+  constructor(auth: AuthState, leases: readonly Lease[]) {
+    this.auth = auth
+    this.#ttls = new Map(leases.map(({ id, ttl }) => [id, ttl]))
+  }
+
+  /** Each begins with its whole TTL, since the archive does not have the renewals. */
+  leases(): readonly Lease[] {
+    return [...this.#ttls]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([id, ttl], at) => ({ id, ttl, remainingTtl: ttl, renewal: at + 1 }))
+  }
+
+  /** Takes the leases of these events of the record. */
+  applyEvents({ granted }: ChangeRecord, events: readonly Event[]): void {
+    const ttls = new Map(granted.map(({ ID, TTL }) => [toBigInt(ID), toSafeInteger(TTL)]))
+    for (const { kv } of events) {
+      const id = toBigInt(kv?.lease)
+      if (id !== 0n) this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FORMER_TTL_SECONDS)
+    }
+  }
+
+  /** Takes the rest of a record that is not before the state. */
+  applyRest({ granted, ended, leases, auth }: ChangeRecord): void {
+    for (const { ID, TTL } of granted) this.#ttls.set(toBigInt(ID), toSafeInteger(TTL))
+    for (const { ID } of ended) this.#ttls.delete(toBigInt(ID))
+    if (leases !== undefined) {
+      const alive = new Set(leases.map(BigInt))
+      for (const id of this.#ttls.keys()) if (!alive.has(id)) this.#ttls.delete(id)
+    }
+    if (auth !== undefined && !isBefore(auth, this.auth)) this.auth = auth
+  }
+}
+
+/** A full backup may be newer than a record of the same revision. Only enabling takes no auth revision. */
+function isBefore(a: AuthState, b: AuthState): boolean {
+  return a.revision < b.revision || (a.revision === b.revision && !a.enabled)
+}

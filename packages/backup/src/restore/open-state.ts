@@ -1,0 +1,174 @@
+/** The state of a cluster at one moment of its archive. */
+import { setImmediate } from 'node:timers/promises'
+import { etcdSnapshotPieces } from '@coracle/etcd-api'
+import type { KvContents } from '@coracle/kv-state-machine'
+import { checkInteger, checkObject } from '@coracle/raft-core/checks'
+import type { Timeline } from '../archive/timelines.ts'
+import { BackupError, type Moment } from '../base/error.ts'
+import { build, type Built } from './build.ts'
+import { asDamage, type Full, readFull, type Reader } from './files.ts'
+import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
+import { describeForeign, withReader } from './reader.ts'
+import { Disagreement } from './replay.ts'
+import {
+  checkOneCluster,
+  chooseTimeline,
+  type MomentOptions,
+  resolveTarget,
+  type Target,
+  toMoment,
+} from './target.ts'
+
+export interface BumpOptions {
+  /**
+   * Added to the revision, up to which the history then counts as compacted; 0 keeps both. By default the
+   * revision is at least a billion above all that the archive has, so that fencing tokens keep growing.
+   */
+  readonly bumpRevision?: number | undefined
+}
+
+export interface BackupState extends AsyncDisposable {
+  readonly moment: Moment
+  /** Sentences about files that are damaged but not needed, and about a time that the archive knows only roughly. */
+  readonly warnings: readonly string[]
+  /** The bytes of a snapshot, which `coracle snapshot restore` and `etcdutl snapshot restore` take. */
+  snapshot(options?: BumpOptions): AsyncIterable<Uint8Array>
+  /** Frees the space in `scratch`. */
+  close(): Promise<void>
+  /**
+   * Exactly as the cluster held it.
+   *
+   * @internal
+   */
+  readonly contents: KvContents
+  /**
+   * The first state of a new cluster. Equal archives and options give equal ones.
+   *
+   * @internal
+   */
+  toFirstContents(options?: BumpOptions): KvContents
+}
+
+/**
+ * Reads and checks every file that the moment needs, and keeps them in `scratch`. Rejects with a
+ * {@link BackupError} instead of giving another moment; its `lastWhole` is the nearest one before.
+ *
+ * @example
+ * await using state = await openBackup({ from: 's3://bucket/prod', at: new Date('2026-12-24T17:59Z') })
+ * await writeFile('snapshot.db', state.snapshot())
+ */
+export async function openBackup(options: MomentOptions): Promise<BackupState> {
+  const target = resolveTarget(options)
+  return await withReader(options, async (reader, listing) => {
+    const { timelines } = listing
+    const timeline = chooseTimeline(timelines, target, options.timeline)
+    if (options.timeline === undefined)
+      await checkOneCluster(reader.archive, timelines, reader.signal)
+    const { full, damage } = await findFull(reader, timeline, target)
+    try {
+      const built = await buildWhole(reader, { timeline, full, damage }, target)
+      const warnings = [...describeForeign(listing), ...describeDoubts(built, damage)]
+      const safeRevision = findSafeRevision(timelines)
+      return toState({ full, built, warnings, safeRevision })
+    } catch (error) {
+      await full[Symbol.asyncDispose]()
+      throw error
+    }
+  })
+}
+
+interface Base {
+  readonly timeline: Timeline
+  readonly full: Full
+  /** Of the newer full backups. */
+  readonly damage: readonly BackupError[]
+}
+
+/** The newest that is intact. The changes lead past one that is not. */
+async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
+  const damage: BackupError[] = []
+  for (const file of timeline.fulls.toReversed()) {
+    if (file.revision > target.revision || file.time > target.time) continue
+    const full = await readFull(reader, file).catch(asDamage)
+    if (!(full instanceof BackupError)) return { timeline, full, damage }
+    damage.push(full)
+  }
+  const [first] = timeline.fulls
+  if (damage[0] !== undefined) throw damage[0]
+  if (first === undefined)
+    throw new BackupError('DAMAGED', `the full backup of timeline ${timeline.name} is missing`)
+  throw new BackupError(
+    'NOT_FOUND',
+    `the oldest state of timeline ${timeline.name} is revision ${first.revision}, of ${new Date(first.time).toISOString()}`,
+  )
+}
+
+async function buildWhole(reader: Reader, base: Base, target: Target): Promise<Built> {
+  const { name: timeline, last } = base.timeline
+  let disagreement: Disagreement | undefined
+  const built = await build(reader, base, target).catch((error: unknown) => {
+    if (!(error instanceof Disagreement)) throw error
+    disagreement = error
+    return build(reader, base, { ...target, revision: error.revision - 1 })
+  })
+  const { isWhole, revision, time } = built.replay
+  if (isWhole && disagreement === undefined) return built
+  await built[Symbol.asyncDispose]()
+  const lastWhole = toMoment({ timeline, revision, time })
+  const damage = [disagreement ?? [], base.damage, built.replay.damage].flat()
+  if (damage.length > 0)
+    throw new BackupError('DAMAGED', listMessages(damage).join('; '), { lastWhole })
+  const problem =
+    revision === last.revision
+      ? `timeline ${timeline} ends at revision ${revision}`
+      : `the archive has a gap after revision ${revision}: the cluster had compacted what followed`
+  throw new BackupError('NOT_FOUND', problem, { lastWhole })
+}
+
+function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Iterable<string> {
+  for (const message of listMessages([...damage, ...replay.damage]))
+    yield `${message}, but this moment does not need it`
+  if (replay.isApproximate)
+    yield `the backup was behind at that time, so revisions after ${replay.revision} may also be from before it: choose those by revision`
+}
+
+function listMessages(errors: readonly Error[]): readonly string[] {
+  return [...new Set(errors.map(({ message }) => message))]
+}
+
+function toState(parts: {
+  readonly full: Full
+  readonly built: Built
+  readonly warnings: readonly string[]
+  readonly safeRevision: number
+}): BackupState {
+  const { full, built, warnings, safeRevision } = parts
+  const { contents, replay } = built
+  const moment = toMoment({ ...full.file, revision: replay.revision, time: replay.time })
+  const toFirst = (options: BumpOptions = {}): KvContents => {
+    checkObject('options', options)
+    const { bumpRevision } = options
+    const marked = markRestored(contents, moment, full.header.origin.lineage)
+    if (bumpRevision === undefined) return toFirstContents(marked, safeRevision)
+    checkInteger('bumpRevision', bumpRevision)
+    checkInteger('the raised revision', marked.revision + bumpRevision)
+    return toFirstContents(marked, marked.revision + bumpRevision)
+  }
+  const close = async (): Promise<void> => {
+    await using _ = full
+    await built[Symbol.asyncDispose]()
+  }
+  return {
+    moment,
+    warnings,
+    contents,
+    toFirstContents: toFirst,
+    async *snapshot(options) {
+      const first = toFirst(options)
+      for await (const { bytes } of etcdSnapshotPieces({ contents: () => first }, setImmediate))
+        yield bytes
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}

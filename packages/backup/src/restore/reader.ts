@@ -1,0 +1,30 @@
+/** Opens an archive for reading. */
+import { setMaxListeners } from 'node:events'
+import { openArchive, resolveScratch } from '../archive/open.ts'
+import type { Listing } from '../archive/timelines.ts'
+import { BackupError } from '../base/error.ts'
+import type { Reader } from './files.ts'
+import type { SourceOptions } from './target.ts'
+
+/** Rejects with `NOT_FOUND` if the archive is empty, as that of a mistyped address is. */
+export async function withReader<Result>(
+  options: SourceOptions,
+  use: (reader: Reader, listing: Listing) => Promise<Result>,
+): Promise<Result> {
+  const { from, progress = () => () => {} } = options
+  const signal = AbortSignal.any(options.signal ? [options.signal] : [])
+  setMaxListeners(0, signal)
+  signal.throwIfAborted()
+  using archive = await openArchive(from, options)
+  const listing = await archive.list(signal)
+  if (listing.timelines.length === 0) {
+    const [other] = listing.foreign
+    const hint = other === undefined ? '' : `, only other files, such as ${other}`
+    throw new BackupError('NOT_FOUND', `${archive.address} has no backups${hint}`)
+  }
+  return await use({ archive, scratch: resolveScratch(options), signal, progress }, listing)
+}
+
+export function describeForeign({ foreign }: Listing): readonly string[] {
+  return foreign.map((name) => `${name} is foreign, and is ignored`)
+}

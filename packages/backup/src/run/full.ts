@@ -1,0 +1,52 @@
+/** Full backups. */
+import type { Header } from '../archive/archive.ts'
+import type { ArchiveFile } from '../archive/names.ts'
+import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
+import { fetchRevision } from '../follow/source.ts'
+import type { Runner } from './options.ts'
+
+export interface TakenSnapshot extends Snapshot {
+  /** It has no write from after this time. */
+  readonly time: number
+}
+
+/** The cluster sends it at the speed of the local disk, however slow the archive is. */
+export async function takeSnapshot(runner: Runner, signal: AbortSignal): Promise<TakenSnapshot> {
+  const { client, scratch, now } = runner
+  // A member sends what it has applied.
+  const least = await fetchRevision(runner, signal)
+  let time = 0
+  async function* receive(): AsyncGenerator<Uint8Array> {
+    // A member measures its whole store before the first byte.
+    for await (const chunk of client.snapshot({ signal, timeoutMs: Infinity })) {
+      time ||= now()
+      yield chunk
+    }
+  }
+  const snapshot = await spoolSnapshot(receive(), scratch)
+  if (snapshot.contents.revision >= least) return { ...snapshot, time }
+  await snapshot[Symbol.asyncDispose]()
+  throw new Error(`the snapshot comes from a member that lacks revision ${least}`)
+}
+
+export async function writeFull(
+  { archive, log }: Runner,
+  snapshot: TakenSnapshot,
+  { timeline, header }: { readonly timeline: string; readonly header: Header },
+  signal: AbortSignal,
+): Promise<ArchiveFile> {
+  const { time, contents } = snapshot
+  const { revision } = contents
+  const file = await archive.write(
+    { timeline, kind: 'full', after: revision, revision, time },
+    { header, body: snapshot.read() },
+    signal,
+  )
+  log({
+    level: 'info',
+    type: 'backup-full',
+    message: `saved a full backup of revision ${revision}`,
+    fields: { name: file.name, revision, bytes: file.bytes },
+  })
+  return file
+}

@@ -1,0 +1,77 @@
+/**
+ * Tells whether a cluster still has the history that an archive has. Its id and its revision do not: a cluster
+ * that was restored from a file keeps the first, and gives out the second again.
+ */
+import { createHash } from 'node:crypto'
+import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
+import { BACKUP_KEYS, toSafeInteger, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
+import type { Header, Witness } from '../archive/archive.ts'
+import { hasCode } from '../follow/source.ts'
+
+/** `compacted`: nothing contradicts the archive, but its next revision is gone. */
+export type Verdict = 'continues' | 'compacted' | 'diverged'
+
+/** The cluster no longer continues what the runner has written. */
+export class HistoryError extends Error {
+  override readonly name = 'HistoryError'
+
+  constructor(verdict: Exclude<Verdict, 'continues'>) {
+    super(
+      verdict === 'compacted'
+        ? 'the cluster has compacted the history that was to be saved next'
+        : 'the cluster was restored or replaced',
+    )
+  }
+}
+
+/** `value` is null for a deletion. */
+export function toWitness(key: Uint8Array, revision: number, value: Uint8Array | null): Witness {
+  return [Buffer.from(key).toString('base64'), revision, value === null ? '' : digest(value)]
+}
+
+/** The id is in hexadecimal. Linearizable. */
+export async function fetchPosition(
+  client: EtcdClient,
+  signal: AbortSignal,
+): Promise<{ readonly clusterId: string; readonly revision: number }> {
+  const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
+  const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
+  const id = toUnsigned(header?.cluster_id)
+  if (id === UNKNOWN_CLUSTER_ID) throw new Error('the member does not know its cluster yet')
+  return { clusterId: id.toString(16), revision: toSafeInteger(header?.revision) }
+}
+
+/** Compares the cluster with an archive that ends with this header and revision. */
+export async function compareHistory(
+  client: EtcdClient,
+  { origin, witnesses, revision }: Pick<Header, 'origin' | 'witnesses'> & { revision: number },
+  signal: AbortSignal,
+): Promise<Verdict> {
+  const read = (key: Uint8Array | string, at: number): Promise<Pair | null | 'compacted'> =>
+    client.get(key, { revision: at, signal }).catch((error: unknown) => {
+      if (hasCode(error, Code.OUT_OF_RANGE)) return 'compacted'
+      throw error
+    })
+  const now = await fetchPosition(client, signal)
+  if (now.clusterId !== origin.clusterId || now.revision < revision) return 'diverged'
+  for (const witness of witnesses) {
+    const [name, changed] = witness
+    const key = Buffer.from(name, 'base64')
+    const then = await read(key, changed)
+    const isContradicted =
+      then === 'compacted'
+        ? ((await client.get(key, { signal }))?.modRevision ?? changed) < changed
+        : toWitness(key, then?.modRevision ?? changed, then?.value ?? null).join() !==
+          witness.join()
+    if (isContradicted) return 'diverged'
+  }
+  if ((await read(BACKUP_KEYS.status, revision)) !== 'compacted') return 'continues'
+  // A watch may begin at the compacted revision, but old versions of etcd then omit its deletions. An idle
+  // cluster is compacted at the write of the status, which has none.
+  const next = await read(BACKUP_KEYS.status, revision + 1)
+  return next !== 'compacted' && next?.modRevision === revision + 1 ? 'continues' : 'compacted'
+}
+
+function digest(value: Uint8Array): string {
+  return createHash('sha256').update(value).digest('base64url').slice(0, 16)
+}

@@ -1,0 +1,180 @@
+/** The records that wait for the next file of changes. */
+import { EventEmitter, once } from 'node:events'
+import { Event_EventType } from '@coracle/etcd-protocol/wire'
+import type { AuthState } from '@coracle/kv-state-machine'
+import type { Header, Witness } from '../archive/archive.ts'
+import type { ArchiveFile, FileFacts } from '../archive/names.ts'
+import { encodeBatch, encodeNote, type Times } from '../archive/records.ts'
+import type { Batch } from '../follow/copy.ts'
+import type { Revision } from '../follow/revisions.ts'
+import type { Beginning } from './beginning.ts'
+import { toWitness } from './history.ts'
+import type { Runner } from './options.ts'
+import { STATUS_KEY } from './status.ts'
+
+/** A file that is being written. If that fails, the same one is written again. */
+interface Sealed {
+  readonly facts: FileFacts
+  readonly header: Header
+  readonly body: Uint8Array
+  readonly currentAt: number
+}
+
+/** At this size a file is written at once. No more is taken meanwhile than would fill another. */
+const FILE_BYTES = 4 << 20
+const RECENT_WITNESSES = 8
+
+export class Journal {
+  /** The last revision that was taken, and the leases that were recorded as alive. */
+  revision: number
+  readonly leases: Set<bigint> = new Set()
+  /** The last file. The archive has every write from before `savedUntil`. */
+  last: ArchiveFile
+  savedUntil: number
+  readonly #runner: Runner
+  readonly #changes = new EventEmitter()
+  #header: Header
+  #records: Uint8Array[] = []
+  #bytes = 0
+  #time = 0
+  /** The status alone is not worth a file, since each file leads to another status. */
+  #hasNews = false
+  #sealed: Sealed | null = null
+  #saving: Promise<unknown> = Promise.resolve()
+  /** While the follower is behind: when it was last up to date, and when it was last held up. */
+  #lag: { readonly since: number; readonly until: number } | null
+
+  constructor(runner: Runner, { last, header }: Beginning) {
+    this.#runner = runner
+    this.#header = header
+    this.last = last
+    this.revision = last.revision
+    this.savedUntil = last.time
+    this.#lag = { since: last.time, until: 0 }
+  }
+
+  get header(): Header {
+    return { ...this.#header, previous: this.last.name }
+  }
+
+  /** Waits while the journal is full. */
+  async apply(batch: Batch, signal: AbortSignal): Promise<void> {
+    const { granted = [], revisions = [], ended = [] } = batch
+    const leaseCount = granted.length + ended.length
+    if (leaseCount + revisions.length === 0) return
+    const record = await encodeBatch(batch, this.#times())
+    for (const { id } of granted) this.leases.add(id)
+    for (const id of ended) this.leases.delete(id)
+    this.revision += revisions.length
+    for (const revision of revisions)
+      if (revision === revisions.at(-1) || isOfStatus(revision)) this.#witness(revision)
+    this.#add(record, leaseCount > 0 || !revisions.every(isOfStatus))
+    while (this.#bytes >= 2 * FILE_BYTES) {
+      this.fallBehind()
+      await once(this.#changes, 'sealed', { signal })
+      this.fallBehind()
+    }
+  }
+
+  /** Records that no other leases are left. A runner does not know which its predecessor has recorded. */
+  noteLeases(): void {
+    this.#add(encodeNote({ leases: Array.from(this.leases, String) }, this.#times()), true)
+  }
+
+  noteUsers(auth: AuthState, usersMark: string): void {
+    this.#header = { ...this.#header, usersMark }
+    this.#add(encodeNote({ auth }, this.#times()), true)
+  }
+
+  /** From now on, a revision may be older than the time at which it is seen. */
+  fallBehind(): void {
+    const until = this.#runner.now()
+    this.#lag = { since: this.#lag?.since ?? until, until }
+  }
+
+  /** Every write from before this time has been taken. */
+  confirm(time: number): void {
+    if (this.#lag !== null && time >= this.#lag.until) this.#lag = null
+    if (!this.#hasNews && this.#sealed === null) this.savedUntil = time
+  }
+
+  /** Resolves when there is something to save. */
+  async untilNews(signal: AbortSignal): Promise<void> {
+    while (!this.#hasNews) await once(this.#changes, 'news', { signal })
+  }
+
+  /** Resolves when enough waits for a file. */
+  async untilFull(signal: AbortSignal): Promise<void> {
+    while (this.#bytes < FILE_BYTES) await once(this.#changes, 'full', { signal })
+  }
+
+  /** Writes all that has been taken, and resolves with the number of bytes. */
+  save(signal: AbortSignal): Promise<number> {
+    const saved = this.#saving.then(async () => {
+      const ofEarlierAttempt = await this.#writeSealed(signal)
+      this.#seal()
+      return ofEarlierAttempt + (await this.#writeSealed(signal))
+    })
+    this.#saving = Promise.allSettled([saved])
+    return saved
+  }
+
+  #seal(): void {
+    if (this.#records.length === 0) return
+    const { revision, last } = this
+    // Two files without revisions differ only in their times.
+    const time = Math.max(this.#time, revision === last.revision ? last.time + 1 : 0)
+    this.#sealed = {
+      facts: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
+      header: this.header,
+      body: Buffer.concat(this.#records),
+      currentAt: this.#times().since,
+    }
+    this.#records = []
+    this.#bytes = 0
+    this.#hasNews = false
+    this.#changes.emit('sealed')
+  }
+
+  async #writeSealed(signal: AbortSignal): Promise<number> {
+    if (this.#sealed === null) return 0
+    const { facts, header, body, currentAt } = this.#sealed
+    this.last = await this.#runner.archive.write(facts, { header, body: [body] }, signal)
+    this.savedUntil = currentAt
+    this.#sealed = null
+    return this.last.bytes
+  }
+
+  #add(record: Uint8Array, isNews: boolean): void {
+    this.#records.push(record)
+    this.#bytes += record.length
+    this.#time = this.#runner.now()
+    this.#hasNews ||= isNews || this.#bytes >= FILE_BYTES
+    if (this.#hasNews) this.#changes.emit('news')
+    if (this.#bytes >= FILE_BYTES) this.#changes.emit('full')
+  }
+
+  #times(): Times {
+    const time = this.#runner.now()
+    return { since: this.#lag?.since ?? time, time }
+  }
+
+  /** The status stays the first witness: a restore shows in it even after a compaction. */
+  #witness(revision: Revision): void {
+    const event = revision.events.at(-1)
+    if (!event?.kv) return
+    const value = event.type === Event_EventType.DELETE ? null : event.kv.value
+    const witness = toWitness(event.kv.key, revision.number, value)
+    const [ofStatus = witness, ...recent] = this.#header.witnesses
+    const witnesses: readonly Witness[] = isOfStatus(revision)
+      ? [witness, ...recent]
+      : [ofStatus, ...recent.slice(1 - RECENT_WITNESSES), witness]
+    this.#header = { ...this.#header, witnesses }
+  }
+}
+
+/** A deletion of the status is news, so that it is written again. */
+function isOfStatus({ events: [event, other] }: Revision): boolean {
+  if (other !== undefined || event?.type === Event_EventType.DELETE) return false
+  return event?.kv?.key.length === STATUS_KEY.length && STATUS_KEY.equals(event.kv.key)
+}

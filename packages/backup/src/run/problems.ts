@@ -1,0 +1,64 @@
+/** What a runner fails at, and how long it waits before it tries again. */
+import { describe } from '../base/error.ts'
+import { sleep, type Task } from '../base/tasks.ts'
+import { CompactedError } from '../follow/revisions.ts'
+import { HistoryError } from './history.ts'
+import type { Settings } from './options.ts'
+
+const FIRST_PAUSE_MS = 100
+
+/** Doubles with each failure in a row, up to `mostMs`. */
+export function toPauseMs(failures: number, mostMs: number): number {
+  return Math.min(FIRST_PAUSE_MS * 2 ** failures, mostMs)
+}
+
+export class Problems {
+  readonly #settings: Settings
+  readonly #onChange: () => void
+  readonly #current = new Map<string, string>()
+
+  /** `onChange` is called when work begins to fail, and when it succeeds again. */
+  constructor(settings: Settings, onChange: () => void) {
+    this.#settings = settings
+    this.#onChange = onChange
+  }
+
+  get first(): string | null {
+    const [first = null] = this.#current.values()
+    return first
+  }
+
+  /** Repeats the task until it succeeds, or the history has ended. `what` is like `saving changes`. */
+  async persist<Result>(what: string, signal: AbortSignal, task: Task<Result>): Promise<Result> {
+    for (let failures = 0; ; failures++) {
+      try {
+        const result = await task(signal)
+        this.solve(what)
+        return result
+      } catch (error) {
+        if (signal.aborted || isEndOfHistory(error)) throw error
+        this.#report(what, `${what} failed: ${describe(error)}`)
+      }
+      await sleep(toPauseMs(failures, this.#settings.intervalMs), signal)
+    }
+  }
+
+  solve(what: string): void {
+    if (!this.#current.delete(what)) return
+    this.#settings.log({ level: 'info', type: 'backup-resumed', message: `${what} works again` })
+    this.#onChange()
+  }
+
+  #report(what: string, problem: string): void {
+    const before = this.#current.get(what)
+    if (problem === before) return
+    this.#current.set(what, problem)
+    const message = `${problem}; the backup keeps trying`
+    this.#settings.log({ level: 'warn', type: 'backup-failing', message })
+    if (before === undefined) this.#onChange()
+  }
+}
+
+export function isEndOfHistory(error: unknown): boolean {
+  return error instanceof HistoryError || error instanceof CompactedError
+}

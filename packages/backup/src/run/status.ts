@@ -1,0 +1,56 @@
+/** The key in which the working runner tells the cluster how far the backup is. */
+import type { Condition } from '@coracle/etcd-client'
+import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
+import type { Witness } from '../archive/archive.ts'
+import { HistoryError, toWitness } from './history.ts'
+import type { Runner } from './options.ts'
+
+export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
+
+export class StatusKey {
+  readonly #runner: Runner
+  readonly #held: Condition
+  /** As this runner has last read or written it. */
+  #known = { modRevision: 0, timeline: null as string | null }
+
+  /** `held` is true while this runner is the one that works. */
+  constructor(runner: Runner, held: Condition) {
+    this.#runner = runner
+    this.#held = held
+  }
+
+  async read(signal: AbortSignal): Promise<BackupStatus> {
+    const { status, modRevision } = await this.#fetch(signal)
+    this.#known = { modRevision, timeline: status?.timeline ?? null }
+    const { archive, now } = this.#runner
+    const none = { revision: 0, fullRevision: 0, time: now(), gapTime: 0, problem: null }
+    return status ?? { lineage: null, timeline: null, parent: null, to: archive.address, ...none }
+  }
+
+  /**
+   * Rejects with a HistoryError if the key shows that the cluster was restored since `read`, since the next
+   * session must find that sign. A key that a client has deleted is written again.
+   */
+  async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
+    const { status, modRevision } = await this.#fetch(signal)
+    const known = this.#known
+    if (status !== null && (status.timeline !== known.timeline || modRevision < known.modRevision))
+      throw new HistoryError('diverged')
+    const value = Buffer.from(JSON.stringify(next))
+    const { succeeded, revision } = await this.#runner.client.txn(
+      {
+        compare: [this.#held, { key: STATUS_KEY, modRevision }],
+        success: [{ put: STATUS_KEY, value }],
+      },
+      { signal },
+    )
+    if (!succeeded) throw new Error('another runner has taken over')
+    this.#known = { modRevision: revision, timeline: next.timeline }
+    return toWitness(STATUS_KEY, revision, value)
+  }
+
+  async #fetch(signal: AbortSignal): Promise<{ status: BackupStatus | null; modRevision: number }> {
+    const pair = await this.#runner.client.get(STATUS_KEY, { signal })
+    return { status: pair && parseBackupStatus(pair.text), modRevision: pair?.modRevision ?? 0 }
+  }
+}

@@ -1,0 +1,183 @@
+/** An archive under a prefix in an S3 bucket. */
+import { createHash } from 'node:crypto'
+import type { Readable } from 'node:stream'
+import type * as Library from '@aws-sdk/client-s3'
+import { ByteReader, type Chunks } from '../base/bytes.ts'
+import { BackupError, damaged, describe } from '../base/error.ts'
+import type { S3Settings } from './s3-settings.ts'
+import type { Store, StoredFile } from './store.ts'
+
+/** S3 takes up to 10,000 parts of at least 5 MiB, so a file may have 78 GiB. */
+const PART_BYTES = 8 << 20
+/** Of each request. The library waits between them. */
+const ATTEMPTS = 4
+/** A request may take any time, as long as bytes move. */
+const SILENCE_MS = 15_000
+
+export async function s3Store(
+  settings: S3Settings,
+  silenceMs: number = SILENCE_MS,
+): Promise<Store> {
+  const { S3 } = await loadLibrary()
+  const requestHandler = { connectionTimeout: silenceMs, socketTimeout: silenceMs }
+  const s3 = new S3({ ...settings.client, maxAttempts: ATTEMPTS, requestHandler })
+  return new S3Store(s3, settings, silenceMs)
+}
+
+async function loadLibrary(): Promise<typeof Library> {
+  // Within `try`, a bundler accepts that the module is missing.
+  try {
+    return await import('@aws-sdk/client-s3')
+  } catch (cause) {
+    throw new BackupError(
+      'UNAVAILABLE',
+      'an s3:// address needs the library for S3, which could not be loaded: npm install @aws-sdk/client-s3',
+      { cause },
+    )
+  }
+}
+
+class S3Store implements Store {
+  readonly address: string
+  readonly #s3: Library.S3
+  readonly #bucket: string
+  readonly #prefix: string
+  readonly #silenceMs: number
+
+  constructor(s3: Library.S3, { bucket, prefix }: S3Settings, silenceMs: number) {
+    this.address = `s3://${bucket}/${prefix}`.slice(0, -1)
+    this.#s3 = s3
+    this.#bucket = bucket
+    this.#prefix = prefix
+    this.#silenceMs = silenceMs
+  }
+
+  async list(after: string, signal: AbortSignal): Promise<readonly StoredFile[]> {
+    const files: StoredFile[] = []
+    const range = { Bucket: this.#bucket, Prefix: this.#prefix, StartAfter: this.#prefix + after }
+    let ContinuationToken: string | undefined
+    do {
+      const page = await this.#call(signal, (options) =>
+        this.#s3.listObjectsV2({ ...range, ContinuationToken }, options),
+      )
+      for (const { Key = '', Size = 0 } of page.Contents ?? [])
+        // Consoles make an empty object for each folder.
+        if (!Key.endsWith('/')) files.push({ name: Key.slice(this.#prefix.length), bytes: Size })
+      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
+    } while (ContinuationToken !== undefined)
+    return files
+  }
+
+  /** The library repeats a request only until its response begins. One that is cut later goes on here. */
+  async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    for (let at = 0, failures = 0; ;) {
+      const request = { ...this.#locate(name), Range: at === 0 ? undefined : `bytes=${at}-` }
+      const { Body } = await this.#call(signal, (options) =>
+        this.#s3.getObject(request, options),
+      ).catch((error: Error) => {
+        throw (error.cause as Error)?.name === 'NoSuchKey' ? damaged(name, 'is missing') : error
+      })
+      try {
+        for await (const chunk of untilSilent(Body as Readable, this.#silenceMs)) {
+          at += chunk.length
+          failures = 0
+          yield chunk
+        }
+        return
+      } catch (error) {
+        if (signal.aborted || ++failures === ATTEMPTS) this.#fail(error, signal)
+      }
+    }
+  }
+
+  async write(name: string, chunks: Chunks, signal: AbortSignal): Promise<number> {
+    await using reader = new ByteReader(chunks)
+    const first = await reader.take(PART_BYTES)
+    if (first.length === PART_BYTES) return await this.#writeParts(name, first, reader, signal)
+    const request = { ...this.#locate(name), ...toBody(first) }
+    await this.#call(signal, (options) => this.#s3.putObject(request, options))
+    return first.length
+  }
+
+  async remove(name: string, signal: AbortSignal): Promise<void> {
+    await this.#call(signal, (options) => this.#s3.deleteObject(this.#locate(name), options))
+  }
+
+  [Symbol.dispose](): void {
+    this.#s3.destroy()
+  }
+
+  async #writeParts(
+    name: string,
+    first: Buffer,
+    rest: ByteReader,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { UploadId } = await this.#call(signal, (options) =>
+      this.#s3.createMultipartUpload(this.#locate(name), options),
+    )
+    const upload = { ...this.#locate(name), UploadId }
+    const Parts: Library.CompletedPart[] = []
+    let bytes = 0
+    try {
+      for (let part = first; part.length > 0; part = await rest.take(PART_BYTES)) {
+        const request = { ...upload, ...toBody(part), PartNumber: Parts.length + 1 }
+        const { ETag } = await this.#call(signal, (options) =>
+          this.#s3.uploadPart(request, options),
+        )
+        Parts.push({ ETag, PartNumber: request.PartNumber })
+        bytes += part.length
+      }
+      await this.#call(signal, (options) =>
+        this.#s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } }, options),
+      )
+      return bytes
+    } catch (error) {
+      // If this fails too, the parts are left to the bucket's rule for incomplete uploads.
+      const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#silenceMs)
+      await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
+      throw error
+    }
+  }
+
+  #locate(name: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.#bucket, Key: this.#prefix + name }
+  }
+
+  #call<Result>(
+    signal: AbortSignal,
+    request: (options: { readonly abortSignal: AbortSignal }) => Promise<Result>,
+  ): Promise<Result> {
+    return request({ abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
+  }
+
+  /** The library's error is not passed on: its fields may repeat the key's id and the session token. */
+  #fail(error: unknown, signal: AbortSignal): never {
+    signal.throwIfAborted()
+    const { name } = error as Error
+    const [line] = describe(error).split('\n')
+    const cause = Object.assign(new Error(line), { name })
+    const kind = name === 'Error' ? '' : ` (${name})`
+    throw new BackupError('UNAVAILABLE', `${this.address}: ${line}${kind}`, { cause })
+  }
+}
+
+function toBody(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } {
+  return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') }
+}
+
+/** Fails if the sender is silent while the reader waits. */
+async function* untilSilent(body: Readable, silenceMs: number): AsyncGenerator<Uint8Array> {
+  const wait = (): NodeJS.Timeout =>
+    setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs)
+  let timer = wait()
+  try {
+    for await (const chunk of body) {
+      clearTimeout(timer)
+      yield chunk as Uint8Array
+      timer = wait()
+    }
+  } finally {
+    clearTimeout(timer)
+  }
+}

@@ -1,0 +1,244 @@
+import { cp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { parseName } from '../src/archive/names.ts'
+import { openArchive } from '../src/archive/open.ts'
+import { encodeBatch } from '../src/archive/records.ts'
+import {
+  type BackupError,
+  listBackups,
+  type MomentOptions,
+  openBackup,
+  verifyBackups,
+} from '../src/index.ts'
+import { decodeChanges, readChanges, revisionOf } from '../src/restore/files.ts'
+import {
+  fetchPairs,
+  fetchStatus,
+  findFile,
+  flipByte,
+  listFiles,
+  listPairs,
+  NEVER,
+  newBackedUp,
+  newDirectory,
+  newRunner,
+  restore,
+  saved,
+} from './support.ts'
+
+/** An archive without a runner, in which three revisions have a file each. */
+async function newArchive() {
+  const { client, to, runner } = await newBackedUp()
+  const revisions = [
+    await saved(client, 'a'),
+    await saved(client, 'b'),
+    await saved(client, 'c'),
+  ] as const
+  await runner.close()
+  return { client, from: to, revisions, middle: await findFile(to, revisions[1]) }
+}
+
+async function describeState(options: MomentOptions) {
+  await using state = await openBackup(options)
+  return { ...state.moment, warnings: state.warnings }
+}
+
+function failureOf(options: MomentOptions): Promise<BackupError> {
+  return describeState(options).then(
+    () => expect.unreachable('it was restored'),
+    (error: BackupError) => error,
+  )
+}
+
+function useFakeDate(): (time: string) => void {
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2030-01-01T10:00Z') })
+  onTestFinished(() => void vi.useRealTimers())
+  return (time) => void vi.setSystemTime(at(time))
+}
+
+function at(time: string): Date {
+  return new Date(`2030-01-01T${time}Z`)
+}
+
+test('a time gives the writes up to it, and none after', async () => {
+  const setTime = useFakeDate()
+  const { client, to: from } = await newBackedUp()
+  setTime('10:00:01')
+  const first = await saved(client, 'a')
+  setTime('10:00:02')
+  const second = await saved(client, 'b')
+  const state = await describeState({ from, at: at('10:00:01.999') })
+  expect(state).toMatchObject({ time: at('10:00:01'), warnings: [] })
+  expect(state.revision).toBeGreaterThanOrEqual(first)
+  expect(state.revision).toBeLessThan(second)
+  expect((await describeState({ from, at: at('10:00:02') })).revision).toBeGreaterThanOrEqual(
+    second,
+  )
+  expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
+})
+
+test('a time at which no runner worked gives the state before, with a warning', async () => {
+  const setTime = useFakeDate()
+  const { client, to: from, runner } = await newBackedUp()
+  await runner.close()
+  const { revision } = await client.put('unseen', '')
+  setTime('12:00')
+  await newRunner(client, { to: from })
+  await saved(client)
+  const state = await describeState({ from, at: at('11:00') })
+  expect(state.revision).toBeLessThan(revision)
+  expect(state.warnings).toEqual([expect.stringContaining('was behind')])
+})
+
+test.for<[string, (path: string) => Promise<void>]>([
+  ['missing', (path) => rm(path)],
+  ['damaged', (path) => flipByte(path)],
+  ['damaged', (path) => truncate(path, 0)],
+  ['damaged', async (path) => truncate(path, (await readFile(path)).length - 1)],
+  [
+    'foreign',
+    async (path) =>
+      cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
+  ],
+])('a file that is %s is named, and the last whole moment is offered', async ([problem, harm]) => {
+  const { client, from, revisions, middle } = await newArchive()
+  await harm(join(from, middle))
+  const message = expect.stringContaining(`${middle} is ${problem}`)
+  for (const target of [{}, { revision: revisions[2] }, { at: new Date() }])
+    expect(await failureOf({ from, ...target })).toMatchObject({ code: 'DAMAGED', message })
+  const { revision } = (await failureOf({ from })).lastWhole!
+  expect(revision).toBe(parseName(middle)?.after)
+  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+  expect(await verifyBackups({ from })).toMatchObject({
+    problems: [message],
+    timelines: [{ spans: [{ last: { revision } }] }],
+  })
+})
+
+test('a missing file with users but no revision is noticed', async () => {
+  const { client, to: from, runner } = await newBackedUp()
+  const revision = await saved(client)
+  await runner.close()
+  using archive = await openArchive(from, {})
+  const { last } = (await archive.list(NEVER)).timelines[0]!
+  const header = await archive.readHeader(last.name, NEVER)
+  const write = (time: number, previous: string) =>
+    archive.write(
+      { ...last, after: last.revision, time },
+      { header: { ...header, previous }, body: [] },
+      NEVER,
+    )
+  const lost = await write(last.time + 1, last.name)
+  await write(last.time + 2, lost.name)
+  await rm(join(from, lost.name))
+  expect((await failureOf({ from })).message).toBe(`${lost.name} is missing`)
+  expect((await describeState({ from, revision })).revision).toBe(revision)
+})
+
+test('the changes lead past a damaged full backup, which is named', async () => {
+  const { client, to: from, runner } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
+  const revision = await saved(client)
+  await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
+  await runner.close()
+  const newest = (await listFiles(from)).findLast((name) => name.endsWith('.full'))!
+  await flipByte(join(from, newest))
+  expect((await describeState({ from })).warnings).toEqual([expect.stringContaining(newest)])
+  expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining(newest)])
+})
+
+test.for(['agree', 'disagree'])('files of two runners overlap, and %s', async (how) => {
+  const { client, from, revisions, middle } = await newArchive()
+  using archive = await openArchive(from, {})
+  const files = (await archive.list(NEVER)).timelines[0]!.changes
+  const both = files.slice(files.findIndex(({ name }) => name === middle)).slice(0, 2)
+  const read = await Promise.all(both.map((file) => readChanges(archive, file, { signal: NEVER })))
+  const events = both.flatMap((file, i) =>
+    decodeChanges(file, read[i]!).flatMap((record) => record.events),
+  )
+  if (how === 'disagree')
+    Object.assign(events.find((each) => revisionOf(each) === revisions[1])!.kv!, {
+      value: Buffer.from('x'),
+    })
+  const { time } = both[1]!
+  const body = [
+    await encodeBatch({ revisions: [{ number: 0, events, bytes: 0 }] }, { since: time, time }),
+  ]
+  await archive.write(
+    { ...both[1]!, after: both[0]!.after },
+    { header: read[0]!.header, body },
+    NEVER,
+  )
+  const revision = revisions[2]
+  if (how === 'disagree') {
+    expect(await failureOf({ from })).toMatchObject({
+      code: 'DAMAGED',
+      lastWhole: { revision: revisions[1] - 1 },
+    })
+    expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining('disagree')])
+    return
+  }
+  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+  await flipByte(join(from, middle))
+  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+})
+
+test('foreign files are named, and the timeline of another cluster is not taken for the latest', async () => {
+  const [own, other] = [await newArchive(), await newArchive()]
+  const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
+  await writeFile(join(own.from, 'notes.txt'), '')
+  await rename(join(other.from, foreign), join(own.from, foreign))
+  expect((await listBackups({ from: own.from })).problems).toEqual([
+    expect.stringContaining(`${foreign} is of another cluster`),
+    expect.stringContaining('notes.txt is foreign'),
+  ])
+  expect(await failureOf({ from: own.from })).toMatchObject({ code: 'AMBIGUOUS' })
+  expect(await describeState({ from: own.from, timeline })).toMatchObject({ timeline })
+})
+
+test('an encrypted archive shows no value, and needs its key', async () => {
+  const keys = await newDirectory()
+  const [keyFile, otherKey] = [join(keys, 'a'), join(keys, 'b')]
+  await Promise.all([writeFile(keyFile, 'ab'.repeat(32)), writeFile(otherKey, 'cd'.repeat(32))])
+  const { client, to: from, runner } = await newBackedUp({ keyFile })
+  const revision = await saved(client, 'secret', 'x'.repeat(100))
+  await runner.close()
+  expect(listPairs(await restore({ from, keyFile, revision }))).toEqual(
+    await fetchPairs(client, revision),
+  )
+  for (const key of [{}, { keyFile: otherKey }]) {
+    expect(await failureOf({ from, ...key })).toMatchObject({ code: 'WRONG_KEY' })
+    await expect(verifyBackups({ from, ...key })).rejects.toMatchObject({ code: 'WRONG_KEY' })
+    expect(await (await newRunner(client, { to: from, ...key })).stopped).toMatchObject({
+      code: 'WRONG_KEY',
+    })
+  }
+  const path = join(from, await findFile(from, revision))
+  expect((await readFile(path)).subarray(0, 17).toString()).toBe('coracle encrypted')
+  await flipByte(path)
+  expect((await failureOf({ from, keyFile })).message).toContain('fails authentication')
+})
+
+test('a restored cluster goes on above all revisions of the archive, and equally on every member', async () => {
+  const { from, revisions } = await newArchive()
+  await using state = await openBackup({ from, revision: revisions[0] })
+  expect(state.toFirstContents()).toMatchObject({ revision: 2e9, compactRevision: 2e9 })
+  expect(state.toFirstContents({ bumpRevision: 0 })).toMatchObject({
+    revision: revisions[0] + 1,
+    compactRevision: -1,
+  })
+})
+
+test('what the archive does not have is refused', async () => {
+  const { from } = await newArchive()
+  expect(await failureOf({ from, revision: 1_000 })).toMatchObject({
+    code: 'NOT_FOUND',
+    lastWhole: {},
+  })
+  expect(await failureOf({ from, timeline: 'x' })).toMatchObject({ code: 'NOT_FOUND' })
+  expect(await failureOf({ from: join(from, 'typo') })).toMatchObject({ code: 'NOT_FOUND' })
+  expect(await failureOf({ from, at: '17:59' as never })).toBeInstanceOf(TypeError)
+  expect(await failureOf({ from, at: new Date('x') })).toBeInstanceOf(RangeError)
+  expect(await failureOf({ from, at: new Date(), revision: 5 })).toBeInstanceOf(TypeError)
+})

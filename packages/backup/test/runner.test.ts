@@ -1,0 +1,290 @@
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { eventually, until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import {
+  type BackupOptions,
+  listBackups,
+  openBackup,
+  startBackup,
+  verifyBackups,
+} from '../src/index.ts'
+import {
+  fetchPairs,
+  fetchStatus,
+  findFile,
+  listFiles,
+  listPairs,
+  newBackedUp,
+  newDirectory,
+  newRunner,
+  newServer,
+  restore,
+  saved,
+} from './support.ts'
+
+/** Puts a file where the archive is. Resolves with the function that brings it back. */
+async function takeAway(to: string): Promise<() => Promise<void>> {
+  const aside = join(await newDirectory(), 'archive')
+  await rename(to, aside)
+  await writeFile(to, '')
+  return async () => {
+    await rm(to)
+    await rename(aside, to)
+  }
+}
+
+/** Waits for ten surveys in a row during which neither the cluster nor the archive changes. */
+async function untilIdle(client: EtcdClient, to: string): Promise<void> {
+  const surveys = vi.spyOn(client.leases, 'list').mock.calls
+  const look = async () => [(await client.status()).revision, await listFiles(to)]
+  await eventually(async () => {
+    const [before, last] = [await look(), surveys.length + 10]
+    await until('ten surveys have passed', () => surveys.length >= last)
+    expect(await look()).toEqual(before)
+  })
+}
+
+test('every revision is restored as the cluster held it', async () => {
+  const { client, to } = await newBackedUp()
+  const first = await saved(client)
+  const lease = await client.leases.grant(600)
+  await client.put('a', '1')
+  await client.put('a', '2', { lease })
+  await client.txn({
+    success: [{ put: 'b', value: '' }, { put: 'c', value: '3', lease }, { delete: 'mark' }],
+  })
+  await saved(client, 'd')
+  await client.leases.revoke(lease)
+  await client.delete({ from: 'a' })
+  const last = await saved(client, 'a', 'again')
+  for (let revision = first; revision <= last; revision++)
+    expect(listPairs(await restore({ from: to, revision }))).toEqual(
+      await fetchPairs(client, revision),
+    )
+})
+
+test('leases come and go, also those without keys, and those that end while no runner works', async () => {
+  const { client, to, runner } = await newBackedUp()
+  const leases = async () =>
+    (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
+  const [bare, used] = [await client.leases.grant(700), await client.leases.grant(800)]
+  await client.put('k', '', { lease: used })
+  await eventually(async () =>
+    expect(await leases()).toEqual(expect.arrayContaining([{ ...bare }, { ...used }])),
+  )
+  await client.leases.revoke(used)
+  await eventually(async () => expect(await leases()).not.toContainEqual({ ...used }))
+  await runner.close()
+  await client.leases.revoke(bare)
+  await newRunner(client, { to })
+  await eventually(async () => expect(await leases()).toHaveLength(1))
+})
+
+test('users, roles and new passwords are saved, with authentication', async () => {
+  const [{ client, connect }, to] = [await newServer(), await newDirectory()]
+  const user = { name: 'root', password: 'secret' }
+  await client.users.add(user)
+  await client.users.grantRole({ user: 'root', role: 'root' })
+  await client.users.add({ name: 'ada', password: 'first' })
+  await client.auth.enable()
+  const root = connect({ user })
+  await newRunner(root, { to })
+  await saved(root)
+  const before = (await restore({ from: to })).auth.user('ada')?.passwordHash
+  await root.roles.add('reader')
+  await root.roles.grantPermission('reader', { keys: { prefix: 'a/' }, access: 'read' })
+  await root.users.changePassword({ name: 'ada', password: 'second' })
+  await eventually(async () => {
+    const { auth } = await restore({ from: to })
+    expect(auth.enabled).toBe(true)
+    expect(auth.user('ada')?.passwordHash).not.toBe(before)
+    expect(Buffer.from(auth.role('reader')!.permissions[0]!.key).toString()).toBe('a/')
+  })
+})
+
+test('an idle cluster gets no write, and its archive no file', async () => {
+  const { client, to } = await newBackedUp()
+  await untilIdle(client, to)
+  const { pairs, revision } = await client.range(BACKUP_KEYS.status)
+  expect(pairs[0]?.modRevision).toBe(revision)
+})
+
+test('one of two runners works, and the other goes on in the same chain', async () => {
+  const { client, to, runner } = await newBackedUp()
+  const second = await newRunner(client, { to })
+  await second.logged('backup-waiting')
+  await saved(client)
+  expect(second.events).toHaveLength(1)
+  await runner.close()
+  await saved(client)
+  expect(await verifyBackups({ from: to })).toMatchObject({
+    timelines: [{ fullBackups: 1, spans: [{}] }],
+    problems: [],
+  })
+})
+
+test('close saves the last writes', async () => {
+  const [{ client }, to] = [await newServer(), await newDirectory()]
+  const runner = await newRunner(client, { to, intervalMs: 60_000 })
+  await until('the first file', async () => (await listFiles(to)).length === 2)
+  const { revision } = await client.put('last', '')
+  await runner.close()
+  expect((await restore({ from: to, revision })).revision).toBe(revision)
+  expect(await runner.stopped).toBeNull()
+})
+
+test('while the archive is away the status says so, and what was read outlasts a compaction', async () => {
+  const { client, to, runner } = await newBackedUp()
+  await untilIdle(client, to)
+  const bringBack = await takeAway(to)
+  const { revision } = await client.put('during', '')
+  await until('the problem shows', async () =>
+    Boolean((await fetchStatus(client))?.problem?.includes('saving changes')),
+  )
+  await client.compact(revision + 1)
+  await bringBack()
+  await saved(client)
+  await until('the problem is gone', async () => (await fetchStatus(client))?.problem === null)
+  expect((await restore({ from: to, revision })).revision).toBe(revision)
+  expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
+})
+
+test('a compaction while no runner works is reported as a gap, and bridged by a full backup', async () => {
+  const { client, to, runner } = await newBackedUp()
+  await runner.close()
+  const { revision } = await client.put('lost', '')
+  await client.compact((await client.put('kept', '')).revision)
+  await (await newRunner(client, { to })).logged('backup-gap')
+  const last = await saved(client)
+  expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
+  expect(await verifyBackups({ from: to })).toMatchObject({
+    timelines: [{ spans: [{}, {}] }],
+    problems: [],
+  })
+  await expect(openBackup({ from: to, revision })).rejects.toMatchObject({
+    code: 'NOT_FOUND',
+    message: expect.stringContaining('gap'),
+    lastWhole: { revision: expect.any(Number) },
+  })
+  expect(listPairs(await restore({ from: to, revision: last }))).toEqual(
+    await fetchPairs(client, last),
+  )
+})
+
+test('a runner saves a lost file again, while the cluster has its revisions', async () => {
+  const { client, to, runner } = await newBackedUp()
+  const lost = await saved(client)
+  const last = await saved(client)
+  await runner.close()
+  await rm(join(to, await findFile(to, lost)))
+  await newRunner(client, { to })
+  await saved(client)
+  expect(listPairs(await restore({ from: to, revision: last }))).toEqual(
+    await fetchPairs(client, last),
+  )
+})
+
+test('an archive refuses another cluster, though it has the same id', async () => {
+  const { to, runner } = await newBackedUp()
+  await runner.close()
+  const [files, { client }] = [await listFiles(to), await newServer()]
+  for (let count = 0; count < 30; count++) await client.put('other', '')
+  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect((await fetchStatus(client))?.problem).toContain('another cluster')
+  expect(await (await newRunner(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
+  expect(await listFiles(to)).toEqual(files)
+})
+
+test.for([
+  ['is behind', 0, false],
+  ['has given out the same revisions again', 30, false],
+  ['has also compacted them', 30, true],
+] as const)(
+  'a cluster that was restored from a file and %s begins a timeline',
+  async ([, writes, compacts]) => {
+    const { client, to, runner } = await newBackedUp()
+    const status = (await client.get(BACKUP_KEYS.status))!.text
+    await saved(client)
+    await runner.close()
+    const { client: copy } = await newServer()
+    let { revision } = await copy.put(BACKUP_KEYS.status, status)
+    for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
+    if (compacts) await copy.compact(revision)
+    await (await newRunner(copy, { to })).logged('backup-timeline')
+    const [first, second] = (await listBackups({ from: to })).timelines
+    expect(second?.parent?.timeline).toBe(first?.name)
+  },
+)
+
+test.for(['a runner works', 'none works'])(
+  'a deletion of all keys while %s does not end the chain',
+  async (when) => {
+    const { client, to, runner } = await newBackedUp()
+    if (when === 'none works') await runner.close()
+    await client.delete({ prefix: '' })
+    if (when === 'none works') await newRunner(client, { to })
+    await saved(client)
+    expect(await verifyBackups({ from: to })).toMatchObject({
+      timelines: [{ fullBackups: 1, spans: [{}] }],
+      problems: [],
+    })
+  },
+)
+
+test('old files are removed, and each moment within the retention stays', async () => {
+  const hour = 3_600_000
+  vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
+  onTestFinished(() => void vi.useRealTimers())
+  const { client, to, runner } = await newBackedUp({ keepMs: 2.5 * hour, fullIntervalMs: hour })
+  const revisions: number[] = []
+  for (let count = 0; count < 5; count++) {
+    vi.setSystemTime(Date.now() + hour + 1_000)
+    revisions.push(await saved(client))
+    await until(
+      'a full backup',
+      async () => (await fetchStatus(client))!.fullRevision >= revisions.at(-1)!,
+    )
+  }
+  await eventually(async () =>
+    expect((await listBackups({ from: to })).timelines[0]?.fullBackups).toBe(4),
+  )
+  await runner.close()
+  expect(await verifyBackups({ from: to })).toMatchObject({
+    timelines: [{ spans: [{}] }],
+    problems: [],
+  })
+  await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
+    code: 'NOT_FOUND',
+  })
+  expect(
+    (await restore({ from: to, at: new Date(Date.now() - 2.5 * hour) })).revision,
+  ).toBeLessThan(revisions[2]!)
+})
+
+test('a runner that cannot reach its archive leaves the work to one that can', async () => {
+  const [{ client }, to] = [await newServer(), await newDirectory()]
+  await mkdir(join(to, 'good'))
+  await writeFile(join(to, 'bad'), '')
+  await (await newRunner(client, { to: join(to, 'bad') })).logged('backup-failing')
+  await newRunner(client, { to: join(to, 'good') })
+  await saved(client)
+})
+
+test.for<[Partial<BackupOptions> | object, RegExp]>([
+  [{ to: undefined }, /^to must be a string/],
+  [{ to: '' }, /^to must not be empty/],
+  [{ to: 'gs://bucket' }, /directory or s3:/],
+  [{ to: 's3:/bucket' }, /s3:\/\/BUCKET\/PREFIX/],
+  [{ to: 's3://id:secret@bucket' }, /^the address of a bucket/],
+  [{ to: 's3://bucket', env: {} }, /needs credentials/],
+  [{ keep: '14d' }, /^unknown option keep/],
+  [{ keepMs: 0 }, /^keepMs/],
+  [{ intervalMs: '5s' }, /^intervalMs/],
+  [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],
+])('%j is refused', async ([options, message]) => {
+  const client = { txn() {}, snapshot() {} } as never
+  await expect(startBackup(client, { to: 'unused', ...options })).rejects.toThrow(message)
+})

@@ -1,0 +1,119 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { LogEvent } from '@coracle/cluster'
+import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
+import {
+  encodeSnapshot,
+  type KeyValue,
+  type KvStateMachine,
+  kvStateMachine,
+} from '@coracle/kv-state-machine'
+import { until } from '@coracle/tooling-test-support'
+import { onTestFinished } from 'vitest'
+import {
+  type BackupOptions,
+  type MomentOptions,
+  openBackup,
+  type RunningBackup,
+  startBackup,
+} from '../src/index.ts'
+
+export const NEVER: AbortSignal = new AbortController().signal
+
+export async function newDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-backup-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+export async function newServer(): Promise<EmbeddedServer> {
+  const server = await startServer()
+  onTestFinished(() => server.close())
+  return server
+}
+
+export interface TestRunner extends RunningBackup {
+  readonly events: readonly LogEvent[]
+  /** Waits for an event of this type. */
+  logged(type: string): Promise<LogEvent>
+}
+
+/** Starts a runner that ends with the test. */
+export async function newRunner(client: EtcdClient, options: BackupOptions): Promise<TestRunner> {
+  const events: LogEvent[] = []
+  const log = (event: LogEvent): void => void events.push(event)
+  const backup = await startBackup(client, { intervalMs: 20, log, ...options })
+  onTestFinished(() => backup.close())
+  const logged = (type: string): Promise<LogEvent> =>
+    until(type, () => events.find((event) => event.type === type) ?? null)
+  return { ...backup, events, logged }
+}
+
+/** A cluster whose first full backup is in a directory. */
+export async function newBackedUp(
+  options: Partial<BackupOptions> = {},
+): Promise<{ server: EmbeddedServer; client: EtcdClient; to: string; runner: TestRunner }> {
+  const [server, to] = [await newServer(), options.to ?? (await newDirectory())]
+  const runner = await newRunner(server.client, { ...options, to })
+  await saved(server.client)
+  return { server, client: server.client, to, runner }
+}
+
+export async function fetchStatus(client: EtcdClient): Promise<BackupStatus | null> {
+  return parseBackupStatus((await client.get(BACKUP_KEYS.status))?.text ?? '')
+}
+
+/** Writes a key, and resolves with its revision when the archive has it. */
+export async function saved(client: EtcdClient, key = 'mark', value = ''): Promise<number> {
+  const { revision } = await client.put(key, value)
+  await until(
+    `${revision} is saved`,
+    async () => ((await fetchStatus(client))?.revision ?? 0) >= revision,
+  )
+  return revision
+}
+
+/** The state as a member would load it. */
+export async function restore(options: MomentOptions): Promise<KvStateMachine> {
+  await using state = await openBackup(options)
+  const machine = kvStateMachine()
+  await machine.restore(encodeSnapshot(state.contents))
+  return machine
+}
+
+export function listPairs(machine: KvStateMachine): readonly string[] {
+  const result = machine.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) })
+  return result.type === 'failure' ? [result.code] : result.kvs.map(formatPair)
+}
+
+export async function fetchPairs(client: EtcdClient, revision: number): Promise<readonly string[]> {
+  return (await client.range({ prefix: '' }, { revision })).pairs.map(formatPair)
+}
+
+function formatPair(pair: KeyValue): string {
+  const { key, value, createRevision, modRevision, version, lease } = pair
+  return [Buffer.from(key), Buffer.from(value), createRevision, modRevision, version, lease].join()
+}
+
+/** The names of the files of an archive, in order. */
+export async function listFiles(directory: string): Promise<readonly string[]> {
+  const names = await readdir(directory, { recursive: true })
+  return names.filter((name) => /\.(?:full|changes)$/.test(name)).sort()
+}
+
+/** The file of changes that has this revision. */
+export async function findFile(directory: string, revision: number): Promise<string> {
+  return (await listFiles(directory)).find((name) => {
+    const [, last, after] = /\/(\d+)-.*-after-(\d+)/.exec(name) ?? []
+    return Number(after) < revision && revision <= Number(last)
+  })!
+}
+
+export async function flipByte(path: string, at = -12): Promise<void> {
+  const bytes = await readFile(path)
+  bytes[(at + bytes.length) % bytes.length]! ^= 1
+  await writeFile(path, bytes)
+}

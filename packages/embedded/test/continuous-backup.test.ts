@@ -1,0 +1,84 @@
+import { join } from 'node:path'
+import { listBackups } from '@coracle/backup'
+import { eventually, until } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { type Embedded, restoreEmbeddedAt, startEmbedded } from '../src/index.ts'
+import { listKeys, newDirectory, start } from './support.ts'
+
+/** Resolves with the revision of the write when the archive has it. */
+async function save(client: Embedded['client'], from: string, key: string): Promise<number> {
+  const { revision } = await client.put(key, '')
+  await eventually(async () => {
+    const { timelines } = await listBackups({ from })
+    expect(timelines.at(-1)?.spans[0]?.last.revision).toBeGreaterThanOrEqual(revision)
+  })
+  return revision
+}
+
+test('a member is restored to a revision, and goes on in a timeline that names its parent', async () => {
+  const [directory, from] = [await newDirectory(), await newDirectory()]
+  const backup = { to: from, intervalMs: 20 }
+  const first = await start({ location: join(directory, 'first'), backup })
+  await save(first.client, from, 'begun')
+  const revision = await save(first.client, from, 'wanted')
+  const { revision: last } = await first.client.put('unwanted', '')
+  await first.close()
+  const location = join(directory, 'second')
+  const { moment } = await restoreEmbeddedAt({ from, revision, location })
+  expect(moment.revision).toBe(revision)
+  await expect(restoreEmbeddedAt({ from, location })).rejects.toMatchObject({
+    code: 'WRONG_STORAGE',
+  })
+  const second = await start({ location, backup })
+  expect((await listKeys(second)).filter((key) => !key.startsWith('.'))).toEqual([
+    'begun',
+    'wanted',
+  ])
+  expect(await save(second.client, from, 'new')).toBeGreaterThan(last)
+  expect((await listBackups({ from })).timelines).toMatchObject([
+    {
+      name: moment.timeline,
+      spans: [{ last: { revision: expect.toSatisfy((each) => each >= last) } }],
+    },
+    { parent: { timeline: moment.timeline, revision } },
+  ])
+})
+
+test('with authentication, the backup runs as its user', async () => {
+  const [location, from] = [await newDirectory(), await newDirectory()]
+  const user = { name: 'root', password: 'secret' }
+  const server = await start({
+    location,
+    auth: { bcryptCost: 4 },
+    backup: { to: from, intervalMs: 20, user },
+  })
+  await save(server.client, from, 'before')
+  await server.client.users.add(user)
+  await server.client.users.grantRole({ user: 'root', role: 'root' })
+  await server.client.auth.enable()
+  await save(server.connect({ user }), from, 'after')
+})
+
+test('the age of the backup is a metric of the member', async () => {
+  const [location, to] = [await newDirectory(), await newDirectory()]
+  const { addresses } = await start({
+    location,
+    listenClients: ['127.0.0.1:0'],
+    backup: { to, intervalMs: 20 },
+  })
+  await until('the backup is up to date', async () => {
+    const metrics = await (await fetch(`http://${addresses[0]}/metrics`)).text()
+    return metrics.includes('\ncoracle_backup_age_seconds 0\n')
+  })
+})
+
+test('a wrong option of the backup is refused before the member starts', async () => {
+  const location = await newDirectory()
+  await expect(startEmbedded({ location, backup: 's3://bucket' as never })).rejects.toThrow(
+    /^backup must be an object/,
+  )
+  await expect(
+    startEmbedded({ location, backup: { to: location, keyFile: location } }),
+  ).rejects.toThrow(RangeError)
+  await start({ location })
+})

@@ -1,0 +1,59 @@
+/** What the runner of a continuous backup has last written into the cluster. Absent without one. */
+import {
+  BACKUP_KEYS,
+  type BackupStatus,
+  measureBackupAge,
+  parseBackupStatus,
+} from '@coracle/etcd-protocol'
+import { isPlanned } from '@coracle/kv-state-machine'
+import { Gauge, type Registry } from 'prom-client'
+import type { ServiceContext } from '../context/context.ts'
+
+const KEY = Buffer.from(BACKUP_KEYS.status)
+
+export function backupMetrics(registry: Registry, context: ServiceContext): void {
+  const gauge = (name: string, help: string, read: (found: Found) => number): void => {
+    const metric = new Gauge({
+      name,
+      help,
+      registers: [registry],
+      async collect() {
+        // A disk that fails has metrics of its own, which must still be served.
+        const found = await readStatus(context).catch(() => null)
+        if (found === null) metric.remove({})
+        else metric.set(read(found))
+      },
+    })
+  }
+  gauge(
+    'coracle_backup_age_seconds',
+    'For how long writes may have gone without a continuous backup.',
+    ({ status, isLastWrite }) => {
+      const now = context.options.auth.environment.timeOfDay()
+      return measureBackupAge(status, { isLastWrite, now }) / 1_000
+    },
+  )
+  gauge(
+    'coracle_backup_gap_timestamp_seconds',
+    'When the continuous backup last had a gap, since 1970; 0 if never.',
+    ({ status }) => status.gapTime / 1_000,
+  )
+}
+
+interface Found {
+  readonly status: BackupStatus
+  readonly isLastWrite: boolean
+}
+
+async function readStatus({ options }: ServiceContext): Promise<Found | null> {
+  const { stateMachine, environment } = options
+  const store = stateMachine.cooperative(environment)
+  // Unlike a range, this is not counted among the reads of a cluster that has no backup.
+  const [newest] = store.inspect?.().versions(KEY, stateMachine.revision) ?? []
+  if (newest === undefined) return null
+  const result = await store.range({ key: KEY })
+  if (result.type === 'failure') return null
+  const [pair] = isPlanned(result.kvs) ? await result.kvs.fetchAll() : result.kvs
+  const status = pair && parseBackupStatus(Buffer.from(pair.value).toString())
+  return status ? { status, isLastWrite: pair.modRevision === result.revision } : null
+}
