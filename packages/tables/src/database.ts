@@ -43,7 +43,7 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
    * The whole is no transaction. If it rejects, as with what the body throws, the earlier rows stay done. A row
    * that is put or moved behind its position is not visited, and one ahead of it is, even for a second time.
    * It waits through outages, rejects with `CLOSED` when the database closes, and cannot be called in a
-   * transaction.
+   * transaction or a query.
    *
    * @example
    * await db.each('tickets', { prefix: [tenant] }, ({ tickets }, { key }) => tickets.delete(key))

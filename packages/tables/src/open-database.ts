@@ -201,8 +201,10 @@ export class Assembly {
     walk: (walker: Walker) => Promise<Result>,
   ): Promise<Result> {
     checkSignal(signal)
-    if (findContext(this.#store)?.kind === 'transaction')
-      throw new TypeError(`${call} makes transactions of its own, and cannot be a part of one`)
+    if (findContext(this.#store) !== null)
+      throw new TypeError(
+        `${call} makes transactions of its own, and cannot be a part of a transaction or query`,
+      )
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, signal)
     const transact = async (run: Run): Promise<unknown> => {

@@ -116,6 +116,15 @@ test('one process deletes the expired rows, and another takes over when it dies'
   expect(await listKeys(bench, 'db/.locks/')).toEqual([])
 })
 
+test('the sweep ends silently with its client', async () => {
+  const bench = await startBench()
+  const db = bench.open(TABLES)
+  await bench.clock.sleep(1_500)
+  await db.link.client.close()
+  await bench.clock.sleep(12_000)
+  expect(bench.reported).toEqual([])
+})
+
 test('a full database is swept, also by a process that starts then', async () => {
   const bench = await startBench()
   const earlier = await openWithoutSweeper(bench)

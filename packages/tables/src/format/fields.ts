@@ -20,11 +20,14 @@ export interface StoredPath {
 /** With an offset, or its meaning would depend on the time zone of the process. */
 const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/
 
-/** The distinct values that the row has in the field. There are several only with `each`. */
-export function readField(row: Record<string, unknown>, field: StoredField): Scalar[] {
+/** Undefined if the row has no value that an index can hold. With `each`, an array of the distinct values. */
+export function readField(
+  row: Record<string, unknown>,
+  field: StoredField,
+): Scalar | Scalar[] | undefined {
   if (typeof field === 'string') {
     const value = row[field]
-    return isScalar(value) ? [value] : []
+    return isScalar(value) ? value : undefined
   }
   let values: unknown[] = [row]
   for (const step of field.path) {
@@ -32,7 +35,8 @@ export function readField(row: Record<string, unknown>, field: StoredField): Sca
     if (field.each) values = values.flat(Infinity)
   }
   if (field.time) values = values.map(toTime)
-  return [...new Set(values.filter(isScalar).map((value) => toIndexed(field, value)))]
+  const indexed = values.filter(isScalar).map((value) => toIndexed(field, value))
+  return field.each ? [...new Set(indexed)] : indexed[0]
 }
 
 /** The value as the index has it. Whoever looks for a value converts it as the rows do. */

@@ -21,16 +21,15 @@ import type { Layout } from '../format/layout.ts'
 /** The keys of a row's entries: none if it is not in the index, and several only with `each`. */
 export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: unknown): string[] {
   if (!isPlainObject(row)) return []
-  const fields = index.on.map((field) => readField(row, field))
+  const values = index.on.map((field) => readField(row, field))
+  if (values.includes(undefined)) return []
   const space = layout.space(formatIndexName(index))
-  const entries: string[] = []
-  if (fields.some((values) => values.length === 0)) return entries
   const suffix = index.unique ? '' : SEPARATOR + encodeKey(key)
-  for (let at = 0; fields.some((values) => at < values.length); at++) {
-    const parts = fields.map((values) => values[at] ?? (values[0] as Scalar))
-    entries.push(space + encodeParts(parts) + suffix)
-  }
-  return entries
+  const at = values.findIndex(Array.isArray)
+  if (at < 0) return [space + encodeParts(values as Scalar[]) + suffix]
+  return (values[at] as Scalar[]).map(
+    (item) => space + encodeParts(values.with(at, item) as Scalar[]) + suffix,
+  )
 }
 
 /** As `toEntryKeys`, for a row that was read: one that cannot be in the index is UNREADABLE. */
