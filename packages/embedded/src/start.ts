@@ -41,7 +41,7 @@ export interface EmbeddedOptions
    * restores any moment. Default: no backup.
    */
   readonly backup?: EmbeddedBackupOptions | undefined
-  /** The same on all members. Default: etcd's, but a quota of 8 GiB. */
+  /** The same on all members. Default: etcd's, but a quota of 8 GiB, and transactions of 65,536 operations and 16 MiB. */
   readonly limits?: NonNullable<EtcdServerOptions['limits']>
 }
 
@@ -55,6 +55,9 @@ const UNSUPPORTED = ['storage', 'environment']
 const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000
 const QUOTA_BYTES = 8 * 1024 ** 3
+/** Enough to change 10,000 rows with two indexes. */
+const MAX_TXN_OPS = 65_536
+const MAX_REQUEST_BYTES = 16 << 20
 
 /**
  * Starts a member with its keys on disk: alone, or with `address`, `founders` and `secret` as one of a
@@ -95,6 +98,8 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
     if (name in options) throw new TypeError(`an embedded server has no option ${name}`)
   checkArray('listenClients', listenClients)
   checkObject('limits', limits)
+  const { maxRequestBytes = Math.min(member.maxCommandBytes ?? Infinity, MAX_REQUEST_BYTES) } =
+    limits
   const location = await locateLog(member.location)
   const startBackup = backup === undefined ? null : await prepareRunner(backup, member)
   const space = loggedDiskSpace(guardLog(member.log ?? consoleLog))
@@ -104,7 +109,12 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
   try {
     const server = await startServer({
       listen: listenClients,
-      limits: { quotaBackendBytes: QUOTA_BYTES, ...limits },
+      limits: {
+        quotaBackendBytes: QUOTA_BYTES,
+        maxTxnOps: MAX_TXN_OPS,
+        ...limits,
+        maxRequestBytes,
+      },
       auth,
       ...(autoCompaction === null ? {} : { autoCompaction }),
       parts: {
@@ -118,9 +128,7 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
       },
       cluster: (parts) =>
         startMember({
-          ...(limits.maxRequestBytes === undefined
-            ? {}
-            : { maxCommandBytes: limits.maxRequestBytes }),
+          maxCommandBytes: maxRequestBytes,
           ...member,
           ...parts,
           location,

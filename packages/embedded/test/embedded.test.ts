@@ -201,3 +201,22 @@ test('wrong options and the directory of a server are refused', async () => {
   await writeFile(join(location, 'member.json'), '{}')
   await expect(startEmbedded({ location })).rejects.toThrow('data directory of coracle serve')
 })
+
+test('members tell the least of their limits, also of one that has stopped', async () => {
+  const founders = await freeAddresses(2)
+  const common = { founders, ...REAL_TICKS, secret: 's'.repeat(32) }
+  const [a, b] = await Promise.all([
+    start({ ...common, address: founders[0]!, location: await newDirectory() }),
+    start({
+      ...common,
+      address: founders[1]!,
+      location: await newDirectory(),
+      limits: { maxTxnOps: 200 },
+    }),
+  ])
+  const ask = (): Promise<object> => a.client.raw.call('coracle.Inspection/Limits', {})
+  const least = { max_txn_ops: 200, max_request_bytes: 16 << 20 }
+  await eventually(async () => expect(await ask()).toMatchObject(least))
+  await b.close()
+  expect(await ask()).toMatchObject(least)
+})

@@ -153,6 +153,7 @@ const TABLE: readonly Row[] = [
   forUsers('Inspection/Versions', { key: readable }),
   forRoot('Inspection/Versions', { key: writable }),
   forUsers('Inspection/Report'),
+  forUsers('Inspection/Limits'),
   forRoot('Inspection/Activity'),
   forRoot('Inspection/MoveLeader'),
   forRoot('Migration/Follow'),

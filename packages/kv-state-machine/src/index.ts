@@ -38,6 +38,7 @@ export {
   checkPut,
   checkRange,
   checkTxn,
+  checkTxnInBatches,
   type KvCheckCode,
 } from './commands/checks.ts'
 export type { KvCounts } from './engine/mvcc/counts.ts'

@@ -137,3 +137,11 @@ describe('duplicate keys', () => {
     expect(bytes('\u00c3\u00a9')).toEqual(key)
   })
 })
+
+test('the check of a long transaction does not compare each delete with each put', () => {
+  const keys = Array.from({ length: 100_000 }, (_, at) => `k${at}`)
+  const success = keys.map((key, at) => (at % 2 === 0 ? op.put(key, '') : op.del(key)))
+  const options = { maxOps: keys.length + 1 }
+  expect(checkTxn(txn({ success }), options)).toBeNull()
+  expect(checkTxn(txn({ success: [...success, op.put('k1', '')] }), options)).toBe('DUPLICATE_KEY')
+})

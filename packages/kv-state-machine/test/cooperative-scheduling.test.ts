@@ -118,6 +118,18 @@ describe('cooperative scheduling', () => {
     })
   })
 
+  test('a transaction of many operations leaves turns to others', async () => {
+    const loop = new Loop()
+    const success = Array.from(
+      { length: 20 },
+      (_, at) => ({ type: 'put', request: put(`k${at}`, '') }) as const,
+    )
+    let turns = 0
+    await loop.apply({ type: 'txn', request: txn({ success }) }, () => turns++)
+    expect(turns).toBeGreaterThanOrEqual(10)
+    expect(loop.machine.keyCount).toBe(20)
+  })
+
   test('members with different batches reach the same state', async () => {
     const loop = new Loop()
     const other = kvStateMachine()

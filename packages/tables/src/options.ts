@@ -1,6 +1,7 @@
 /** The options of a database and of its calls. */
 import type { Condition } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
+import { LEAST_SIZES } from './commit/limits.ts'
 import type { Settings } from './commit/store.ts'
 import type { QueueDefinition } from './queues/definition.ts'
 import type { TableDefinition } from './tables/definition.ts'
@@ -20,7 +21,10 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   readonly timeoutMs?: number
   /** For how many seconds an idempotency key is remembered, at least. Default 86,400: a day. */
   readonly idempotencyTtl?: number
-  /** The server's limits, if they are not etcd's defaults: 128 operations and 1.5 MiB. At least 16 and 16 KiB. */
+  /**
+   * The limits of a commit: at least 16 operations and 16 KiB. Default: those that all members of a cluster of
+   * Coracle have. On etcd, which does not tell them, 128 operations and 1.5 MiB.
+   */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
    * Receives the failures that reject no call: an outage, a handler that threw, an index that cannot be
@@ -100,11 +104,10 @@ export function resolveOptions(options: DatabaseOptions): Settings {
       `idempotencyTtl must be at most ${MAX_IDEMPOTENCY_TTL} seconds, not ${idempotencyTtl}`,
     )
   checkOptions('limits', limits, ['maxTxnOps', 'maxRequestBytes'])
-  const { maxTxnOps = 128, maxRequestBytes = 1_572_864 } = limits
-  checkInteger('limits.maxTxnOps', maxTxnOps, 16)
-  checkInteger('limits.maxRequestBytes', maxRequestBytes, 16_384)
+  for (const name of ['maxTxnOps', 'maxRequestBytes'] as const)
+    if (limits[name] !== undefined) checkInteger(`limits.${name}`, limits[name], LEAST_SIZES[name])
   checkType('onError', onError, 'function')
-  return { prefix, timeoutMs, idempotencyTtl, maxTxnOps, maxRequestBytes, onError }
+  return { prefix, timeoutMs, idempotencyTtl, limits: { ...limits }, onError }
 }
 
 function checkDefinitions(tables: Definitions): void {

@@ -6,7 +6,9 @@ import { testTables } from './suite.ts'
 
 testTables(async () => {
   const location = await mkdtemp(join(tmpdir(), 'coracle-test-'))
-  const server = await startEmbedded({ location, auth: { bcryptCost: 4 }, log() {} })
+  // The suite expects the limits of etcd.
+  const limits = { maxTxnOps: 128, maxRequestBytes: 1_572_864 }
+  const server = await startEmbedded({ location, limits, auth: { bcryptCost: 4 }, log() {} })
   return {
     connect: (options) => server.connect({ timeoutMs: 30_000, ...options }),
     async [Symbol.asyncDispose]() {

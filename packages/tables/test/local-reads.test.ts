@@ -98,10 +98,10 @@ describe('with the member in the process', () => {
   test('a loop of reads leaves the event loop its turns', async () => {
     const db = server.open(tables)
     await db.transaction(({ rows }) => rows.put('a', { n: 1 }))
-    let [reads, hasTurned] = [0, false]
-    setImmediate(() => (hasTurned = true))
-    for (; !hasTurned && reads < 5_000; reads++) await db.read(({ rows }) => rows.get('a'), LOCAL)
-    expect(reads).toBeLessThan(1_000)
+    let reads = 0
+    const beforeTurn = new Promise((resolve) => setImmediate(() => resolve(reads)))
+    for (; reads < 1_000; reads++) await db.read(({ rows }) => rows.get('a'), LOCAL)
+    expect(await beforeTurn).toBeLessThan(500)
   })
 
   test('an error of a read has the function that awaits it in its stack', async () => {

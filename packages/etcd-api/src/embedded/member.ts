@@ -8,6 +8,7 @@ import {
 import { type RaftNode, startNode, type StartOptions, systemEnvironment } from '@coracle/raft-core'
 import { checkArray, checkObject, checkString } from '@coracle/raft-core/checks'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
+import { resolveLimits } from '../services/options/limits.ts'
 import { nodeIdOf } from '../protocol/ids.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 
@@ -33,6 +34,7 @@ export interface EmbeddedOptions extends Pick<
 
 export const CLUSTER_TOKEN = 'etcd-cluster'
 export const ELECTION_TICKS = 10
+const MIN_COMMAND_BYTES = 2 << 20
 
 export function checkEmbedded(options: EmbeddedOptions): void {
   checkObject('options', options)
@@ -55,6 +57,10 @@ export async function startMember(parts: NodeParts, options: ServerParts): Promi
     heartbeatTicks: 1,
     electionTicks: ELECTION_TICKS,
     copyCommands: false,
+    maxCommandBytes: Math.max(
+      resolveLimits(options.limits ?? {}).maxRequestBytes,
+      MIN_COMMAND_BYTES,
+    ),
     environment,
   })
   try {

@@ -7,9 +7,10 @@
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
-import { checkDeleteRange, checkPut, checkTxn } from '@coracle/kv-state-machine'
+import { checkDeleteRange, checkPut, checkTxn, checkTxnInBatches } from '@coracle/kv-state-machine'
 import * as errors from './errors.ts'
 
+const LONG_TXN_OPS = 2_000
 const NO_BYTES = new Uint8Array(0)
 
 /** The shared empty array for absent bytes. */
@@ -72,6 +73,20 @@ export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequ
   const converted = toTxn(request, maxOps)
   errors.throwIf(checkTxn(converted, { maxOps }))
   return converted
+}
+
+/** The same with a pause after each step, for a transaction of many thousand operations. */
+export function* longTxnRequest(request: wire.TxnRequest, maxOps: number): kv.Task<kv.TxnRequest> {
+  yield
+  const converted = toTxn(request, maxOps)
+  yield
+  errors.throwIf(yield* checkTxnInBatches(converted, { maxOps }))
+  yield
+  return converted
+}
+
+export function isLongTxn({ compare, success, failure }: wire.TxnRequest): boolean {
+  return compare.length + success.length + failure.length > LONG_TXN_OPS
 }
 
 /** Throws `tooManyOperations`, `emptyKey` and the errors of its operations. */

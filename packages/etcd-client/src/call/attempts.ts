@@ -97,7 +97,9 @@ export class Attempts implements Disposable {
     const traits = traitsOf(path, request)
     const { namespace } = this.#shared.settings
     // Encoded before the first wait, so that the caller may reuse its buffers.
-    const bytes = method.requests.encode(namespace.qualify(method.requestType, request))
+    const bytes =
+      this.#options.encoded ??
+      method.requests.encode(namespace.qualify(method.requestType, request))
     for (;;) {
       try {
         const { response } = await this.#start(path, traits, (connection, metadata) => {

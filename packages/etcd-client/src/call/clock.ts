@@ -42,6 +42,11 @@ export class Clock {
     })
   }
 
+  /** Runs `turn` in a later turn of the event loop. */
+  schedule(turn: () => void): void {
+    this.#environment.schedule(turn)
+  }
+
   /** Resolves in a later turn of the event loop, when all pending promises have settled. */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.#environment.schedule(resolve))

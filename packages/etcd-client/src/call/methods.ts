@@ -93,6 +93,7 @@ const TRAITS: { readonly [P in Path]?: Traits | ((request: Request<P>) => Traits
   'coracle.Inspection/Versions': LOCAL_READ,
   'coracle.Inspection/Report': LOCAL_READ,
   'coracle.Inspection/Activity': LOCAL_READ,
+  'coracle.Inspection/Limits': LOCAL_READ,
   'coracle.Migration/State': READ,
   'v3electionpb.Election/Leader': READ,
   'v3electionpb.Election/Observe': READ,

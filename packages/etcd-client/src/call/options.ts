@@ -21,6 +21,10 @@ export interface CallOptions {
 export interface TracedOptions extends CallOptions {
   /** Sees the failures that the retries of this call hide. Must not throw. */
   readonly traceRetry?: (error: ClientError) => void
+  /** A long `txn` that writes is encoded in slices, with this between them. It must not change until the call ends. */
+  readonly rest?: () => Promise<void>
+  /** What to send in place of the request, which then only tells what kind of call it is. */
+  readonly encoded?: Uint8Array
 }
 
 export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [

@@ -3,7 +3,7 @@ import type { Init } from '@coracle/etcd-protocol'
 import type { RangeRequest, TxnRequest } from '@coracle/etcd-protocol/wire'
 import { flag, integer, positive, wrongType } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
-import type { CallOptions } from '../call/options.ts'
+import type { CallOptions, TracedOptions } from '../call/options.ts'
 import { successorOf } from '../key-order.ts'
 import {
   type DeleteAnswer,
@@ -16,6 +16,7 @@ import {
   txnOutcome,
 } from './answers.ts'
 import { type Bytes, isBytes, type Keys } from './keys.ts'
+import { isLong, sendInSlices } from './long-txn.ts'
 import { type Pair, pairOf } from './pair.ts'
 import {
   type DeleteFields,
@@ -85,7 +86,10 @@ export function kv(caller: Caller): Kv {
       deleteAnswer(
         await caller.call('etcdserverpb.KV/DeleteRange', deleteRequest(keys, options), options),
       ),
-    txn: async (txn, options) => await transact(caller, txnRequest(txn), options),
+    txn: async (txn, options?: TracedOptions) =>
+      options?.rest !== undefined && isLong(txn)
+        ? txnOutcome(await sendInSlices(caller, txn, options))
+        : await transact(caller, txnRequest(txn), options),
     async compact(revision, options = {}) {
       const request = {
         revision: integer('revision', revision),

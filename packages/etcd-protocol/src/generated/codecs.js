@@ -13580,6 +13580,144 @@ export const coracle = ($root.coracle = (() => {
     return ReplayResponse
   })()
 
+  coracle.LimitsRequest = (function () {
+    const LimitsRequest = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    LimitsRequest.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    LimitsRequest.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.LimitsRequest()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        reader.skipType(tag & 7, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return LimitsRequest
+  })()
+
+  coracle.LimitsResponse = (function () {
+    const LimitsResponse = function (properties) {
+      if (properties)
+        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+          if (properties[keys[i]] != null && keys[i] !== '__proto__')
+            this[keys[i]] = properties[keys[i]]
+    }
+
+    LimitsResponse.prototype.max_txn_ops = 0
+    LimitsResponse.prototype.max_request_bytes = 0
+
+    LimitsResponse.encode = function (message, writer, _depth) {
+      if (!writer) writer = $Writer.create()
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $util.recursionLimit) throw $Error('max depth exceeded')
+      if (
+        message.max_txn_ops != null &&
+        $Object.hasOwnProperty.call(message, 'max_txn_ops') &&
+        message.max_txn_ops !== 0
+      )
+        writer.uint32(8).uint32(message.max_txn_ops)
+      if (
+        message.max_request_bytes != null &&
+        $Object.hasOwnProperty.call(message, 'max_request_bytes') &&
+        message.max_request_bytes !== 0
+      )
+        writer.uint32(16).uint32(message.max_request_bytes)
+      if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
+        for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
+      return writer
+    }
+
+    LimitsResponse.decode = function (reader, length, _end, _depth, _target) {
+      if (!(reader instanceof $Reader)) reader = $Reader.create(reader)
+      if (_depth === $undefined) _depth = 0
+      if (_depth > $Reader.recursionLimit) throw $Error('max depth exceeded')
+      let end, message, value
+      if (length === $undefined) end = reader.len
+      else {
+        end = reader.pos + length
+        if (end > reader.len) throw $RangeError('index out of range')
+        length = reader.len
+        reader.len = end
+      }
+      message = _target || new $root.coracle.LimitsResponse()
+      while (reader.pos < end) {
+        let start = reader.pos
+        let tag = reader.tag()
+        if (tag === _end) {
+          _end = $undefined
+          break
+        }
+        let wireType = tag & 7
+        switch ((tag >>>= 3)) {
+          case 1: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.max_txn_ops = value
+            else delete message.max_txn_ops
+            continue
+          }
+          case 2: {
+            if (wireType !== 0) break
+            if ((value = reader.uint32())) message.max_request_bytes = value
+            else delete message.max_request_bytes
+            continue
+          }
+        }
+        reader.skipType(wireType, _depth, tag)
+        if (!reader.discardUnknown) {
+          $util.makeProp(message, '$unknowns', false)
+          ;(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos))
+        }
+      }
+      if (length !== $undefined) {
+        if (reader.pos !== end) throw $RangeError('index out of range')
+        reader.len = length
+      }
+      if (_end !== $undefined) throw $Error('missing end group')
+      return message
+    }
+
+    return LimitsResponse
+  })()
+
   coracle.PrefixRequest = (function () {
     const PrefixRequest = function (properties) {
       if (properties)
@@ -15673,6 +15811,8 @@ export const codecs = {
   'coracle.TransitionRequest': coracle.TransitionRequest,
   'coracle.ReplayRequest': coracle.ReplayRequest,
   'coracle.ReplayResponse': coracle.ReplayResponse,
+  'coracle.LimitsRequest': coracle.LimitsRequest,
+  'coracle.LimitsResponse': coracle.LimitsResponse,
   'coracle.PrefixRequest': coracle.PrefixRequest,
   'coracle.PrefixUsage': coracle.PrefixUsage,
   'coracle.UsageResponse': coracle.UsageResponse,

@@ -808,6 +808,13 @@ export interface ReplayResponse {
   readonly header: ResponseHeader | null
 }
 
+export interface LimitsRequest {}
+
+export interface LimitsResponse {
+  readonly max_txn_ops: number
+  readonly max_request_bytes: number
+}
+
 export interface PrefixRequest {
   /** Empty for all keys. */
   readonly prefix: Uint8Array
@@ -1087,6 +1094,8 @@ export interface Messages {
   readonly 'coracle.TransitionRequest': TransitionRequest
   readonly 'coracle.ReplayRequest': ReplayRequest
   readonly 'coracle.ReplayResponse': ReplayResponse
+  readonly 'coracle.LimitsRequest': LimitsRequest
+  readonly 'coracle.LimitsResponse': LimitsResponse
   readonly 'coracle.PrefixRequest': PrefixRequest
   readonly 'coracle.PrefixUsage': PrefixUsage
   readonly 'coracle.UsageResponse': UsageResponse
@@ -1288,6 +1297,7 @@ export interface Methods {
     request: InspectMemberRequest
     response: ActivityResponse
   }
+  readonly 'coracle.Inspection/Limits': { request: LimitsRequest; response: LimitsResponse }
   readonly 'coracle.Inspection/MoveLeader': {
     request: MoveLeaderRequest
     response: MoveLeaderResponse

@@ -1,5 +1,6 @@
 import { MAX_TXN_DEPTH } from './arguments.ts'
 import { toBounds, type Key, toKey } from '../engine/key.ts'
+import { finish, forEach, isBatchEnd, type Task } from '../tasks/task.ts'
 import type {
   DeleteRangeRequest,
   KeyInterval,
@@ -38,10 +39,19 @@ export function checkDeleteRange(request: DeleteRangeRequest): KvCheckCode | nul
 
 /** Validates the structure of all levels first, then the keys: the order of etcd's checks. */
 export function checkTxn(request: TxnRequest, options: CheckOptions): KvCheckCode | null {
+  return finish(checkTxnInBatches(request, options))
+}
+
+/** @internal */
+export function* checkTxnInBatches(
+  request: TxnRequest,
+  options: CheckOptions,
+): Task<KvCheckCode | null> {
   const code = checkShape(request, { maxOps: options.maxOps, depth: 1 })
   if (code !== null) return code
   const isFine =
-    collectWrittenKeys(request.success) !== null && collectWrittenKeys(request.failure) !== null
+    (yield* collectWrittenKeys(request.success)) !== null &&
+    (yield* collectWrittenKeys(request.failure)) !== null
   return isFine ? null : 'DUPLICATE_KEY'
 }
 
@@ -85,6 +95,7 @@ interface Keys {
 interface Interval {
   readonly from: Key
   readonly to: Key
+  readonly single: boolean
 }
 
 /**
@@ -93,25 +104,34 @@ interface Interval {
  * nested put may precede a nested delete of its key, but not follow it. The two branches of one
  * transaction may put the same key.
  */
-function collectWrittenKeys(operations: readonly Operation[]): Keys | null {
+function* collectWrittenKeys(operations: readonly Operation[]): Task<Keys | null> {
   const puts = new Set<Key>()
   const deletes: Interval[] = []
-  const isFree = (key: Key): boolean => !puts.has(key) && !isIn(deletes, key)
-  for (const operation of operations) {
-    if (operation.type === 'delete-range') deletes.push(toInterval(operation.request))
+  // Most deletes are of one key, and a long transaction must not compare each of them with each put.
+  const deleted = new Set<Key>()
+  const ranges: Interval[] = []
+  const addDelete = (interval: Interval): void => {
+    deletes.push(interval)
+    if (interval.single) deleted.add(interval.from)
+    else ranges.push(interval)
   }
+  yield* forEach(operations, (operation) => {
+    if (operation.type === 'delete-range') addDelete(toInterval(operation.request))
+  })
+  const isFree = (key: Key): boolean => !puts.has(key) && !deleted.has(key) && !isIn(ranges, key)
   for (const operation of operations) {
     if (operation.type !== 'txn') continue
-    const success = collectWrittenKeys(operation.request.success)
-    const failure = collectWrittenKeys(operation.request.failure)
+    const success = yield* collectWrittenKeys(operation.request.success)
+    const failure = yield* collectWrittenKeys(operation.request.failure)
     if (success === null || failure === null) return null
     const nested = new Set([...success.puts, ...failure.puts])
     for (const key of nested) if (!isFree(key)) return null
     for (const key of nested) puts.add(key)
-    deletes.push(...success.deletes, ...failure.deletes)
+    for (const interval of [...success.deletes, ...failure.deletes]) addDelete(interval)
   }
   for (const operation of operations) {
     if (operation.type !== 'put') continue
+    if (isBatchEnd(puts.size)) yield
     const key = toKey(operation.request.key)
     if (!isFree(key)) return null
     puts.add(key)
@@ -127,6 +147,6 @@ function isIn(intervals: readonly Interval[], key: Key): boolean {
  * As in etcd, an end of one zero byte is taken literally here: such a delete conflicts with no put.
  */
 function toInterval(interval: KeyInterval): Interval {
-  const { from, to } = toBounds(interval)
-  return { from, to: to ?? '\0' }
+  const { from, to, single } = toBounds(interval)
+  return { from, to: to ?? '\0', single }
 }

@@ -3,8 +3,7 @@ import { compareBytes } from '../bytes/compare.ts'
 import type { Compare, CompareOperator } from '../commands/types.ts'
 import { toBounds } from '../engine/key.ts'
 import { type Readable, select } from '../engine/mvcc/reading.ts'
-import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import type { IoTask } from '../tasks/task.ts'
+import { type IoTask, isBatchEnd } from '../tasks/task.ts'
 import { readAttribute } from './range.ts'
 
 /** An empty interval is compared like a missing key, whose numbers are all 0. */
@@ -23,7 +22,7 @@ export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
       agrees(operator, compareBytes(value, target.value)),
     )
   for (let at = 0; at < selection.length; at++) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
+    if (isBatchEnd(at)) yield
     const difference =
       target.type === 'lease'
         ? Number(selection.head(at).lease - target.value)

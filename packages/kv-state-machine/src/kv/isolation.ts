@@ -17,7 +17,7 @@ export function needsIsolation(store: Store, command: KvCommand): boolean {
     return countNewest(store.root, toBounds(interval)) + deleted >= BATCH_SIZE
   }
   const isLongTxn = ({ compare, success, failure: otherwise }: TxnRequest): boolean =>
-    success.length + otherwise.length >= BATCH_SIZE ||
+    compare.length + success.length + otherwise.length >= BATCH_SIZE ||
     compare.some(isLong) ||
     [...success, ...otherwise].some((operation) =>
       operation.type === 'txn'

@@ -12,7 +12,7 @@ import type { Counts } from '../engine/mvcc/counts.ts'
 import { KeyList } from '../engine/mvcc/key-list.ts'
 import type { Readable } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
-import type { IoTask } from '../tasks/task.ts'
+import { type IoTask, isBatchEnd } from '../tasks/task.ts'
 import { holds } from './compare.ts'
 import { planRange, type RangePlan, toRangeResult } from './range.ts'
 import type { ReturnedPairs } from './returned-pairs.ts'
@@ -83,7 +83,8 @@ function* findPath(
   request: TxnRequest,
 ): IoTask<Path> {
   let succeeded = true
-  for (const compare of request.compare) {
+  for (const [at, compare] of request.compare.entries()) {
+    if (isBatchEnd(at)) yield
     counts.ranges += 1
     succeeded = yield* holds(of, compare)
     if (!succeeded) break
@@ -130,7 +131,10 @@ function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
 
 function* runSteps(store: Store, path: Path, returned: ReturnedPairs): IoTask<OperationResult[]> {
   const results: OperationResult[] = []
-  for (const step of path.steps) results.push(yield* runStep(store, step, returned))
+  for (const step of path.steps) {
+    if (isBatchEnd(results.length)) yield
+    results.push(yield* runStep(store, step, returned))
+  }
   return results
 }
 

@@ -44,6 +44,7 @@ import type { WorkObservers } from './work-observers.ts'
 
 /** Files hold the successor of the compacted revision, which must be a safe integer, too. */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
+const LONG_COMMAND_BYTES = 1 << 20
 const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
   'put',
   'delete-range',
@@ -86,7 +87,21 @@ export class Applier {
   /** Applies the command, or returns the task that does. */
   apply(command: Command): KvResult | IoTask<KvResult> {
     if (command.data[0] === MIGRATION) return applyMigration(this.#migrating(command), command.data)
+    return command.data.length < LONG_COMMAND_BYTES
+      ? this.#applyDecoded(command, tryDecode(command.data))
+      : this.#applyLong(command)
+  }
+
+  /** Decoding is a batch of its own. */
+  *#applyLong(command: Command): IoTask<KvResult> {
+    yield
     const decoded = tryDecode(command.data)
+    yield
+    const outcome = this.#applyDecoded(command, decoded)
+    return 'type' in outcome ? outcome : yield* outcome
+  }
+
+  #applyDecoded(command: Command, decoded: KvCommand | null): KvResult | IoTask<KvResult> {
     if (decoded === null) return failure('UNKNOWN_COMMAND')
     this.#notifyApplied = this.#parts.workObservers.begin(decoded)
     // Without authentication there is no permission check: this is the fast path of every plain

@@ -75,13 +75,18 @@ export function* withoutPauses<Result>(task: IoTask<Result>): IoTask<Result> {
   }
 }
 
+/** Whether a task yields before the item with this index. */
+export function isBatchEnd(at: number): boolean {
+  return at % BATCH_SIZE === BATCH_SIZE - 1
+}
+
 /** Visits all items, with a yield after each batch. */
 export function* forEach<Item>(
   items: ArrayLike<Item>,
   visit: (item: Item, at: number) => void,
 ): Task<void> {
   for (let at = 0; at < items.length; at++) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) yield
+    if (isBatchEnd(at)) yield
     visit(items[at] as Item, at)
   }
 }

@@ -2,6 +2,7 @@
 import type { Condition } from '@coracle/etcd-client'
 import { assert } from '../base/assert.ts'
 import type { Attempt } from './attempt.ts'
+import type { Sizes } from './limits.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -12,6 +13,8 @@ const SESSION_OPS = 1
 /** Upper bounds for what protobuf adds to an operation, and for the session and the request's header. */
 const OPERATION_BYTES = 32
 const RESERVED_BYTES = 1_024
+/** Beyond this, sharing a commit saves nothing, and only makes all of its members wait. */
+const SHARED: Sizes = { maxTxnOps: 2_000, maxRequestBytes: 2 << 20 }
 
 export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
@@ -48,16 +51,20 @@ export class Batch {
   }
 
   /** Adds the attempt and returns null, or says which limit it would exceed. */
-  add(attempt: Attempt): string | null {
+  async add(attempt: Attempt): Promise<string | null> {
     assert(attempt.snapshot === this.#snapshot, 'the attempts of a batch have one snapshot')
-    const { maxTxnOps, maxRequestBytes, layout } = this.#store
+    const { layout, pacer } = this.#store
+    const { maxTxnOps, maxRequestBytes } = this.#findRoom()
+    const isLarge = attempt.writes.size + attempt.reads.size > SHARED.maxTxnOps
     const writes = new Map(attempt.writes)
     for (const [key, value] of attempt.writes)
       if (value === undefined) writes.set(layout.deletionMarker(key), this.#mayPut ? '' : undefined)
+    if (isLarge) await pacer.rest()
     let conditions = this.#listConditions(attempt, this.#mayPut ? MAX_COMPARED_KEYS : Infinity)
     if (this.#mayPut && this.writes.size === 0 && conditions.size + SESSION_OPS > maxTxnOps)
       conditions = this.#listConditions(attempt, 0)
 
+    if (isLarge) await pacer.rest()
     let bytes = this.#bytes
     let operations = this.writes.size + SESSION_OPS
     for (const id of conditions.keys()) bytes += measure(id)
@@ -71,6 +78,7 @@ export class Batch {
     if (comparisons > maxTxnOps) return `${comparisons} comparisons, and maxTxnOps is ${maxTxnOps}`
     if (bytes > maxRequestBytes) return `${bytes} bytes, and maxRequestBytes is ${maxRequestBytes}`
 
+    if (isLarge) await pacer.rest()
     this.#bytes = bytes
     for (const [key, value] of writes) this.writes.set(key, value)
     for (const [id, condition] of conditions) {
@@ -80,6 +88,15 @@ export class Batch {
         this.latestRead = Math.max(this.latestRead, condition.modRevision)
     }
     return null
+  }
+
+  #findRoom(): Sizes {
+    const store = this.#store
+    if (this.writes.size + this.conditions.size === 0) return store
+    return {
+      maxTxnOps: Math.min(store.maxTxnOps, SHARED.maxTxnOps),
+      maxRequestBytes: Math.min(store.maxRequestBytes, SHARED.maxRequestBytes),
+    }
   }
 
   /** The conditions that the batch lacks for this attempt. */

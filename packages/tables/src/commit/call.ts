@@ -55,7 +55,7 @@ export class Call {
   readonly #parts: CallParts
   readonly #body: Body
   readonly #result = deferred<unknown>()
-  readonly #expiresAt: number
+  readonly #arrivedAt: number
   readonly #stopListening: () => void
   #stopTimer = (): void => {}
   #state: CallState = 'new'
@@ -71,7 +71,7 @@ export class Call {
     this.timeoutMs = timeoutMs
     this.#parts = parts
     this.#body = (attempt) => inContext(() => body(attempt))
-    this.#expiresAt = store.clock.now() + timeoutMs
+    this.#arrivedAt = store.clock.now()
     if (timeoutMs !== Infinity)
       this.#stopTimer = store.clock.after(timeoutMs, () => this.#timeOut())
     this.#stopListening = onAbort(signal, () => this.#reject(signal?.reason, 'aborted'))
@@ -89,8 +89,12 @@ export class Call {
     return this.#parts.isAdmitted
   }
 
+  get ageMs(): number {
+    return this.#parts.store.clock.now() - this.#arrivedAt
+  }
+
   get remainingMs(): number {
-    return this.#expiresAt - this.#parts.store.clock.now()
+    return this.timeoutMs - this.ageMs
   }
 
   /** The latest attempt, if it has run to its end and counts. */

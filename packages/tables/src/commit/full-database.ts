@@ -25,7 +25,7 @@ export async function commitDeletions(
   const { snapshot, writes } = attempt
   await attempt.listCounted(store.maxTxnOps)
   const batch = new Batch(store, snapshot, { mayPut: false })
-  const excess = batch.add(attempt)
+  const excess = await batch.add(attempt)
   if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
   await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
   const witness = [...writes.keys()]
@@ -39,7 +39,7 @@ export async function commitDeletions(
     failure: [{ get: witness.key }],
   }
   const { succeeded, results, revision } = await store.link
-    .txn(txn, { ...AT_ONCE, signal })
+    .txn(txn, { ...AT_ONCE, signal, rest: () => store.pacer.rest() })
     .catch((error: unknown) => {
       const isRefused = error instanceof ClientError && error.outcome === 'not-applied'
       throw isRefused ? error : unknownOutcome(error)

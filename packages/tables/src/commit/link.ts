@@ -90,7 +90,7 @@ export class Link {
     return isAnswered
   }
 
-  txn(txn: Txn, options?: CallOptions): Promise<TxnOutcome> {
+  txn(txn: Txn, options?: TracedOptions): Promise<TxnOutcome> {
     return this.ask((etcd, all) => etcd.txn(txn, all), options)
   }
 

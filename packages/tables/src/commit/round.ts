@@ -35,6 +35,7 @@ const MAX_TICKS = 24
  */
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
+const LIMITS_AGE_MS = 1_000
 
 /**
  * All bodies first run at the same time, so that their reads share requests. Then they join the batch
@@ -81,13 +82,13 @@ export class Round {
       if (!this.#takeReady(call)) continue
       const attempt = call.attempt as Attempt
       if (this.#isFull) this.#host.requeue(call)
-      else if (this.batch.agreesWith(attempt)) this.#admit(call)
+      else if (this.batch.agreesWith(attempt)) await this.#admit(call)
       else if (this.#reservations.isSlow(attempt) || clock.now() > deadline)
         this.#host.requeue(call)
       else {
         this.#start(call, new Map(this.batch.writes))
         await this.#awaitBodies()
-        if (this.#takeReady(call)) this.#admit(call)
+        if (this.#takeReady(call)) await this.#admit(call)
       }
     }
     assert(this.#ready.size + this.#running.size === 0, 'a round leaves no call behind')
@@ -169,8 +170,8 @@ export class Round {
     return wait === null
   }
 
-  #admit(call: Call): void {
-    const excess = this.batch.add(call.attempt as Attempt)
+  async #admit(call: Call): Promise<void> {
+    const excess = await this.batch.add(call.attempt as Attempt)
     if (excess === null) {
       call.enter('batched')
       this.members.push(call)
@@ -178,7 +179,14 @@ export class Round {
       this.#isFull = true
       this.#host.requeue(call)
     } else if (this.snapshot.isLocal) this.#host.requeue(call)
-    else call.fail(tooLarge(`it needs ${excess}`))
+    else if (!this.#maybeAwaitLimits(call)) call.fail(tooLarge(`it needs ${excess}`))
+  }
+
+  /** Before a call is refused for its size, it tries again with the limits that the cluster has now. */
+  #maybeAwaitLimits(call: Call): boolean {
+    const refreshed = this.#store.limits.refresh(call.ageMs + LIMITS_AGE_MS)
+    if (refreshed !== null) this.#host.hold(call, refreshed)
+    return refreshed !== null
   }
 
   /** Waits until the bodies have ended, wait for something else than reads, or have had their ticks. */

@@ -186,7 +186,7 @@ export class Scheduler implements Host {
       const { isEmpty } = this.#backlog
       if (isEmpty || this.#turns.isUsedUp) this.#turns.end()
       if (isEmpty) break
-      await this.#turns.maybeTake()
+      await Promise.all([this.#store.limits.keepFresh(), this.#turns.maybeTake()])
       const calls = this.#takeCalls()
       this.#hasFailed = false
       if (calls.length > 0) await this.#runRound(calls)

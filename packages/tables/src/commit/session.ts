@@ -79,6 +79,7 @@ export class Session {
       const { succeeded, revision, results } = await this.#store.link.txn(txn, {
         ...AT_ONCE,
         signal,
+        rest: () => this.#store.pacer.rest(),
       })
       if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
       // A proxy may have sent the request twice.

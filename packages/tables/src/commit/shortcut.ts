@@ -66,8 +66,7 @@ export class Shortcut {
     const wasSpent = this.isSpent
     this.#spent++
     for (const pair of pairs) this.#spent += 1 + (pair?.value.length ?? 0) / BYTES_PER_PAIR
-    if (this.isSpent && !wasSpent)
-      void detached(() => this.#clock.nextTurn().then(() => (this.#spent = 0)))
+    if (this.isSpent && !wasSpent) detached(() => this.#clock.schedule(() => (this.#spent = 0)))
     return pairs
   }
 }

@@ -5,6 +5,7 @@ import { formatError, isTablesError } from '../base/errors.ts'
 import { Pacer } from '../base/pacer.ts'
 import { Tasks } from '../base/waiting.ts'
 import { Layout } from '../format/layout.ts'
+import { type GivenSizes, Limits, type Sizes } from './limits.ts'
 import { Link } from './link.ts'
 import { Shortcut } from './shortcut.ts'
 
@@ -13,12 +14,13 @@ export interface Settings {
   readonly prefix: string
   readonly timeoutMs: number
   readonly idempotencyTtl: number
-  readonly maxTxnOps: number
-  readonly maxRequestBytes: number
+  readonly limits: GivenSizes
   readonly onError: (error: Error) => void
 }
 
-export interface Store extends Omit<Settings, 'onError'> {
+export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
+  /** Where `maxTxnOps` and `maxRequestBytes` come from. They change when it has asked the cluster. */
+  readonly limits: Limits
   /** For locks, and for cleaning up. Whatever a call waits for goes through `link`. */
   readonly etcd: EtcdClient
   readonly link: Link
@@ -49,8 +51,16 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     inContext(() => queueMicrotask(() => onError(error)))
   }
   const link = new Link({ etcd, clock, closed: closed.signal, report })
+  const limits = new Limits(etcd, clock, closed.signal, settings.limits)
   return {
     ...settings,
+    limits,
+    get maxTxnOps() {
+      return limits.get('maxTxnOps')
+    },
+    get maxRequestBytes() {
+      return limits.get('maxRequestBytes')
+    },
     etcd,
     link,
     shortcut: new Shortcut(etcd, link, clock),

@@ -61,7 +61,11 @@ function* encodeMessage(response: LongResponse): Task<LongPart> {
   const parts: Part[] = [codecNamed(type).encode(rest)]
   const tag = (list.number << 3) | DELIMITED
   if ('pairs' in list) parts.push(yield* encodeElements(list.pairs, tag))
-  else for (const each of list.responses) parts.push(...delimited(tag, yield* protobufOfOp(each)))
+  else
+    for (const [at, each] of list.responses.entries()) {
+      if (at % PAIRS_PER_TURN === PAIRS_PER_TURN - 1) yield
+      parts.push(...delimited(tag, yield* protobufOfOp(each)))
+    }
   return joined(parts)
 }
 

@@ -35,6 +35,7 @@ export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTa
         items.push(
           Object.assign(complete(operations, {}), { [long[0]]: yield* copyOfLong(long[1]) }),
         )
+      if (items.length % PAIRS_PER_TURN === 0) yield
     }
   return Object.assign(complete(codecNamed(type), rest), { [list.name]: items })
 }

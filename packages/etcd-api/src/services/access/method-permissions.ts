@@ -133,6 +133,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
       access.read({ key, rangeEnd: new Uint8Array(0) }),
     ),
     Report: user,
+    Limits: user,
     // It names the keys and clients of all users.
     Activity: root,
     MoveLeader: root,

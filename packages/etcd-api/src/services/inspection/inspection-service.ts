@@ -11,6 +11,7 @@ import * as errors from '../../protocol/errors.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
 import type { WatchSession } from '../watch/watch-session.ts'
 import { Activity } from './activity.ts'
+import { commonLimits } from './common-limits.ts'
 import { formatClient } from './footprint.ts'
 import { keyMethods } from './key-methods.ts'
 import { recentFsyncs } from './recent-fsyncs.ts'
@@ -43,6 +44,7 @@ export function inspectionService(
   const fsyncs = statistics ? recentFsyncs(registry, environment) : null
   const methods = {
     ...keyMethods(context),
+    Limits: commonLimits(context, calls),
     MoveLeader: calls.method('coracle.Inspection/MoveLeader', (request) =>
       moveLeader(context, request),
     ),

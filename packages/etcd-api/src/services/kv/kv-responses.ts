@@ -3,7 +3,12 @@ import type { Init } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type * as kv from '@coracle/kv-state-machine'
 import { keyValue } from '../../protocol/key-value.ts'
-import { isShort, findLongPart, longResponse } from '../../protocol/long-response.ts'
+import {
+  isShort,
+  findLongPart,
+  longResponse,
+  PAIRS_PER_TURN,
+} from '../../protocol/long-response.ts'
 import { findLongPairs } from './deferred-pairs.ts'
 
 export function rangeResponse(
@@ -40,7 +45,7 @@ export function txnResponse(
   { succeeded, results }: kv.TxnResult | kv.TxnReading,
 ): Init<wire.TxnResponse> {
   const responses = results.map(responseOp)
-  if (responses.every((each) => findLongPart(each) === null))
+  if (responses.length <= PAIRS_PER_TURN && responses.every((each) => findLongPart(each) === null))
     return { header, succeeded, responses }
   const list = { name: 'responses', responses } as const
   return longResponse('etcdserverpb.TxnResponse', { header, succeeded }, list)

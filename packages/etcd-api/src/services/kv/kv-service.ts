@@ -1,7 +1,12 @@
 /** etcdserverpb.KV: range, put, delete, transactions and compaction. */
 import { type Init, type RequestOf, type ResponseOf, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { encodeCommand, type CooperativeKvStateMachine } from '@coracle/kv-state-machine'
+import {
+  type CooperativeKvStateMachine,
+  encodeCommand,
+  taskScheduler,
+  type TxnRequest,
+} from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { checkWritable } from '../context/following.ts'
@@ -12,8 +17,10 @@ import { putCost, type Quota, quota, txnCost } from '../context/quota.ts'
 import { withPairs } from './deferred-pairs.ts'
 import {
   deleteRangeRequest,
+  isLongTxn,
   isReadOnly,
   isSerializable,
+  longTxnRequest,
   putRequest,
   rangeRequest,
   txnRequest,
@@ -123,10 +130,23 @@ function txn(
   store: CooperativeKvStateMachine,
   backendQuota: Quota,
 ): Handler<'etcdserverpb.KV/Txn'> {
-  const { limits } = context.options
+  const { limits, environment } = context.options
+  const scheduler = taskScheduler(environment)
   return (request, call) => {
     backendQuota.check(txnCost(request))
-    const converted = txnRequest(request, limits.maxTxnOps)
+    const converted = isLongTxn(request)
+      ? scheduler.run(longTxnRequest(request, limits.maxTxnOps))
+      : txnRequest(request, limits.maxTxnOps)
+    return converted instanceof Promise
+      ? converted.then((whole) => execute(request, whole, call))
+      : execute(request, converted, call)
+  }
+
+  function execute(
+    request: wire.TxnRequest,
+    converted: TxnRequest,
+    call: Call,
+  ): ReturnType<Handler<'etcdserverpb.KV/Txn'>> {
     if (isReadOnly(converted)) {
       const respond = (): Init<wire.TxnResponse> | Promise<Init<wire.TxnResponse>> =>
         whenRead(store.readTxn(converted, call), (read) => {

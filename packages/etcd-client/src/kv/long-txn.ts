@@ -1,0 +1,37 @@
+/** A transaction of many thousand operations, whose encoding would hold up a member in this process. */
+import type { TxnResponse } from '@coracle/etcd-protocol/wire'
+import type { Caller } from '../call/caller.ts'
+import { methodOf } from '../call/methods.ts'
+import type { TracedOptions } from '../call/options.ts'
+import { type Txn, txnRequest } from './txn.ts'
+
+const PATH = 'etcdserverpb.KV/Txn'
+const OPERATIONS_PER_SLICE = 2_000
+/** So that it is sent again only if it certainly was not applied. */
+const ANY_WRITE = { success: [{ request_put: {} }] }
+
+export function isLong({ compare = [], success = [] }: Txn): boolean {
+  return compare.length + success.length > OPERATIONS_PER_SLICE
+}
+
+/** In protobuf, messages that follow each other are one message with all their lists joined. */
+export async function sendInSlices(
+  caller: Caller,
+  txn: Txn,
+  { rest, ...options }: TracedOptions,
+): Promise<TxnResponse> {
+  const { requests, requestType } = methodOf(PATH)
+  const slices: Uint8Array[] = []
+  for (const name of ['compare', 'success', 'failure'] as const) {
+    const list = txn[name] ?? []
+    for (let at = 0; at < list.length; at += OPERATIONS_PER_SLICE) {
+      const slice = txnRequest({ [name]: list.slice(at, at + OPERATIONS_PER_SLICE) })
+      slices.push(requests.encode(caller.settings.namespace.qualify(requestType, slice)))
+      await rest?.()
+    }
+  }
+  const sliced: TracedOptions = { ...options, encoded: Buffer.concat(slices) }
+  const response = await caller.call(PATH, ANY_WRITE, sliced)
+  await rest?.()
+  return response
+}
