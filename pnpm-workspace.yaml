@@ -18,6 +18,7 @@ catalog:
   '@types/d3-hierarchy': ^3.1.7
   '@types/damerau-levenshtein': ^1.0.2
   '@types/node': ^20.19.0
+  '@types/pg': ^8.23.1
   '@types/ws': ^8.18.1
   '@types/yauzl': ^2.10.3
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
@@ -46,6 +47,7 @@ catalog:
   oxlint: ^1.94.0
   oxlint-tsgolint: 7.0.2007
   p-map: ^7.0.3
+  pg: ^8.23.1
   picocolors: ^1.1.1
   pino: ^10.4.0
   playwright-core: ^1.66.1

@@ -11,12 +11,16 @@ test.for([undefined, 'app/'])(
     await using server = await startServer({ limits: { maxTxnOps: 4_000 } })
     await using db = database(server.connect({ namespace }), { prefix: 'db/', tables })
     const fill = (count: number, shift: number): Promise<void> =>
-      db.transaction(({ rows }) => range(count).forEach((at) => rows.put(at, { code: at + shift })))
+      db.transaction(({ rows }) =>
+        range(count).forEach((at) => rows.put(`r${at + 1_000}`, { code: at + shift })),
+      )
     await fill(1_200, 0)
     await fill(1_200, 600)
     await expect(fill(2_000, 5_000)).rejects.toThrow('maxTxnOps is 4000')
     const found = await db.read(({ rows }) => rows.byCode.list())
-    expect(found).toEqual(range(1_200).map((key) => ({ key, value: { code: key + 600 } })))
+    expect(found).toEqual(
+      range(1_200).map((at) => ({ key: `r${at + 1_000}`, value: { code: at + 600 } })),
+    )
   },
 )
 

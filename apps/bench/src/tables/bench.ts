@@ -3,7 +3,8 @@ import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { type Bench, figure, type Row } from '../report.ts'
 import { median } from '../statistics.ts'
-import { MEMBER, startTrio } from '../trio.ts'
+import { type CallName, type Consistency, timeCalls, type Timing } from './calls.ts'
+import { findPostgres, startPostgres } from './postgres.ts'
 import { type Service, type ServiceOptions, startService } from './service.ts'
 import { type Account, increment, locateRow, measure, openAccounts } from './workload.ts'
 
@@ -19,39 +20,59 @@ const DATA = {
 } satisfies Partial<ServiceOptions>
 
 export const TABLES_BENCHES: Readonly<Record<string, Bench>> = {
-  'tables:rate': benchRate,
+  'tables:postgres': benchPostgres,
   'tables:fairness': benchFairness,
   'tables:stm': benchStm,
   'tables:size': benchSize,
 }
 
-/** Without conflicts between processes, beside bare `propose` at the leader of another cluster. */
-async function* benchRate(): AsyncGenerator<Row> {
-  await using service = await startService({ ...DATA, rows: SMALL })
-  await using bare = await startTrio(process.execPath, [MEMBER, 'bare'])
-  const rounds = await repeat(async () => ({
-    proposals: await bare.rate({ inFlight: IN_FLIGHT, pace: 'together' }),
-    'at the leader': await runApart(service, SMALL, [IN_FLIGHT, 0, 0]),
-    'over three processes': await runApart(service, SMALL, divide(IN_FLIGHT)),
-    requests: await rewriteAtLeader(service),
-  }))
-  const proposals = figure(medianOf(rounds, (round) => round.proposals))
-  for (const where of ['at the leader', 'over three processes'] as const) {
-    const cpuMicros = figure(medianOf(rounds, (round) => round[where].cpuMicros))
-    yield {
-      what: `tables: ${IN_FLIGHT} in flight ${where}`,
-      value: medianOf(rounds, (round) => round[where].rate),
-      unit: '/s',
-      ratio: medianOf(rounds, (round) => round[where].rate / round.proposals),
-      note: `propose: ${proposals} /s; CPU time of all members: ${cpuMicros} µs each`,
+interface Comparison {
+  readonly what: string
+  readonly call: CallName
+  readonly consistency?: Consistency
+  readonly theirs?: 'terseShop'
+}
+
+const COMPARISONS: readonly Comparison[] = [
+  { what: 'get a row', call: 'get' },
+  { what: 'get a row, as a local read', call: 'get', consistency: 'local' },
+  { what: '20 rows by an index', call: 'list' },
+  { what: '20 rows by an index, as a local read', call: 'list', consistency: 'local' },
+  { what: 'transfer between two rows', call: 'transfer' },
+  { what: 'the same, beside one statement', call: 'transfer', theirs: 'terseShop' },
+  { what: 'insert with two indexes', call: 'insert' },
+  { what: 'insert 10,000 such rows at once', call: 'import' },
+]
+
+/** The process of the leader makes the calls of tables, and this one those of Postgres. */
+async function* benchPostgres(progress: (what: string) => void): AsyncGenerator<Row> {
+  const programs = findPostgres()
+  if (programs === null) return progress('Postgres is not installed: PG_BIN names its programs')
+  await using postgres = await startPostgres(programs)
+  await using service = await startService({ ...DATA, rows: 0 })
+  const [leader] = await service.listMembers()
+  progress(`beside Postgres ${postgres.version}`)
+  for (const { what, call, consistency = 'linearizable', theirs = 'shop' } of COMPARISONS)
+    for (const inFlight of call === 'import' ? [1] : [1, 64]) {
+      const load = { call, inFlight, seconds: 1 }
+      const rounds = await repeat(async () => ({
+        ours: await leader.ask('call', { ...load, consistency }),
+        theirs: await timeCalls(postgres[theirs], load),
+      }))
+      const pick = (side: 'ours' | 'theirs', field: keyof Timing): string =>
+        figure(medianOf(rounds, (round) => round[side][field]))
+      const waits = (side: 'ours' | 'theirs'): string =>
+        `median ${pick(side, 'medianMs')} ms, p99 ${pick(side, 'p99Ms')} ms`
+      const stallMs = figure(Math.max(...rounds.map(({ ours }) => ours.longestStallMs)))
+      yield {
+        what: `tables: ${what}, ${inFlight} in flight`,
+        value: medianOf(rounds, ({ ours }) => ours.rate),
+        unit: '/s',
+        ratio: medianOf(rounds, (round) => round.ours.rate / round.theirs.rate),
+        note: `${waits('ours')}, longest stall ${stallMs} ms; Postgres: ${pick('theirs', 'rate')} /s, ${waits('theirs')}`,
+      }
     }
-  }
-  yield {
-    what: 'tables: only their requests, by the client at the leader',
-    value: medianOf(rounds, (round) => round.requests),
-    unit: '/s',
-    ratio: medianOf(rounds, (round) => round.requests / round.proposals),
-  }
+  if ((await service.listMembers())[0] !== leader) throw new Error('the leader has changed')
 }
 
 /** All processes increment one row. */
@@ -142,7 +163,7 @@ async function runApart(
   service: Service,
   rows: number,
   inFlight: readonly number[],
-): Promise<Record<'rate' | 'cpuMicros' | 'longestStallMs', number>> {
+): Promise<Record<'rate' | 'longestStallMs', number>> {
   const share = Math.floor(rows / 3)
   const usages = await Promise.all(
     (await service.listMembers()).map((member, at) => {
@@ -150,18 +171,10 @@ async function runApart(
       return member.ask('run', { ...own, inFlight: inFlight[at] ?? 0, seconds: 1 })
     }),
   )
-  const sum = (field: 'rate' | 'cpuMsPerSecond'): number =>
-    usages.reduce((total, usage) => total + usage[field], 0)
   return {
-    rate: sum('rate'),
-    cpuMicros: (1_000 * sum('cpuMsPerSecond')) / sum('rate'),
+    rate: usages.reduce((total, { rate }) => total + rate, 0),
     longestStallMs: Math.max(...usages.map(({ longestStallMs }) => longestStallMs)),
   }
-}
-
-async function rewriteAtLeader(service: Service): Promise<number> {
-  const [leader] = await service.listMembers()
-  return await leader.ask('rewrite', { inFlight: IN_FLIGHT, seconds: 1, from: 0, to: SMALL })
 }
 
 /** In seconds, for each member in turn. */

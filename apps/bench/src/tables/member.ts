@@ -2,22 +2,15 @@
 import { on } from 'node:events'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { type EmbeddedOptions, startEmbedded } from '@coracle/embedded'
-import {
-  fill,
-  increment,
-  type Load,
-  measure,
-  openAccounts,
-  rewriteRows,
-  ROWS_PER_COMMIT,
-  type Usage,
-} from './workload.ts'
+import { type CallLoad, type Consistency, openShop, timeCalls, type Timing } from './calls.ts'
+import { fill, increment, type Load, measure, openAccounts, type Usage } from './workload.ts'
+
+type WithStall<Result> = Result & { readonly longestStallMs: number }
 
 export interface Orders {
   fill(size: { readonly rows: number; readonly rowBytes: number }): Promise<null>
-  run(load: Load): Promise<Usage & { readonly longestStallMs: number }>
-  /** The rows per second that {@link rewriteRows} achieves. */
-  rewrite(load: Load): Promise<number>
+  run(load: Load): Promise<WithStall<Usage>>
+  call(load: CallLoad & { readonly consistency: Consistency }): Promise<WithStall<Timing>>
   describe(nothing: null): Promise<{ isLeader: boolean; voters: number; endpoint: string }>
 }
 
@@ -26,30 +19,29 @@ export type Order = { readonly name: keyof Orders; readonly argument: unknown }
 const options = JSON.parse(process.argv[2] ?? '') as EmbeddedOptions
 const secret = options.address && process.env['SECRET']
 await using server = await startEmbedded({ ...options, secret, log() {} })
-await using db = openAccounts(server.client, { limits: options.limits ?? {} })
+await using db = openAccounts(server.client)
+let shops: ReturnType<typeof openShop> | undefined
 
 const orders: Orders = {
   fill: ({ rows, rowBytes }) => fill(db, rows, rowBytes).then(() => null),
-  async run(load) {
-    const delays = monitorEventLoopDelay({ resolution: 5 })
-    delays.enable()
-    const usage = await measure((row) => increment(db, row), load)
-    delays.disable()
-    return { ...usage, longestStallMs: delays.max / 1e6 }
-  },
-  async rewrite(load) {
-    // In turn, so that the commits under way never conflict.
-    let commits = 0
-    const count = Math.floor((load.to - load.from) / ROWS_PER_COMMIT)
-    const next = () => rewriteRows(server.client, load.from + (commits++ % count) * ROWS_PER_COMMIT)
-    const inFlight = Math.round(load.inFlight / ROWS_PER_COMMIT)
-    return ROWS_PER_COMMIT * (await measure(next, { ...load, inFlight })).rate
+  run: (load) => watchStalls(() => measure((row) => increment(db, row), load)),
+  async call(load) {
+    const shop = (await (shops ??= openShop(server.client)))(load.consistency)
+    return await watchStalls(() => timeCalls(shop, load))
   },
   async describe() {
     const { role, membership } = server.member.node.status()
     const endpoint = server.addresses[0] ?? ''
     return { isLeader: role === 'leader', voters: membership.voters.length, endpoint }
   },
+}
+
+async function watchStalls<Result>(work: () => Promise<Result>): Promise<WithStall<Result>> {
+  const delays = monitorEventLoopDelay({ resolution: 5 })
+  delays.enable()
+  const result = await work()
+  delays.disable()
+  return { ...result, longestStallMs: delays.max / 1e6 }
 }
 
 process.send?.('serving')

@@ -9,7 +9,6 @@ import { join } from 'node:path'
 import type { EmbeddedOptions } from '@coracle/embedded'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import type { Orders } from './member.ts'
-import { FILL_LIMITS } from './workload.ts'
 
 export interface ServiceOptions {
   readonly rows: number
@@ -83,7 +82,7 @@ export async function startService(options: ServiceOptions): Promise<Service> {
     // The file is written when the rows are complete.
     const file = join(directory, 'founders.json')
     if (!existsSync(file)) {
-      await using alone = new Member({ location: join(directory, '0'), limits: FILL_LIMITS })
+      await using alone = new Member({ location: join(directory, '0') })
       await alone.start()
       await alone.ask('fill', { rows, rowBytes })
       await writeFile(file, JSON.stringify(await freeAddresses(3)))

@@ -1,6 +1,6 @@
-/** What every measurement of tables runs: a transaction that reads one row, changes it and puts it back. */
+/** What the measurements of conflicts and of size run: a transaction that reads one row, changes it and puts it back. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { type Database, database, type DatabaseOptions, table } from '@coracle/tables'
+import { type Database, database, table } from '@coracle/tables'
 
 export interface Account {
   readonly count: number
@@ -18,7 +18,6 @@ export interface Load {
 export interface Usage {
   /** Transactions per second. */
   readonly rate: number
-  readonly cpuMsPerSecond: number
   readonly longestWaitMs: number
 }
 
@@ -26,22 +25,10 @@ const PREFIX = 'bench/'
 const TABLES: { accounts: ReturnType<typeof table<Account>> } = { accounts: table<Account>() }
 const ROWS_PER_TRANSACTION = 1_000
 
-/** What etcd's limit of 128 comparisons leaves beside those of the catalog and the session. */
-export const ROWS_PER_COMMIT = 126
-
-/** The limits of the server that is filled. All measurements run with the default ones. */
-export const FILL_LIMITS: NonNullable<DatabaseOptions['limits']> = {
-  maxTxnOps: 4 * ROWS_PER_TRANSACTION,
-  maxRequestBytes: 8 << 20,
-}
-
 export type Accounts = Database<typeof TABLES>
 
-export function openAccounts(
-  etcd: EtcdClient,
-  options: Pick<DatabaseOptions, 'limits'> = {},
-): Accounts {
-  return database(etcd, { prefix: PREFIX, tables: TABLES, ...options })
+export function openAccounts(etcd: EtcdClient): Accounts {
+  return database(etcd, { prefix: PREFIX, tables: TABLES })
 }
 
 /** Writes rows that have `rowBytes` as JSON. */
@@ -68,30 +55,17 @@ export function increment(db: Accounts, row: number): Promise<void> {
   })
 }
 
-/**
- * The two requests with which tables commit these many increments, made by the client alone and without
- * JSON. No library on etcd's API can do with less.
- */
-export async function rewriteRows(etcd: EtcdClient, firstRow: number): Promise<void> {
-  const keys = Array.from({ length: ROWS_PER_COMMIT }, (_, at) => locateRow(firstRow + at))
-  const pairs = (await etcd.txn({ success: keys.map((get) => ({ get })) })).results.flat()
-  await etcd.txn({
-    compare: pairs.map(({ key, modRevision }) => ({ key, modRevision })),
-    success: pairs.map(({ key, value }) => ({ put: key, value })),
-  })
-}
-
 /** Where a client of etcd finds the row. */
 export function locateRow(row: number): string {
   return `${PREFIX}accounts/${formatKey(row)}`
 }
 
-/** Takes the load's time even with nothing in flight, so that it also tells what a bystander uses. */
+/** Takes the load's time even with nothing in flight, so that it also sees the stalls of a bystander. */
 export async function measure(
   transact: (row: number) => Promise<unknown>,
   { inFlight, seconds, from, to }: Load,
 ): Promise<Usage> {
-  const [start, cpuBefore] = [performance.now(), process.cpuUsage()]
+  const start = performance.now()
   const end = start + seconds * 1_000
   let [count, longestWaitMs] = [0, 0]
   const client = async (): Promise<void> => {
@@ -105,8 +79,7 @@ export async function measure(
   const time = new Promise((resolve) => setTimeout(resolve, seconds * 1_000))
   await Promise.all([time, ...Array.from({ length: inFlight }, client)])
   const elapsed = (performance.now() - start) / 1_000
-  const { user, system } = process.cpuUsage(cpuBefore)
-  return { rate: count / elapsed, cpuMsPerSecond: (user + system) / 1_000 / elapsed, longestWaitMs }
+  return { rate: count / elapsed, longestWaitMs }
 }
 
 function formatKey(row: number): string {

@@ -1,0 +1,128 @@
+/** Postgres with the promise of three members: a commit is on the primary's disk and on one of two standbys'. */
+import { execFileSync } from 'node:child_process'
+import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { freeAddresses } from '@coracle/tooling-test-support'
+import pg from 'pg'
+import { OWNERS, PADDING, ROWS, type Shop } from './calls.ts'
+
+const DEBIAN = '/usr/lib/postgresql'
+const CONNECTIONS = 32
+
+export interface Postgres extends AsyncDisposable {
+  readonly version: string
+  /** A transfer is a serializable transaction that the service drives. */
+  readonly shop: Shop
+  /** A transfer is one statement, as it can be if the service decides nothing in between. */
+  readonly terseShop: Shop
+}
+
+/** The directory of its programs; null if it is not installed. */
+export function findPostgres(): string | null {
+  const newest = existsSync(DEBIAN) ? Math.max(...readdirSync(DEBIAN).map(Number)) : null
+  return process.env['PG_BIN'] ?? (newest === null ? null : join(DEBIAN, `${newest}`, 'bin'))
+}
+
+export async function startPostgres(programs: string): Promise<Postgres> {
+  // Not in the scratch directory, which the user `postgres` cannot enter.
+  const top = mkdtempSync('/tmp/coracle-postgres-')
+  chmodSync(top, 0o777)
+  const run = (name: string, ...args: string[]): void => {
+    const asUser = process.getuid?.() === 0 ? ['runuser', '-u', 'postgres', '--'] : []
+    const [program = '', ...rest] = [...asUser, join(programs, name), ...args]
+    execFileSync(program, rest, { cwd: top, stdio: ['ignore', 'ignore', 'inherit'] })
+  }
+  const started: string[] = []
+  const stop = (): void => {
+    for (const data of started.splice(0)) run('pg_ctl', '-D', data, '-m', 'immediate', 'stop')
+    rmSync(top, { recursive: true, force: true })
+  }
+  process.once('exit', stop)
+  const ports = (await freeAddresses(3)).map((address) => address.replace(/.*:/, ''))
+  const primary = ['-h', '127.0.0.1', '-p', `${ports[0]}`, '-U', 'postgres']
+  for (const [at, port] of ports.entries()) {
+    const data = join(top, port)
+    if (at > 0) run('pg_basebackup', ...primary, '-D', data, '-R', '-c', 'fast')
+    else {
+      run('initdb', '-D', data, '-A', 'trust', '-U', 'postgres')
+      appendFileSync(join(data, 'postgresql.conf'), "synchronous_standby_names = 'ANY 1 (*)'\n")
+    }
+    const options = `-h 127.0.0.1 -p ${port} -k ${top}`
+    run('pg_ctl', '-D', data, '-o', options, '-l', `${data}.log`, '-w', 'start')
+    started.push(data)
+  }
+  const connection = { host: '127.0.0.1', port: Number(ports[0]), user: 'postgres' }
+  const pool = new pg.Pool({ ...connection, max: CONNECTIONS, idleTimeoutMillis: 0 })
+  await pool.query(SCHEMA)
+  const { rows } = await pool.query<{ server_version: string }>('show server_version')
+  const shop = toShop(pool)
+  return {
+    version: rows[0]?.server_version.replace(/ .*/, '') ?? '',
+    shop,
+    terseShop: { ...shop, transfer: (from, to) => retry(() => ask(pool, 'move', from, to)) },
+    async [Symbol.asyncDispose]() {
+      await pool.end()
+      stop()
+    },
+  }
+}
+
+const SCHEMA = `
+  create table accounts (id text primary key, sum int, owner int, pad text);
+  create index on accounts (owner);
+  create table orders (id text primary key, buyer int, code int unique, pad text);
+  create index on orders (buyer);
+  insert into accounts select 'a' || k, 100, k % ${OWNERS}, '${PADDING}' from generate_series(0, ${ROWS - 1}) k;
+  analyze`
+
+const STATEMENTS = {
+  get: 'select * from accounts where id = $1',
+  list: 'select * from accounts where owner = $1',
+  both: 'select * from accounts where id in ($1, $2) order by id',
+  set: 'update accounts set sum = $2 where id = $1',
+  move: 'update accounts set sum = sum + case id when $1 then -1 else 1 end where id in ($1, $2)',
+  insert: `insert into orders select 'o' || id, id % 997, id, $2 from unnest($1::int[]) id`,
+}
+
+function toShop(pool: pg.Pool): Shop {
+  return {
+    get: (key) => ask(pool, 'get', key),
+    list: (owner) => ask(pool, 'list', owner),
+    transfer: (from, to) => retry(() => transfer(pool, from, to)),
+    insert: (ids) => ask(pool, 'insert', ids, PADDING),
+  }
+}
+
+async function transfer(pool: pg.Pool, from: string, to: string): Promise<void> {
+  const client = await pool.connect()
+  try {
+    await client.query('begin isolation level serializable')
+    for (const { id, sum } of (await ask(client, 'both', from, to)).rows)
+      await ask(client, 'set', id, sum + (id === from ? -1 : 1))
+    await client.query('commit')
+  } catch (error) {
+    await client.query('rollback')
+    throw error
+  } finally {
+    client.release()
+  }
+}
+
+/** A statement with a name is prepared once on each connection. */
+function ask(
+  on: pg.Pool | pg.PoolClient,
+  name: keyof typeof STATEMENTS,
+  ...values: unknown[]
+): Promise<pg.QueryResult<{ id: string; sum: number }>> {
+  return on.query({ name, text: STATEMENTS[name], values })
+}
+
+/** The codes of class 40 are conflicts and deadlocks. */
+async function retry(transact: () => Promise<unknown>): Promise<unknown> {
+  for (;;)
+    try {
+      return await transact()
+    } catch (error) {
+      if (!(error instanceof pg.DatabaseError && error.code?.startsWith('40'))) throw error
+    }
+}
