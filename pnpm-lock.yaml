@@ -10,7 +10,7 @@ catalogs:
       specifier: 0.18.5
       version: 0.18.5
     '@aws-sdk/client-s3':
-      specifier: ^3.1194.0
+      specifier: 3.1194.0
       version: 3.1194.0
     '@changesets/cli':
       specifier: ^2.29.0
@@ -190,7 +190,7 @@ importers:
         version: 3.0.0
     devDependencies:
       '@aws-sdk/client-s3':
-        specifier: ^3.1194.0
+        specifier: 3.1194.0
         version: 3.1194.0
       '@grpc/grpc-js':
         specifier: ^1.14.7
@@ -317,12 +317,18 @@ importers:
 
   apps/chaos:
     dependencies:
+      '@coracle/backup':
+        specifier: workspace:*
+        version: link:../../packages/backup
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client
       '@coracle/etcd-protocol':
         specifier: workspace:*
         version: link:../../packages/etcd-protocol
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../../packages/kv-state-machine
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../../packages/linearizability
@@ -1053,6 +1059,9 @@ importers:
         specifier: workspace:^
         version: link:../etcd-client
     devDependencies:
+      '@coracle/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@coracle/embedded':
         specifier: workspace:*
         version: link:../embedded

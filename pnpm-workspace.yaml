@@ -8,7 +8,8 @@ packages:
 # One version of each outside dependency for the whole workspace.
 catalog:
   '@arethetypeswrong/core': 0.18.5
-  '@aws-sdk/client-s3': ^3.1194.0
+  # Its versions from 2027 on need Node 22.
+  '@aws-sdk/client-s3': 3.1194.0
   '@changesets/cli': ^2.29.0
   '@grpc/grpc-js': ^1.14.7
   '@microsoft/api-extractor': ^7.61.0

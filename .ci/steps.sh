@@ -15,7 +15,7 @@ scratch=$(mktemp -d)
 # The process group of the steps in the background, while they run.
 background=
 trap 'if [ -n "$background" ]; then kill -- "-$background"; fi; rm -rf "$scratch"' EXIT
-PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin"
+PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin:$scratch/weed/bin"
 
 pnpm() { npx -y pnpm@12 "$@"; }
 
@@ -70,6 +70,8 @@ install_programs() {
   has chromium || install chromium
   has systemd-analyze || install systemd
   has helm || micromamba create -q -y -p "$scratch/helm" -c conda-forge kubernetes-helm=4.2
+  # The S3 server. Each test that needs it starts its own.
+  has weed || micromamba create -q -y -p "$scratch/weed" -c conda-forge seaweedfs=4.18
 }
 
 has() { command -v "$1" >/dev/null; }

@@ -3,5 +3,6 @@ import { application } from '@coracle/tooling-tsup'
 export default application({
   main: 'src/main.ts',
   move: 'src/move/main.ts',
+  backup: 'src/archive/main.ts',
   deploy: 'src/deploy/main.ts',
 })

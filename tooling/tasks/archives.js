@@ -67,7 +67,8 @@ function layOut(root, { arch, scratch }) {
   cpSync(join(scratch, 'package/LICENSE'), join(root, 'lib/node.LICENSE'))
 
   cpSync(join(SERVER, 'deploy/archive'), join(root, 'bin'), { recursive: true })
-  cpSync(join(SERVER, 'deploy/coracle.service'), join(root, 'coracle.service'))
+  for (const unit of ['coracle.service', 'coracle-backup.service'])
+    cpSync(join(SERVER, 'deploy', unit), join(root, unit))
   cpSync('LICENSE', join(root, 'LICENSE'))
 }
 

@@ -1,3 +1,4 @@
+import { benchBackup } from './backup.ts'
 import { benchClient } from './client.ts'
 import {
   benchCapacity,
@@ -31,6 +32,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   capacity: benchCapacity,
   scale: benchScale,
   cleaning: benchCleaning,
+  backup: benchBackup,
   ...TABLES_BENCHES,
 }
 

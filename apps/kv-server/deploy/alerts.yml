@@ -75,3 +75,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} will soon refuse connections.'
+
+      - alert: CoracleBackupOld
+        expr: min by (job) (coracle_backup_age_seconds{job=~"coracle.*"}) > 300
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The continuous backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old.'
+
+      - alert: CoracleBackupGap
+        expr: time() - max by (job) (coracle_backup_gap_timestamp_seconds{job=~"coracle.*"} > 0) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'Some revisions of {{ $labels.job }} were compacted before they were backed up.'

@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 90e0cd77ab2c316a5bfc9bb752f7adfc11aca8cdb2e808334b232623ba04c433
+# 00143496a4defc45d8aa6655ea958966ea77a888c301a83c777f18869a808380
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # A drain evicts one member at a time.

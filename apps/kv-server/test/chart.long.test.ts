@@ -109,6 +109,25 @@ test.runIf(isInstalled('helm'))(
   renderAndCompare,
 )
 
+test.runIf(isInstalled('helm'))(
+  'the pods of the backup get no clients, and their flags are valid',
+  () => {
+    const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
+    const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
+      .find((each) => each.get('kind') === 'Deployment')!
+      .toJS()
+    expect(spec.template.metadata.labels['app.kubernetes.io/name']).toBe('coracle-backup')
+    const args: string[] = spec.template.spec.containers[0].args
+    const help = execFileSync(process.execPath, [
+      builtProgram('main'),
+      ...args.slice(0, 2),
+      '--help',
+    ])
+    for (const arg of args.slice(2)) expect(String(help)).toContain(`  ${arg.split('=')[0]} <`)
+    expect(() => render(settings.slice(0, 1))).toThrow('backup.envSecret')
+  },
+)
+
 test('the manifests have the checksum of the chart', compareChecksum)
 
 /** The environment of a pod. */

@@ -93,3 +93,15 @@ test.each([
   const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
   expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
 })
+
+test.for([
+  [{}, /^The cluster is healthy/],
+  [{ ageMs: 600_000 }, /^The backup is 10 min old\.$/],
+  [{ runners: 0 }, /No runner is working/],
+  [{ problem: 'saving changes failed' }, /Its runner reports: saving changes failed/],
+  [{ gapAgeMs: 5_000 }, /^The backup had a gap 5 s ago/],
+] as const)('a backup with %j gives %s', ([facts, text]) => {
+  const well = { to: 'a', revision: 9, ageMs: 4_000, runners: 1, problem: null, gapAgeMs: null }
+  const findings = diagnose({ ...cluster({}, {}, {}), backup: { ...well, ...facts } })
+  expect(findings).toMatchObject([{ text: expect.stringMatching(text) }])
+})

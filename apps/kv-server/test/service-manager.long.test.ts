@@ -55,14 +55,14 @@ test('a failed notification is a warning, and the member serves clients', async 
   )
 })
 
-test.runIf(isInstalled('systemd-analyze'))(
-  'systemd accepts the unit that comes with the server',
-  async () => {
+test.runIf(isInstalled('systemd-analyze')).for(['coracle.service', 'coracle-backup.service'])(
+  'systemd accepts the unit %s',
+  async (name) => {
     await using cluster = await createCluster({ size: 1 })
-    const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
+    const unit = await readFile(join(import.meta.dirname, '../deploy', name), 'utf8')
     // The check requires the program to exist.
-    const path = join(cluster.directory, 'coracle.service')
-    await writeFile(path, unit.replace(/^ExecStart=coracle$/m, `ExecStart=${process.execPath}`))
+    const path = join(cluster.directory, name)
+    await writeFile(path, unit.replace(/^ExecStart=coracle\b/m, `ExecStart=${process.execPath}`))
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
   },

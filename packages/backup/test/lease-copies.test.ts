@@ -24,6 +24,14 @@ test('a survey that fails does not leave a lease with the TTL of its predecessor
   expect((await copies.survey()).granted).toEqual([{ id: 7n, ttl: 60 }])
 })
 
+test('a lease that has got keys during a survey is not taken for ended', async () => {
+  const copies = await afterRegrant(async () => [])
+  const batch = await copies.survey()
+  expect(copies.withoutReused(batch).ended).toEqual([7n])
+  await copies.neededBy([{ events: [{ kv: { lease: 7 } }] } as unknown as Revision])
+  expect(copies.withoutReused(batch).ended).toEqual([])
+})
+
 test('a new TTL is sent until the copy has it, and no longer', async () => {
   const copies = await afterRegrant(async () => [7n])
   await copies.survey()

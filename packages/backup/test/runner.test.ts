@@ -1,6 +1,5 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { eventually, until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -23,6 +22,7 @@ import {
   newServer,
   restore,
   saved,
+  untilIdle,
 } from './support.ts'
 
 /** Puts a file where the archive is. Resolves with the function that brings it back. */
@@ -34,17 +34,6 @@ async function takeAway(to: string): Promise<() => Promise<void>> {
     await rm(to)
     await rename(aside, to)
   }
-}
-
-/** Waits for ten surveys in a row during which neither the cluster nor the archive changes. */
-async function untilIdle(client: EtcdClient, to: string): Promise<void> {
-  const surveys = vi.spyOn(client.leases, 'list').mock.calls
-  const look = async () => [(await client.status()).revision, await listFiles(to)]
-  await eventually(async () => {
-    const [before, last] = [await look(), surveys.length + 10]
-    await until('ten surveys have passed', () => surveys.length >= last)
-    expect(await look()).toEqual(before)
-  })
 }
 
 test('every revision is restored as the cluster held it', async () => {
@@ -107,7 +96,7 @@ test('users, roles and new passwords are saved, with authentication', async () =
 
 test('an idle cluster gets no write, and its archive no file', async () => {
   const { client, to } = await newBackedUp()
-  await untilIdle(client, to)
+  await untilIdle(client, () => listFiles(to))
   const { pairs, revision } = await client.range(BACKUP_KEYS.status)
   expect(pairs[0]?.modRevision).toBe(revision)
 })
@@ -138,7 +127,7 @@ test('close saves the last writes', async () => {
 
 test('while the archive is away the status says so, and what was read outlasts a compaction', async () => {
   const { client, to, runner } = await newBackedUp()
-  await untilIdle(client, to)
+  await untilIdle(client, () => listFiles(to))
   const bringBack = await takeAway(to)
   const { revision } = await client.put('during', '')
   await until('the problem shows', async () =>

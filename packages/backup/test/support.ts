@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,8 +12,8 @@ import {
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
-import { until } from '@coracle/tooling-test-support'
-import { onTestFinished } from 'vitest'
+import { eventually, until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, vi } from 'vitest'
 import {
   type BackupOptions,
   type MomentOptions,
@@ -22,6 +23,7 @@ import {
 } from '../src/index.ts'
 
 export const NEVER: AbortSignal = new AbortController().signal
+setMaxListeners(0, NEVER)
 
 export async function newDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-backup-'))
@@ -74,6 +76,17 @@ export async function saved(client: EtcdClient, key = 'mark', value = ''): Promi
     async () => ((await fetchStatus(client))?.revision ?? 0) >= revision,
   )
   return revision
+}
+
+/** Waits for ten surveys in a row during which neither the cluster nor the archive changes. */
+export async function untilIdle(client: EtcdClient, lookAtArchive: () => unknown): Promise<void> {
+  const surveys = vi.spyOn(client.leases, 'list').mock.calls
+  const look = async () => [(await client.status()).revision, await lookAtArchive()]
+  await eventually(async () => {
+    const [before, last] = [await look(), surveys.length + 10]
+    await until('ten surveys have passed', () => surveys.length >= last)
+    expect(await look()).toEqual(before)
+  })
 }
 
 /** The state as a member would load it. */

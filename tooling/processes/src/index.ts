@@ -4,6 +4,7 @@
  * It knows a server only by its flags and its log, as an operator does. So it treats both products
  * alike, and the tests of every layer can use it.
  */
+export { type Bucket, type BucketFault, startBucket } from './bucket.ts'
 export { Child, describeExit, type Exit, type LogLine, StartError } from './child.ts'
 export {
   type Cluster,

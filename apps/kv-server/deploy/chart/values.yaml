@@ -34,6 +34,25 @@ tls:
   clientSecret: ''
   peerSecret: ''
 
+# A continuous backup, in pods of its own.
+backup:
+  # Such as s3://bucket/prod. Default: no backup.
+  to: ''
+  keep: 14d
+  # One works, and the others wait.
+  replicas: 1
+  # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and as needed AWS_REGION, AWS_ENDPOINT_URL and
+  # ETCDCTL_USER.
+  envSecret: ''
+  # A secret whose entry `key` encrypts the archive, as from `openssl rand -hex 32`. Default: no encryption.
+  keySecret: ''
+  # Like tls.clientSecret, with the certificate of the runner. Default: that one.
+  tlsSecret: ''
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+
 nodeSelector: {}
 tolerations: []
 # Default: members prefer different nodes.

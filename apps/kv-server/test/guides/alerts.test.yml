@@ -35,10 +35,14 @@ tests:
         values: 70x30 90x30
       - series: os_fd_limit{job="coracle"}
         values: 100x61
+      - series: coracle_backup_age_seconds{job="coracle"}
+        values: 4x30 60+60x30
+      - series: coracle_backup_gap_timestamp_seconds{job="coracle"}
+        values: 0x30 1860x30
     promql_expr_test:
       - expr: ALERTS
         eval_time: 30m
         exp_samples: []
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 60m
-        exp_samples: [{ labels: '{}', value: 11 }]
+        exp_samples: [{ labels: '{}', value: 13 }]

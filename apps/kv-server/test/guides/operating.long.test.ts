@@ -44,7 +44,9 @@ const hasTools = process.platform === 'linux' && isInstalled('openssl')
 
 describe.runIf(hasTools)('the guide', () => {
   const [certificates, start, connect, addUsers, putAsApp] = blocksOf('operate/machines')
-  const [save, stop, restore] = blocksOf('operate/backup')
+  const [save, stop, restore] = ['snapshot save', 'systemctl stop', 'snapshot restore'].map(
+    (text) => blocksOf('operate/backup').find((block) => block.includes(text)),
+  )
   const [remove, add, startLearner, promote] = blocksOf('operate/replace-member')
 
   async function addC(): Promise<void> {
@@ -157,7 +159,7 @@ test('the guide to monitoring explains every alert', () => {
 test.runIf(isInstalled('promtool'))('promtool accepts the rules, and each one fires', async () => {
   await cp(ALERTS, join(directory, 'alerts.yml'))
   await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
-  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('11 rules found')
+  expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('13 rules found')
   expect(await shell('promtool test rules alerts.test.yml', import.meta.dirname)).toContain(
     'SUCCESS',
   )

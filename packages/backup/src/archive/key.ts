@@ -1,4 +1,5 @@
 /** The file with the key of an archive. */
+import { isUtf8 } from 'node:buffer'
 import { createSecretKey, type KeyObject } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
@@ -32,5 +33,5 @@ function parseKey(content: Buffer): Buffer | null {
   if (/^[\da-f]{64}$/i.test(text)) return Buffer.from(text, 'hex')
   if (/^[\w+/-]{43}=?$/.test(text)) return Buffer.from(text, 'base64')
   // A text of this length is a password, and would become another key with each line end.
-  return content.length === KEY_BYTES && /[^!-~]/.test(text) ? content : null
+  return content.length === KEY_BYTES && !isUtf8(content) ? content : null
 }

@@ -6,6 +6,8 @@
 import { BackupError } from '../base/error.ts'
 
 const CATALOG = '.catalog'
+/** How far new indexes are filled. */
+const FILL_CURSORS = '.filled/'
 
 /** Every call of a database reads its catalog, and fails while it has this value. */
 export const CLOSED_CATALOG = '{"format":"put-back"}'
@@ -37,7 +39,7 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const spaces = indexes?.flatMap(({ table, name }) => [`${table}/`, `${table}.${name}/`])
   const part = Buffer.from(prefix.slice(database.length), 'latin1').toString()
   // A catalog that is closed, or of a later format, may have any index.
-  const isConcerned = [CATALOG, ...(spaces ?? [''])].some(
+  const isConcerned = [CATALOG, FILL_CURSORS, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )
   if (!isConcerned) return

@@ -12,6 +12,12 @@ app.kubernetes.io/name: coracle
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{/* Another name, or the services would send clients to the pods of the backup. */}}
+{{- define "coracle.backupSelector" -}}
+app.kubernetes.io/name: coracle-backup
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
 {{- define "coracle.labels" -}}
 {{ include "coracle.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}

@@ -38,6 +38,8 @@ export async function runBackupCommand([name = '', ...args]: readonly string[]):
   const parser = command.addFlags(new Command(`coracle backup ${name}`))
   if (!parseFlags(parser.description(command.description).addHelpText('after', ABOUT_S3), args))
     return OK
+  // The library for S3 is bundled, so its warning about later versions of itself concerns nobody here.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   try {
     using bar = progressBar(process.stderr)
     return (await command.run(parser.opts(), bar)) ?? OK

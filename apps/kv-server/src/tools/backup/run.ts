@@ -1,6 +1,8 @@
 /** `coracle backup run`. */
 import { once } from 'node:events'
 import { startBackup } from '@coracle/backup'
+import { nullIf } from '@coracle/backup/follow'
+import { Code } from '@coracle/etcd-client'
 import { InvalidArgumentError, Option } from 'commander'
 import { stopSignal } from '../../base/terminal/stop-signal.ts'
 import { parseDuration } from '../../base/text/duration.ts'
@@ -42,8 +44,9 @@ export const run: BackupCommand<Flags> = {
     ),
   async run(flags) {
     await using etcd = openClient(await readClientOptions(flags))
-    // Later failures are tried again. This shows a wrong endpoint, or a user without the role root, at once.
-    await etcd.users.list()
+    // The runner tries everything again, so a user without the role root is refused here. A cluster that is
+    // still starting is waited for.
+    await etcd.users.list().catch(nullIf(Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED))
     const stop = stopSignal()
     await using backup = await startBackup(etcd, {
       ...toArchiveOptions(flags),

@@ -1,0 +1,77 @@
+{{- if .Values.backup.to }}
+{{- $name := include "coracle.name" . }}
+{{- $tlsSecret := and .Values.tls.clientSecret (.Values.backup.tlsSecret | default .Values.tls.clientSecret) }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}-backup
+  labels: {{- include "coracle.labels" . | nindent 4 }}
+spec:
+  replicas: {{ .Values.backup.replicas }}
+  selector:
+    matchLabels: {{- include "coracle.backupSelector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "coracle.backupSelector" . | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: backup
+          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          args:
+            - backup
+            - run
+            - {{ printf "--to=%s" .Values.backup.to | quote }}
+            - {{ printf "--keep=%s" .Values.backup.keep | quote }}
+            - --scratch-dir=/scratch
+            - --endpoints={{ include "coracle.clientScheme" . }}://{{ $name }}.{{ .Release.Namespace }}.svc:2379
+            {{- if .Values.backup.keySecret }}
+            - --encryption-key-file=/etc/coracle/backup/key
+            {{- end }}
+            {{- if $tlsSecret }}
+            - --cacert=/etc/coracle/client/ca.crt
+            - --cert=/etc/coracle/client/tls.crt
+            - --key=/etc/coracle/client/tls.key
+            {{- end }}
+          envFrom:
+            - secretRef: { name: {{ required "backup.envSecret must name a secret with the AWS variables" .Values.backup.envSecret }} }
+          {{- with .Values.backup.resources }}
+          resources: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          volumeMounts:
+            - { name: scratch, mountPath: /scratch }
+            {{- if .Values.backup.keySecret }}
+            - { name: key, mountPath: /etc/coracle/backup, readOnly: true }
+            {{- end }}
+            {{- if $tlsSecret }}
+            - { name: client-tls, mountPath: /etc/coracle/client, readOnly: true }
+            {{- end }}
+      volumes:
+        - { name: scratch, emptyDir: {} }
+        {{- with .Values.backup.keySecret }}
+        - { name: key, secret: { secretName: {{ . }} } }
+        {{- end }}
+        {{- with $tlsSecret }}
+        - { name: client-tls, secret: { secretName: {{ . }} } }
+        {{- end }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}

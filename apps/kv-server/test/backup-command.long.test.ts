@@ -1,0 +1,118 @@
+/** `coracle backup` against a member with TLS and authentication. */
+import { readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { startEmbedded } from '@coracle/embedded'
+import { etcdClient } from '@coracle/etcd-client'
+import { startProgram } from '@coracle/tooling-processes/program'
+import { until } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { Authority } from './authority.ts'
+import { runInProcess } from './client-commands/in-process.ts'
+import { builtProgram, startCluster } from './members.ts'
+
+const KEYS = 3_000
+
+test('an accident is undone, also after a kill, and the state before it is restored', async () => {
+  using authority = new Authority()
+  const [own, root] = [authority.issue(), authority.issue({ commonName: 'root' })]
+  const tls = { ca: authority.ca, cert: root.cert, key: root.key }
+  await using cluster = await startCluster({
+    size: 1,
+    secure: { clients: true },
+    flags: [
+      `--cert-file=${own.certFile}`,
+      `--key-file=${own.keyFile}`,
+      `--trusted-ca-file=${authority.caFile}`,
+      '--client-cert-auth',
+    ],
+    options: () => ({ tls }),
+  })
+  const { url } = cluster.members[0]!
+  await using etcd = etcdClient({ endpoints: url, tls })
+  await etcd.users.add({ name: 'root', password: null })
+  await etcd.users.grantRole({ user: 'root', role: 'root' })
+  await etcd.auth.enable()
+  const path = (name: string): string => join(cluster.directory, name)
+  await writeFile(path('key'), 'ab'.repeat(32))
+  const keyFlag = `--encryption-key-file=${path('key')}`
+  const as = ({ certFile, keyFile }: typeof root) => [
+    `--endpoints=${url}`,
+    `--cacert=${authority.caFile}`,
+    `--cert=${certFile}`,
+    `--key=${keyFile}`,
+  ]
+  const start = (...args: string[]) =>
+    startProgram(process.execPath, [builtProgram('main'), 'backup', ...args, keyFlag, ...as(root)])
+  const backup = (name: string, ...args: string[]) =>
+    runInProcess(['backup', name, `--from=${path('archive')}`, keyFlag, ...args])
+  const count = async () => (await etcd.range({ prefix: 'a/' }, { limit: 1 })).count
+  const untilUpToDate = () =>
+    until('the status says so', async () =>
+      (await runInProcess(['status', ...as(root)])).stdout.includes('Backup: up to date'),
+    )
+
+  const refused = await runInProcess(['backup', 'run', `--to=${path('archive')}`, ...as(own)])
+  expect(refused).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/permission denied|user name not found/),
+  })
+  const runner = start('run', `--to=${path('archive')}`, '--interval=50ms', '--keep=1d12h')
+  await untilUpToDate()
+  let revision = 0
+  for (let at = 0; at < KEYS; at += 100) {
+    const success = Array.from({ length: 100 }, (_, i) => ({ put: `a/${at + i}`, value: 'v' }))
+    ;({ revision } = await etcd.txn({ success }))
+  }
+  await etcd.delete({ prefix: 'a/' })
+  runner.child.kill('SIGTERM')
+  expect((await runner.ended).code).toBe(0)
+  expect((await runInProcess(['status', ...as(root)])).stdout).toContain('No runner is working')
+
+  const putBack = [`--revision=${revision}`, '--prefix=a/']
+  const preview = await backup('put-back', ...putBack, '--limit=1', ...as(root))
+  expect(preview.stdout).toBe(
+    'create "a/0"\ncreate 2,999 more\nkeys: 3,000 to create, 0 to change, 0 to delete\n',
+  )
+  expect(await count()).toBe(0)
+  const killed = start('put-back', `--from=${path('archive')}`, ...putBack, '--yes')
+  await until('it has begun', async () => (await count()) > 0)
+  killed.child.kill('SIGKILL')
+  await killed.ended
+  expect((await backup('put-back', ...putBack, '--yes', ...as(root))).code).toBe(0)
+  expect(await count()).toBe(KEYS)
+
+  const restored = await backup(
+    'restore',
+    `--revision=${revision}`,
+    `--embedded-dir=${path('embedded')}`,
+  )
+  expect(restored.stderr).toMatch(
+    new RegExp(`^the state is that of 2\\d{3}-.*, revision ${revision}, in timeline`),
+  )
+  await using embedded = await startEmbedded({ location: path('embedded'), log() {} })
+  await expect(embedded.client.get('a/0')).rejects.toThrow('user name is empty')
+  for (const taken of [
+    `--data-dir=${cluster.members[0]!.plan.dataDir}`,
+    `--embedded-dir=${path('embedded')}`,
+    `--snapshot=${path('key')}`,
+  ])
+    expect((await backup('restore', taken)).code).toBe(1)
+
+  expect(await backup('verify')).toMatchObject({ code: 0, stderr: 'all files are whole\n' })
+  const names = (await readdir(path('archive'), { recursive: true })).filter((name) =>
+    name.endsWith('.changes'),
+  )
+  await writeFile(join(path('archive'), names.sort().at(-1)!), 'damaged')
+  expect(await backup('verify')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(names.at(-1)!),
+  })
+  const failed = await backup('restore', `--data-dir=${path('new')}`)
+  expect(failed).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(
+      /is damaged.*\nNothing was restored.*\n {2}--timeline \S+ --revision \d+\n$/,
+    ),
+  })
+  await expect(rm(path('new'), { recursive: true })).rejects.toThrow('ENOENT')
+})

@@ -1,0 +1,44 @@
+import { getEventListeners } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
+import type { Event } from '@coracle/etcd-protocol/wire'
+import { expect, test } from 'vitest'
+import { toListing } from '../src/archive/timelines.ts'
+import { formatName } from '../src/archive/names.ts'
+import { Journal } from '../src/run/journal.ts'
+import { findExpired } from '../src/run/retention.ts'
+import { NEVER } from './support.ts'
+
+const timeline = '20300101T000000000Z-00000000'
+
+test('while the archive is away, the journal takes a few megabytes and then holds the follower up', async () => {
+  const last = { timeline, name: 'last', revision: 1, time: 0 }
+  const runner = { now: () => 0, archive: { write: async () => last } }
+  const journal = new Journal(runner as never, { last, header: { witnesses: [] } } as never)
+  const events = [
+    { kv: { key: Buffer.from('k'), value: Buffer.alloc(1 << 20) } } as unknown as Event,
+  ]
+  const { signal } = new AbortController()
+  const taking = (async () => {
+    for (let number = 2; number <= 12; number++)
+      await journal.apply({ revisions: [{ number, events, bytes: 0 }] }, signal)
+  })()
+  await setImmediate()
+  expect([journal.revision, getEventListeners(signal, 'abort').length]).toEqual([9, 1])
+  await journal.save(NEVER)
+  await taking
+  expect(journal.revision).toBe(12)
+})
+
+test('the newest state of a timeline never expires, nor a file that reaches into it', async () => {
+  const files = [
+    { kind: 'full', after: 2, revision: 2 },
+    { kind: 'changes', after: 2, revision: 4 },
+    { kind: 'full', after: 5, revision: 5 },
+    { kind: 'changes', after: 4, revision: 6 },
+  ] as const
+  const names = files.map((file) => formatName({ ...file, timeline, time: file.revision }))
+  const { timelines } = await toListing(names.map((name) => ({ name, bytes: 1 })))
+  const expire = (cutoff: number) => findExpired(timelines[0]!, cutoff).map(({ name }) => name)
+  expect(expire(4)).toEqual([])
+  expect(expire(1e15)).toEqual(names.slice(0, 2))
+})

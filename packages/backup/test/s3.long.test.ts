@@ -1,0 +1,110 @@
+import { randomBytes } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
+import { inspect } from 'node:util'
+import { type Bucket, type BucketFault, startBucket } from '@coracle/tooling-processes'
+import { isInstalled, until } from '@coracle/tooling-test-support'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { inParallel } from '../src/base/tasks.ts'
+import { verifyBackups } from '../src/index.ts'
+import { resolveS3 } from '../src/store/s3-settings.ts'
+import { s3Store } from '../src/store/s3.ts'
+import type { Store } from '../src/store/store.ts'
+import {
+  fetchPairs,
+  fetchStatus,
+  listPairs,
+  NEVER,
+  newBackedUp,
+  restore,
+  saved,
+  untilIdle,
+} from './support.ts'
+
+describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
+  let bucket: Bucket
+  beforeAll(async () => void (bucket = await startBucket()))
+  afterEach(() => void (bucket.fault = () => null))
+  afterAll(() => bucket[Symbol.asyncDispose]())
+
+  async function open(path: string, { silenceMs = 60_000, variables = {} } = {}): Promise<Store> {
+    const settings = resolveS3(`${bucket.address}/${path}`, { ...bucket.variables, ...variables })
+    const store = await s3Store(settings, silenceMs)
+    onTestFinished(() => store[Symbol.dispose]())
+    return store
+  }
+
+  /** The next requests meet these faults. Returns those that are left. */
+  function inject(...faults: (BucketFault | null)[]): readonly unknown[] {
+    bucket.fault = () => faults.shift() ?? null
+    return faults
+  }
+
+  test('a listing has all pages, and nothing of a prefix that begins alike', async () => {
+    const [store, neighbour] = [await open('a b/ü'), await open('a b/ü2')]
+    const names = Array.from({ length: 1_003 }, (_, at) => `t/${String(at).padStart(4, '0')}`)
+    await inParallel(names, (name) => store.write(name, [], NEVER))
+    await neighbour.write('t/x', [], NEVER)
+    await store.remove('t/1002', NEVER)
+    expect((await store.list('', NEVER)).map(({ name }) => name)).toEqual(names.slice(0, -1))
+    expect(await store.list('t/1000', NEVER)).toEqual([{ name: 't/1001', bytes: 0 }])
+    await expect(buffer(store.read('t/1002', NEVER))).rejects.toMatchObject({ code: 'DAMAGED' })
+  })
+
+  test('a large file is sent in parts, and outlasts failed, lost and cut requests', async () => {
+    const [store, content] = [await open('parts'), randomBytes(9 << 20)]
+    const left = inject('fail', null, 'lose', null, 'fail', null, 'lose')
+    expect(await store.write('t/large', [content], NEVER)).toBe(content.length)
+    expect(left).toEqual([])
+    inject('cut', 'fail', 'cut', 'cut', 'cut', 'cut')
+    expect((await buffer(store.read('t/large', NEVER))).equals(content)).toBe(true)
+  })
+
+  test('a request that falls silent is made again', async () => {
+    const content = randomBytes(100_000)
+    await (await open('silent')).write('t/file', [content], NEVER)
+    const store = await open('silent', { silenceMs: 500 })
+    inject('hang', 'stall')
+    expect((await buffer(store.read('t/file', NEVER))).equals(content)).toBe(true)
+    inject('stall')
+    await store
+      .list('', NEVER)
+      .catch((error) => expect(error).toMatchObject({ code: 'UNAVAILABLE' }))
+  })
+
+  test('a write whose source fails leaves no file and no parts', async () => {
+    const store = await open('broken')
+    function* chunks(): Generator<Uint8Array> {
+      yield Buffer.alloc(9 << 20)
+      throw new Error('the source has failed')
+    }
+    await expect(store.write('t/file', chunks(), NEVER)).rejects.toThrow('the source has failed')
+    expect(bucket.requests.at(-1)).toMatch(/^DELETE .*uploadId/)
+    expect(await store.list('', NEVER)).toEqual([])
+  })
+
+  test('a refusal repeats no credentials', async () => {
+    const variables = { AWS_SECRET_ACCESS_KEY: 'hush-secret', AWS_SESSION_TOKEN: 'hush-token' }
+    const error = await (await open('refused', { variables })).list('', NEVER).catch((each) => each)
+    expect(error).toMatchObject({ code: 'UNAVAILABLE' })
+    expect(inspect(error, { depth: 9 })).not.toMatch(/hush|of-the-test/)
+  })
+
+  test('a runner outlasts an outage, sends nothing while idle, and closes while the bucket hangs', async () => {
+    const [from, env] = [`${bucket.address}/runner`, bucket.variables]
+    const { client, runner } = await newBackedUp({ to: from, env })
+    bucket.fault = () => 'lose'
+    const { revision } = await client.put('during', '')
+    await until('the problem shows', async () => (await fetchStatus(client))?.problem !== null)
+    bucket.fault = () => null
+    await saved(client)
+    await untilIdle(client, () => bucket.requests.length)
+    expect(listPairs(await restore({ from, env, revision }))).toEqual(
+      await fetchPairs(client, revision),
+    )
+    expect((await verifyBackups({ from, env })).problems).toEqual([])
+    bucket.fault = () => 'hang'
+    await client.put('unsaved', '')
+    await runner.close()
+    expect(runner.events.at(-1)?.message).toContain('closed before it has saved all')
+  })
+})

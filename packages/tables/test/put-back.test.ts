@@ -1,0 +1,35 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { openBackup, planPutBack, startBackup } from '@coracle/backup'
+import { startServer } from '@coracle/etcd-api'
+import { eventually } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test } from 'vitest'
+import { database, table } from '../src/index.ts'
+
+test('a database that is put back from a backup refuses calls until its rows and indexes fit again', async () => {
+  const to = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  onTestFinished(() => rm(to, { recursive: true }))
+  await using server = await startServer()
+  const { client } = server
+  const tables = { users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) }
+  await using db = database(client, { prefix: 'app/', tables })
+  const setMail = (name: string, mail: string) =>
+    db.transaction(({ users }) => users.put(name, { mail }))
+  await Promise.all(Array.from({ length: 100 }, (_, at) => setMail(`user-${at}`, `old-${at}`)))
+  await using backup = await startBackup(client, { to, log() {} })
+  await using state = await eventually(() => openBackup({ from: to }))
+  await backup.close()
+  await Promise.all(Array.from({ length: 100 }, (_, at) => setMail(`user-${at}`, `new-${at}`)))
+
+  const plan = (prefix: string) => planPutBack(client, state, { prefix })
+  await expect(plan('app/users/')).rejects.toMatchObject({ code: 'PART_OF_DATABASE' })
+  const stop = new AbortController()
+  const stopped = (await plan('app/')).apply({ signal: stop.signal, count: () => stop.abort() })
+  await expect(stopped).rejects.toMatchObject({ code: 'UNFINISHED' })
+  await expect(setMail('ada', 'any')).rejects.toThrow('a backup is being put back')
+  await (await plan('app/')).apply()
+  expect(await db.checkIndex('users.byMail')).toMatchObject({ stale: 0, missing: 0 })
+  await expect(setMail('ada', 'old-7')).rejects.toThrow('byMail')
+  await setMail('ada', 'new-7')
+})
