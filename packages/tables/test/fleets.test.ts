@@ -89,3 +89,51 @@ test.each([
   await clock.sleep(waitMs)
   expect(done).toBe(1)
 })
+
+test('two workers that see different jobs of a group as its first do not both start theirs', async () => {
+  const { open, clock } = await startBench()
+  const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
+  const started: string[] = []
+  const work = (db: typeof far) =>
+    db.work('jobs', (name) => (started.push(name), NEVER), { concurrencyPerGroup: 1 })
+  await near.transaction(({ jobs }) => jobs.add('later', { group: 'a' }))
+  const working = [work(far)]
+  // The far worker has its lease and its revision, and has several reads to go.
+  await clock.sleep(500)
+  await near.transaction(({ jobs }) => jobs.add('earlier', { group: 'a', delayMs: -10_000 }))
+  working.push(work(near))
+  await clock.sleep(3_000)
+  expect(started).toEqual(['earlier'])
+  await Promise.all([far.close({ timeoutMs: 0 }), near.close({ timeoutMs: 0 }), ...working])
+})
+
+test('a job that arrives while a worker finds its group empty is not forgotten', async () => {
+  const { open, clock } = await startBench()
+  const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
+  const add = (name: string) =>
+    near.transaction(({ jobs }) => jobs.add(name, { key: 1, group: 'a' }))
+  const started: string[] = []
+  await add('cancelled')
+  await near.transaction(({ jobs }) => jobs.cancel({ key: 1 }))
+  const working = far.work('jobs', (name) => started.push(name))
+  await clock.sleep(500)
+  await add('new')
+  await clock.sleep(6_000)
+  expect(started).toEqual(['new'])
+  await Promise.all([far.close(), working])
+})
+
+test('a worker clears the claim of a job that was deleted by hand, and a place in the line without a lease', async () => {
+  const { open, clock, cluster } = await startBench()
+  const { client } = cluster.admin
+  const dbs = [open(TABLES), open(TABLES)]
+  const count = async (space: string) => (await client.range({ prefix: `db/jobs.${space}` })).count
+  await client.put('db/jobs.line/#a0 copied', '')
+  await dbs[0]!.transaction(({ jobs }) => jobs.add('deleted'))
+  const working = dbs.map((db) => db.work('jobs', () => clock.sleep(200)))
+  await clock.sleep(100)
+  await client.delete({ prefix: 'db/jobs/' })
+  await clock.sleep(200)
+  expect([await count('claims/'), await count('line/#a0')]).toEqual([0, 0])
+  await Promise.all([...dbs.map((db) => db.close()), ...working])
+})

@@ -43,6 +43,21 @@ test.each([undefined, 'a'])(
   },
 )
 
+test('a job that runs again leaves the key to the newer job that has it', async () => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  const add = (delayMs: number) => db.transaction(({ jobs }) => jobs.add('', { key: 1, delayMs }))
+  const ids: string[] = []
+  await add(0)
+  const working = db.work('jobs', async (_, { attempt }) => {
+    ids.push(await add(60_000))
+    if (attempt === 1) throw new Error('once more')
+  })
+  await clock.sleep(2_000)
+  expect(ids).toEqual([ids[0], ids[0]])
+  await Promise.all([db.close(), working])
+})
+
 test('a job that waits is cancelled by its key or from a list, and one that runs is not', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)

@@ -2,6 +2,7 @@ import { AUDIT, type Rows } from '@coracle/tooling-tables'
 import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
 import { EVENTS } from './events.ts'
+import { shareJobs } from './jobs.ts'
 import { isSame, readLog, readPuts } from './ledger.ts'
 import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
@@ -30,7 +31,9 @@ async function serve(world: World): Promise<void> {
   }
   await clock.sleep(100)
   await settle(deployment)
-  if (random.chance(0.2)) await random.pick([expireSessions, migrateRows])(deployment)
+  const isAboutRows = random.chance(0.2)
+  if (isAboutRows) await random.pick([expireSessions, migrateRows])(deployment)
+  else if (random.chance(0.2)) await shareJobs(deployment)
   await close(deployment)
 }
 

@@ -34,6 +34,10 @@ export class Line {
     return this.#firstSince !== null
   }
 
+  get isShiftOver(): boolean {
+    return this.#store.clock.now() >= (this.#firstSince ?? Infinity) + SHIFT_MS
+  }
+
   /**
    * Resolves when this worker is first, when it should look at the queue anyway, or when the signal aborts. If it is
    * not in the line, it joins, behind those who have done so at an earlier revision.
@@ -45,7 +49,10 @@ export class Line {
     if (!this.#hasJoined)
       await link.txn({ success: [{ put: place, value: '', lease }] }, { signal })
     this.#hasJoined = true
-    while (await this.#awaitMove(place, signal));
+    let ahead: number | null
+    do ahead = await this.#awaitMove(place, signal)
+    while (ahead !== null && ahead > 0)
+    if (ahead === 0) this.#firstSince = this.#store.clock.now()
   }
 
   async leave(options?: CallOptions): Promise<void> {
@@ -56,12 +63,11 @@ export class Line {
     this.#place = null
   }
 
-  async maybeEndShift(): Promise<void> {
-    if (this.#store.clock.now() >= (this.#firstSince ?? Infinity) + SHIFT_MS) await this.leave()
-  }
-
-  /** True if the line has moved. It follows the two places before its own, and so knows when it is second. */
-  async #awaitMove(place: string, signal: AbortSignal): Promise<boolean> {
+  /**
+   * How many workers are ahead once the line has moved; null if it has not by the time of a patrol. It follows
+   * the two places before its own, and so knows when it is second.
+   */
+  async #awaitMove(place: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
     const nearest = { order: 'descending', limit: 2 } as const
     const { pairs, count, revision } = await link.ask(
@@ -69,23 +75,20 @@ export class Line {
       { signal },
     )
     const furthest = pairs.at(-1)
-    if (furthest === undefined) {
-      this.#firstSince = clock.now()
-      return false
-    }
+    if (furthest === undefined) return 0
     // Nobody waits in a place that another tool has copied without its lease, or that a late request has left.
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })
     using scope = new Scope(signal)
     const options = { startRevision: revision + 1, only: 'delete', retry: false } as const
-    const follow = async (): Promise<boolean> => {
+    const follow = async (): Promise<number | null> => {
       const keys = { from: furthest.key, to: place }
       for await (const { events } of link.watch(keys, { ...options, signal: scope.signal }))
-        if (events.length > 0) return true
-      return false
+        if (events.length > 0) return count - 1
+      return null
     }
-    const patrol = clock.sleep(count * PATROL_MS, scope.signal).then(() => false)
+    const patrol = clock.sleep(count * PATROL_MS, scope.signal).then(() => null)
     return await Promise.race([follow(), patrol])
   }
 }

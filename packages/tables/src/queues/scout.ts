@@ -13,7 +13,7 @@ import type { Store } from '../commit/store.ts'
 import { prefixRange } from '../format/keys.ts'
 import { peekCatalog } from '../tables/values.ts'
 import { withFailure } from './failures.ts'
-import { FrontSearch } from './front.ts'
+import { searchFromFront, sweep } from './front.ts'
 import { GroupRound } from './groups.ts'
 import { nextJobId, type QueueLayout, type StoredJob } from './jobs.ts'
 import { type Candidate, ForeignKeyError, Survey, type Wanted } from './survey.ts'
@@ -29,7 +29,6 @@ export interface ScoutParts {
 const SWEEP_MS = 60_000
 /** For so long after a request has failed, every survey is a sweep, since the request may yet leave a claim. */
 const DOUBT_MS = 3_000
-const ALL = { limit: Infinity, reverse: false }
 
 export class Scout {
   readonly #parts: ScoutParts
@@ -40,7 +39,7 @@ export class Scout {
   readonly #name: string
   readonly #groups: GroupRound
   /** The groups and the other jobs take turns at being first. */
-  #areGroupsFirst = false
+  #areGroupsNext = false
   #sweepAt = 0
   #doubtUntil = 0
 
@@ -108,20 +107,16 @@ export class Scout {
     const startedAt = this.#store.clock.now()
     await attempt.load([layout.front])
     peekCatalog(attempt)
-    const survey = new Survey(attempt, layout, wanted)
+    const survey = new Survey(attempt, layout, wanted, this.#name)
     const isSweep = startedAt >= this.#sweepAt
-    const [claims, groups] = await Promise.all([
-      isSweep
-        ? attempt.scan(prefixRange(layout.claims), ALL).then(({ length }) => length)
-        : attempt.count(prefixRange(layout.claims)),
+    const areGroupsFirst = this.#areGroupsNext && !isSweep
+    if (areGroupsFirst) await this.#groups.search(survey)
+    const [groups] = await Promise.all([
       attempt.count(prefixRange(layout.groups)),
+      survey.room > 0 ? (isSweep ? sweep : searchFromFront)(survey) : null,
     ])
-    survey.hasOthers = claims > wanted.running.size
-    const front = new FrontSearch(survey, this.#name)
-    const areGroupsFirst = (this.#areGroupsFirst = !this.#areGroupsFirst && !isSweep)
-    if (groups > 0 && areGroupsFirst) await this.#groups.search(survey)
-    await (isSweep ? front.fromBeginning() : front.fromFront(claims))
-    if (groups > 0 && !areGroupsFirst) await this.#groups.search(survey)
+    this.#areGroupsNext = groups > 0 && !areGroupsFirst
+    if (this.#areGroupsNext) await this.#groups.search(survey)
     if (isSweep && startedAt >= this.#doubtUntil) this.#sweepAt = startedAt + SWEEP_MS
     return survey
   }

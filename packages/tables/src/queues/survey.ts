@@ -53,26 +53,26 @@ export class Survey {
   readonly revision: number
   /** When the next job is due, in milliseconds since 1970. */
   nextAt: number = Infinity
-  /** Whether jobs run in other workers. */
-  hasOthers = false
-  /** The ids of the jobs that the worker was handling at the beginning, and of those that are found. */
-  readonly #passed: Set<string>
+  /** How many jobs run in all workers; 0 if it was full before it had to ask. */
+  claims = 0
+  /** The value of the worker's claims. */
+  readonly worker: string
+  readonly #wanted: Wanted
   #room: number
   #bytes = 0
-  #maySuspectRun: boolean
 
   /** The snapshot must be open, and `wanted` must be from before that. */
-  constructor(attempt: Attempt, layout: QueueLayout, { count, running, maySuspectRun }: Wanted) {
+  constructor(attempt: Attempt, layout: QueueLayout, wanted: Wanted, worker: string) {
     this.attempt = attempt
     this.layout = layout
     this.revision = attempt.snapshot.revision
-    this.#passed = new Set(running)
+    this.worker = worker
+    this.#wanted = wanted
     this.#room = Math.min(
-      count,
+      wanted.count,
       MAX_JOBS,
       Math.floor(attempt.store.maxTxnOps * SHARE_OF_OPERATIONS),
     )
-    this.#maySuspectRun = maySuspectRun
   }
 
   /** How many more jobs it takes. */
@@ -87,15 +87,23 @@ export class Survey {
     return false
   }
 
-  hasPassed(id: string): boolean {
-    return this.#passed.has(id)
+  /** Whether the worker was handling the job when the survey began. */
+  isRunning(id: string): boolean {
+    return this.#wanted.running.has(id)
   }
 
-  /** Takes the job if it can. It takes one suspect at most. */
-  offer(candidate: Candidate): void {
-    const { key, text, job, isSuspect } = candidate
+  /** Whether it would take the job after those `others`, if it had room. It takes one suspect at most. */
+  accepts({ job, isSuspect }: Candidate, others: readonly Candidate[] = []): boolean {
+    const before = [...this.found, ...others]
     // Another tool may have copied the job, and one request cannot write its claim twice.
-    if (this.#room === 0 || this.#passed.has(job.id) || (isSuspect && !this.#maySuspectRun)) return
+    if (this.isRunning(job.id) || before.some((each) => each.job.id === job.id)) return false
+    return !isSuspect || (this.#wanted.maySuspectRun && !before.some((each) => each.isSuspect))
+  }
+
+  /** Takes the job if it can. */
+  offer(candidate: Candidate): void {
+    const { key, text, job } = candidate
+    if (this.#room === 0 || !this.accepts(candidate)) return
     const holder = job.key === undefined ? '' : this.layout.holder(job.key)
     this.#bytes += Buffer.byteLength(text + key.repeat(KEYS_PER_CLAIM) + holder.repeat(2))
     if (this.found.length > 0 && this.#bytes > this.attempt.store.maxRequestBytes / 2) {
@@ -103,9 +111,7 @@ export class Survey {
       return
     }
     this.found.push(candidate)
-    this.#passed.add(job.id)
     this.#room--
-    this.#maySuspectRun &&= !isSuspect
   }
 
   /** Throws a {@link ForeignKeyError} for a key that `parse` refuses. */

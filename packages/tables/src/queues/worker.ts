@@ -3,7 +3,7 @@ import { Code, type Lease } from '@coracle/etcd-client'
 import { onAbort } from '@coracle/etcd-client/carrier'
 import { checkType } from '../base/checks.ts'
 import { hasCode, isFull, isTablesError, isTransient } from '../base/errors.ts'
-import { RETRY_MS, Scope, Tasks, unlessAborted, whenAborted } from '../base/waiting.ts'
+import { RETRY_MS, Scope, settleAll, Tasks, unlessAborted, whenAborted } from '../base/waiting.ts'
 import type { Changes } from '../commit/changes.ts'
 import { CLEAN_UP } from '../commit/link.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
@@ -168,8 +168,14 @@ export class Worker<Tables> {
     const wanted = { count, running: this.#running, maySuspectRun: ended === null }
     const survey = await unlessAborted(scout.survey(wanted), scope.signal)
     const hasWork = survey.found.length + survey.chores.length > 0
-    if (hasWork && (await this.#take(survey, tenure))) return await line.maybeEndShift()
-    tenure.hasRivals ||= hasWork || survey.hasOthers
+    if (hasWork) {
+      const taken = this.#take(survey, tenure)
+      // The next in the line gets ready while the claims are on their way.
+      const isDone = survey.found.length === count || line.isShiftOver
+      await settleAll(isDone ? [taken, line.leave()] : [taken])
+      if (await taken) return
+    }
+    tenure.hasRivals ||= hasWork || survey.claims > this.#settings.concurrency - count
     if (tenure.hasRivals && !line.isFirst) return await line.wait(survey.revision, scope.signal)
     if (hasWork) return
     await Promise.race([

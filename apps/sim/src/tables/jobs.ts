@@ -1,0 +1,122 @@
+/** Workers share jobs with keys and groups, which are added and cancelled while requests fail and a process dies. */
+import { database, type Job, JobError, queue, table } from '@coracle/tables'
+import { type Revision, VirtualLink } from '@coracle/tooling-tables'
+import type { Parts } from './service.ts'
+import type { World } from './world.ts'
+
+const PREFIX = 'hooks/'
+const TABLES = { jobs: queue<null>(), ended: table<string>() }
+const CALLS = 16
+/** Less than the time between two sweeps of a worker, which would make up for a job that it has missed. */
+const DRAIN_MS = 20_000
+
+type Process = ReturnType<typeof open>
+
+export async function shareJobs(parts: Parts): Promise<void> {
+  const { world, cluster } = parts
+  const { clock, random, plan } = world
+  world.record('event: jobs with keys and groups', '')
+  const limit = random.whole(1, 2)
+  const pauseMs = random.pick([1, 10, 40])
+  const producer = open(parts, 1)
+  const workers = plan.delaysMs.map((delayMs) => open(parts, delayMs))
+  for (const each of workers) {
+    each.link.faults = plan.faults
+    world.spawn(work(world, each, limit))
+  }
+  for (let count = 0; count < CALLS; count++) {
+    await (random.chance(0.2) ? cancel : add)(world, producer)
+    await clock.sleep(random.exponential(pauseMs))
+    if (random.chance(0.02)) (workers[0] as Process).link.isAlive = false
+  }
+  const living = workers.filter(({ link }) => link.isAlive)
+  for (const { link } of living) link.faults = 0
+  const late = new AbortController()
+  clock.after(DRAIN_MS, () => late.abort())
+  for await (const count of producer.db.watch(({ jobs }) => jobs.count(), { signal: late.signal }))
+    if (count === 0) break
+  if (late.signal.aborted) world.violated('liveness', 'a job is left in the queue')
+  check(world, await cluster.readHistory(), limit)
+  await Promise.all([producer, ...living].map(({ db }) => db.close()))
+}
+
+function open({ world, cluster }: Parts, delayMs: number) {
+  const link = new VirtualLink(world, cluster, delayMs)
+  const onError = ({ message }: Error): void => {
+    if (!/after attempt|does not answer/.test(message))
+      world.violated('no unexpected error', message)
+  }
+  const limits = { maxTxnOps: world.random.pick([16, 128]) }
+  return { db: database(link.client, { prefix: PREFIX, tables: TABLES, limits, onError }), link }
+}
+
+function work({ clock, random }: World, { db }: Process, limit: number): Promise<void> {
+  return db.work(
+    'jobs',
+    async (_, { id, finish }) => {
+      await clock.sleep(random.exponential(30))
+      if (random.chance(0.2)) throw new JobError('later', { retryAfterMs: random.pick([0, 100]) })
+      await finish(({ ended }) => ended.put(id, id))
+    },
+    { concurrency: random.whole(1, 3), concurrencyPerGroup: limit, maxAttempts: Infinity, ttl: 1 },
+  )
+}
+
+function add({ clock, random }: World, { db }: Process): Promise<unknown> {
+  // A negative delay stands for a clock that is behind, and puts the job before those that a worker has seen.
+  const delayMs = random.pick([0, 100, -200, -2 * clock.now])
+  const options = { delayMs, group: random.pick([undefined, 'a', 'a', 'b']) }
+  const key = random.pick([undefined, undefined, 'x', 'y'])
+  return db.transaction(({ jobs }) =>
+    key === undefined ? jobs.add(null, options) : jobs.add(null, { ...options, key }),
+  )
+}
+
+async function cancel({ random }: World, { db }: Process): Promise<void> {
+  const listed = await db.read(({ jobs }) => jobs.list())
+  if (listed.length === 0) return
+  const job = random.pick(listed)
+  await db.transaction(async ({ jobs, ended }) => {
+    if (await jobs.cancel(job)) ended.put(job.id, job.id)
+  })
+}
+
+/** Follows the keys through the history, and checks the rules after each revision. */
+function check(world: World, history: readonly Revision[], limit: number): void {
+  const state = new Map<string, string>()
+  const [added, started] = [new Set<string>(), new Set<string>()]
+  const list = (start: string): [string, string][] =>
+    [...state].flatMap(([key, text]) =>
+      key.startsWith(start) ? [[key.slice(start.length), text]] : [],
+    )
+  for (const events of history) {
+    for (const { type, pair } of events.filter((each) => each.pair.keyText.startsWith(PREFIX))) {
+      const key = pair.keyText.slice(PREFIX.length)
+      if (key.startsWith('ended/') && state.has(key)) world.violated('exactly once', `${key} twice`)
+      if (type === 'put') state.set(key, pair.text)
+      else state.delete(key)
+    }
+    const jobs = new Map(list('jobs/').map(([place, text]) => [place, JSON.parse(text) as Job]))
+    const ids = new Set(Array.from(jobs.values(), ({ id }) => id))
+    for (const id of ids) added.add(id)
+    for (const [id] of list('jobs.claims/')) {
+      started.add(id)
+      if (!ids.has(id)) world.violated('cancelling', `the job ${id} was deleted while it ran`)
+    }
+    for (const group of ['a', 'b'])
+      if (list(`jobs/!running ${group} `).length > limit)
+        world.violated('limit of a group', `more than ${limit} jobs of ${group} run`)
+    for (const [key, place] of list('jobs.keys/'))
+      if (!jobs.has(place) || state.has(`jobs.claims/${jobs.get(place)?.id}`))
+        world.violated('keys of jobs', `the job that holds ${key} does not wait`)
+    for (const [place, { id, key }] of jobs)
+      if (
+        key !== undefined &&
+        !started.has(id) &&
+        state.get(`jobs.keys/${key as string}`) !== place
+      )
+        world.violated('keys of jobs', `the new job ${id} does not hold its key`)
+  }
+  for (const id of added)
+    if (!state.has(`ended/${id}`)) world.violated('exactly once', `the job ${id} is lost`)
+}
