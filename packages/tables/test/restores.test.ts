@@ -1,7 +1,7 @@
 /** An index that a process declares holds, whatever happens to the database under it. */
 import { pretendFull } from '@coracle/tooling-tables'
 import { expect, test } from 'vitest'
-import { table } from '../src/index.ts'
+import { queue, table } from '../src/index.ts'
 import { range, toCode } from './support.ts'
 import { type Bench, startBench } from './virtual.ts'
 
@@ -110,3 +110,26 @@ test.for([
     expect((await next).value).toEqual({ mail: 0 })
   },
 )
+
+test('calls, live queries and workers wait while a put-back has closed the catalog', async () => {
+  const { clock, cluster, open, reported } = await startBench()
+  const db = open({ rows: table({ indexes: { byN: { on: ['n'] } } }), jobs: queue() })
+  await db.ready()
+  const { client } = cluster.admin
+  const { previous } = await client.put('db/.catalog', '{"format":"put-back"}', { previous: true })
+  const stop = new AbortController()
+  const calls = Promise.all([
+    db.transaction(({ jobs }) => void jobs.add(1)),
+    db.read(({ rows }) => rows.get('a')),
+    db
+      .watch(({ rows }) => rows.byN.count())
+      [Symbol.asyncIterator]()
+      .next(),
+    db.work('jobs', () => stop.abort(), { signal: stop.signal }),
+  ])
+  await clock.sleep(2_000)
+  await client.put('db/rows/a', '1')
+  await client.put('db/.catalog', previous?.value ?? '')
+  expect(await calls).toEqual([undefined, 1, { done: false, value: 0 }, undefined])
+  expect(reported).toEqual([expect.stringContaining('calls wait for a put-back')])
+})

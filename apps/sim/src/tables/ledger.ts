@@ -13,6 +13,7 @@ import {
   runOnModel,
   type Step,
 } from '@coracle/tooling-tables'
+import { findUnheld } from './lock.ts'
 import type { World } from './world.ts'
 
 export const PREFIX = 'db/'
@@ -38,6 +39,8 @@ export interface Logged {
   readonly id: number
   readonly output: Output
   readonly hasJob: boolean
+  /** The `createRevision` of the lock that it has required. */
+  readonly held?: number | undefined
 }
 
 export class Ledger {
@@ -115,6 +118,8 @@ export class Ledger {
         place: this.#checkOutcome(operation, { log, states, place, floor }),
       })
     }
+    if (findUnheld(history, (revision) => readLog([revision]).flatMap(({ held }) => held ?? [])))
+      this.#world.violated('fencing', 'a transaction has committed without its lock')
     const done = readPuts(history, 'done')
     if (new Set(done).size < done.length)
       this.#world.violated('exactly once', 'a job was finished twice')

@@ -21,6 +21,7 @@ import {
   VirtualLink,
 } from '@coracle/tooling-tables'
 import { DELETED, type Ledger, type Logged, type Operation, PREFIX } from './ledger.ts'
+import { type Held, stealLock } from './lock.ts'
 import type { World } from './world.ts'
 
 type ByNumber<Row> = TableDefinition<{ key: number; row: Row; input: Row; indexes: {} }>
@@ -135,6 +136,8 @@ export class Service {
     { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},
   ): Promise<string | null> {
     const { clock, random } = this.#world
+    const held =
+      mayWrite(steps) && random.chance(0.15) ? await stealLock(this.link.client) : undefined
     const isQuery = !mayWrite(steps) && random.chance(0.5)
     const consistency = isQuery && random.chance(0.3) ? 'local' : 'linearizable'
     const operation = this.#ledger.begin(steps, { caller: this, isLocal: consistency === 'local' })
@@ -142,7 +145,7 @@ export class Service {
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
     if (abortMs !== undefined) clock.after(abortMs, () => stop.abort(new Error('ABORTED')))
-    const body = this.#toBody(operation, isLarge)
+    const body = this.#toBody(operation, isLarge, held)
     const send = (): Promise<Output> =>
       this.#inTime(
         operation,
@@ -152,7 +155,7 @@ export class Service {
               ...options,
               consistency,
             })
-          : this.db.transaction(body, { ...options, idempotencyKey }),
+          : this.db.transaction(body, { ...options, idempotencyKey, held }),
       )
     this.#calls.add(operation)
     const [first, code] = await toOutcome(send(), stop.signal)
@@ -171,12 +174,13 @@ export class Service {
   #toBody(
     { id, steps }: Operation,
     isLarge: boolean,
+    held: Held | undefined,
   ): (tables: TransactionTables<typeof TABLES>) => Promise<Output> {
     const hasJob = this.#world.plan.hasFollowers && this.#world.random.chance(0.2)
     return async (tables) => {
       const output = await runSteps(tables, steps, { db: this.db, pause: () => this.#pause() })
       if (!mayWrite(steps)) return output
-      tables.log.put(id, { id, output, hasJob })
+      tables.log.put(id, { id, output, held: held?.createRevision, hasJob })
       if (isLarge) tables.padding.put(id, 'x'.repeat(MAX_REQUEST_BYTES / 2))
       if (hasJob) tables.jobs.add(id)
       return output
@@ -236,6 +240,7 @@ async function toOutcome(
     if (signal?.aborted && error === signal.reason) return ['unknown', 'ABORTED']
     if (error instanceof ClientError && error.message.endsWith('space exceeded'))
       return ['failed', 'FULL']
+    if ((error as Error).name === 'LockLostError') return ['failed', 'LOCK_LOST']
     const code = error instanceof TablesError ? error.code : null
     if (code === 'OUTCOME_UNKNOWN') return ['unknown', code]
     if (code === 'BUSY' || code === 'TIMEOUT' || code === 'TOO_LARGE') return ['failed', code]

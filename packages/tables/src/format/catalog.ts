@@ -5,7 +5,7 @@
  * out. The version follows from the contents: release 0.3 can use a database until it has something that
  * this release would damage, and again once that is dropped.
  */
-import { TablesError } from '../base/errors.ts'
+import { busy, TablesError } from '../base/errors.ts'
 import { formatField, type StoredField } from './fields.ts'
 import { isPlainObject, parseJson } from './json.ts'
 
@@ -31,9 +31,12 @@ export interface Catalog {
 export const EXPIRY = '_expiry'
 
 const LATEST_FORMAT = 2
+/** `@coracle/backup` writes this in place of the catalog while rows and indexes do not agree. */
+export const PUT_BACK = '{"format":"put-back"}'
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
   if (text === undefined) return { indexes: [], features: [] }
+  if (text === PUT_BACK) throw busy('a put-back from a backup is changing the database')
   const stored = parseJson(key, text)
   const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
   const isKnown = format === 1 || format === LATEST_FORMAT

@@ -3,8 +3,10 @@ import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, formatCatalog, parseCatalog } from '../format/catalog.ts'
+import { type Catalog, formatCatalog, parseCatalog, PUT_BACK } from '../format/catalog.ts'
 import { formatJson } from '../format/json.ts'
+
+const PUT_BACK_MS = 250
 
 /** The catalog rarely changes, and every call looks at it. */
 const parsed = new WeakMap<
@@ -14,7 +16,7 @@ const parsed = new WeakMap<
 
 /** As a read like any other, so that a commit fails if an index was added meanwhile. */
 export async function readCatalog(draft: Draft): Promise<Catalog> {
-  return recallCatalog(draft.store, await draft.get(draft.store.layout.catalog))
+  return recallCatalog(draft.attempt, await draft.get(draft.store.layout.catalog))
 }
 
 /** Enters a feature into the catalog with the writes of the draft. That shuts out code which cannot maintain it. */
@@ -31,7 +33,7 @@ export async function declareFeature(draft: Draft, feature: string): Promise<voi
  */
 export function peekCatalog(attempt: Attempt): Catalog | null {
   const { store, snapshot } = attempt
-  return snapshot.revision === 0 ? null : recallCatalog(store, attempt.peek(store.layout.catalog))
+  return snapshot.revision === 0 ? null : recallCatalog(attempt, attempt.peek(store.layout.catalog))
 }
 
 /** The value as JSON that fits into a commit, and leaves `spareBytes` there. */
@@ -44,9 +46,14 @@ export function formatValue(store: Store, subject: string, value: unknown, spare
   throw new TablesError('TOO_LARGE', message)
 }
 
-function recallCatalog(store: Store, text: string | undefined): Catalog {
+function recallCatalog(attempt: Attempt, text: string | undefined): Catalog {
+  const { store } = attempt
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
+  if (text === PUT_BACK) {
+    store.warn('calls wait for a put-back from a backup; if that has stopped, repeat it')
+    attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed))
+  }
   const catalog = parseCatalog(store.layout.catalog, text)
   parsed.set(store, { text, catalog })
   return catalog
