@@ -157,7 +157,8 @@ function toEmbedded(
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = keys
-    await backup?.close()
+    // The other members hear of the shutdown at once, while the backup reads its last writes.
+    if (backup !== undefined) await Promise.all([server.member.retire?.(), backup.close()])
     await server.close()
   }
   const close = (): Promise<void> => (closed ??= stop())
@@ -165,7 +166,6 @@ function toEmbedded(
   // A member that has left, was removed or has failed frees the rest too. `close` reports a failure of that.
   member.stopped.then(close).catch(() => {})
   const leave = async (waiting?: Waiting): Promise<void> => {
-    await backup?.close()
     // A removed member no longer learns what has become of its writes.
     using _ = await server.drain?.()
     await member.leave(waiting)

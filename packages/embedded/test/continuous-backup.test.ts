@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { listBackups } from '@coracle/backup'
-import { eventually, until } from '@coracle/tooling-test-support'
+import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type Embedded, restoreEmbeddedAt, startEmbedded } from '../src/index.ts'
 import { listKeys, newDirectory, start } from './support.ts'
@@ -42,6 +42,30 @@ test('a member is restored to a revision, and goes on in a timeline that names i
     },
     { parent: { timeline: moment.timeline, revision } },
   ])
+})
+
+test('when the member that backs up closes, another goes on in the same chain', async () => {
+  const from = await newDirectory()
+  const founders = await freeAddresses(3)
+  const working: string[] = []
+  const members = await Promise.all(
+    founders.map(async (address) =>
+      start({
+        ...REAL_TICKS,
+        address,
+        founders,
+        insecure: true,
+        location: await newDirectory(),
+        backup: { to: from, intervalMs: 20 },
+        log: ({ type }) => void (type === 'backup-working' && working.push(address)),
+      }),
+    ),
+  )
+  await until('a runner works', () => working.length > 0)
+  const [first] = members.splice(founders.indexOf(working.at(-1)!), 1)
+  await first!.close()
+  await eventually(() => save(members[0]!.client, from, 'after'))
+  expect((await listBackups({ from })).timelines).toMatchObject([{ spans: [{}] }])
 })
 
 test('with authentication, the backup runs as its user', async () => {

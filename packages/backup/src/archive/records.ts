@@ -4,7 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises'
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
-import type { ReplayRequest } from '@coracle/etcd-protocol/wire'
+import type { Event, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
 import type { Batch } from '../follow/copy.ts'
 
@@ -41,7 +41,7 @@ export async function encodeBatch(
     ended: ended.map((id) => ({ ID: fromBigInt(id) })),
   }
   const parts = granted.length + ended.length > 0 ? [REPLAY.encode(leases)] : []
-  const events = revisions.flatMap((revision) => revision.events)
+  const events = ([] as Event[]).concat(...revisions.map((revision) => revision.events))
   // One deletion may have a million events. In protobuf, messages in a row are read as one.
   for (let at = 0; at < events.length; at += EVENTS_PER_TURN) {
     if (at > 0) await setImmediate()

@@ -35,9 +35,8 @@ export class LeaseCopies {
     revisions: readonly Revision[],
     signal?: AbortSignal,
   ): Promise<readonly GrantedLease[]> {
-    const ids = new Set(
-      revisions.flatMap(({ events }) => events.map(({ kv }) => toBigInt(kv?.lease))),
-    )
+    const ids = new Set<bigint>()
+    for (const { events } of revisions) for (const { kv } of events) ids.add(toBigInt(kv?.lease))
     ids.delete(0n)
     const missing = without(ids, this.#copied)
     const ttls = await fetchTtls(this.#source, missing, { signal })

@@ -28,8 +28,16 @@ export class Problems {
     return first
   }
 
-  /** Repeats the task until it succeeds, or the history has ended. `what` is like `saving changes`. */
-  async persist<Result>(what: string, signal: AbortSignal, task: Task<Result>): Promise<Result> {
+  /**
+   * Repeats the task until it succeeds, or the history has ended. `what` is like `saving changes`. The pause
+   * between two attempts grows to so many intervals.
+   */
+  async persist<Result>(
+    what: string,
+    signal: AbortSignal,
+    task: Task<Result>,
+    intervals = 1,
+  ): Promise<Result> {
     for (let failures = 0; ; failures++) {
       try {
         const result = await task(signal)
@@ -39,7 +47,7 @@ export class Problems {
         if (signal.aborted || isEndOfHistory(error)) throw error
         this.#report(what, `${what} failed: ${describe(error)}`)
       }
-      await sleep(toPauseMs(failures, this.#settings.intervalMs), signal)
+      await sleep(toPauseMs(failures, intervals * this.#settings.intervalMs), signal)
     }
   }
 

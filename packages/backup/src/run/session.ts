@@ -19,6 +19,8 @@ const FOLLOWING = 'following the cluster'
 const LEAST_CHANGE_BYTES = 32 << 20
 /** Snapshots for changes of users take the cluster no more than a twentieth of the time. */
 const IDLE_PER_SNAPSHOT = 20
+/** A snapshot may fail at its end each time, as it does if `scratch` is too small. */
+const INTERVALS_PER_SNAPSHOT = 60
 /** For the last requests to a cluster that may have lost its quorum. */
 const FAREWELL_MS = 500
 
@@ -109,8 +111,11 @@ export class Session {
   async #keepUsers(signal: AbortSignal): Promise<never> {
     const { intervalMs } = this.#runner
     for (;;) {
-      const busyMs = await this.#problems.persist('reading users', signal, () =>
-        this.#saveUsers(signal),
+      const busyMs = await this.#problems.persist(
+        'reading users',
+        signal,
+        () => this.#saveUsers(signal),
+        INTERVALS_PER_SNAPSHOT,
       )
       await sleep(Math.max(intervalMs / 2, IDLE_PER_SNAPSHOT * busyMs), signal)
     }
@@ -169,7 +174,7 @@ export class Session {
 
   async #saveFull(signal: AbortSignal): Promise<void> {
     const persist = <Result>(task: Task<Result>): Promise<Result> =>
-      this.#problems.persist('taking a full backup', signal, task)
+      this.#problems.persist('taking a full backup', signal, task, INTERVALS_PER_SNAPSHOT)
     const journal = this.#journal
     await using snapshot = await persist(() => takeSnapshot(this.#runner, signal))
     // The changes up to it are saved first, or the next runner would begin after a hole.

@@ -23,6 +23,7 @@ export interface RunningBackup extends AsyncDisposable {
 }
 
 const CLOSING_MS = 3_000
+const CUT_OFF_MS = 2_000
 /** Each attempt joins the election and leaves it, which are two writes. */
 const INTERVALS_PER_ATTEMPT = 6
 
@@ -62,9 +63,10 @@ function start(runner: Runner): RunningBackup {
   const stopped = keepRunning(runner, { closing: closing.signal, cutOff: cutOff.signal })
   const close = async (): Promise<void> => {
     closing.abort()
-    const timer = setTimeout(() => cutOff.abort(), CLOSING_MS)
-    await stopped
-    clearTimeout(timer)
+    await waitAtMost(CLOSING_MS, stopped)
+    cutOff.abort()
+    // Nothing aborts a call of a file system that hangs.
+    await waitAtMost(CUT_OFF_MS, stopped)
   }
   return { stopped, close, [Symbol.asyncDispose]: close }
 }
@@ -137,6 +139,11 @@ async function publishFailure(key: StatusKey, error: unknown, signal: AbortSigna
   const status = await key.read(signal)
   const problem = describe(error)
   if (status.problem !== problem) await key.write({ ...status, problem }, signal)
+}
+
+async function waitAtMost(ms: number, end: Promise<unknown>): Promise<void> {
+  const done = new AbortController()
+  await Promise.race([end, sleep(ms, done.signal)]).finally(() => done.abort())
 }
 
 function isFinal(error: unknown): error is BackupError {

@@ -25,9 +25,9 @@ export async function s3Store(
 }
 
 async function loadLibrary(): Promise<typeof Library> {
-  // Within `try`, a bundler accepts that the module is missing.
+  // Within `try`, or with this comment, a bundler accepts that the module is missing.
   try {
-    const library = await import('@aws-sdk/client-s3')
+    const library = await import(/* webpackIgnore: true */ '@aws-sdk/client-s3')
     // A bundler that splits its output may pass the exports of CommonJS as the default alone.
     return 'S3' in library ? library : (library as { default: typeof Library }).default
   } catch (cause) {
