@@ -6,6 +6,7 @@ import type { Clock } from '@coracle/etcd-client/carrier'
 
 /** A few stages of one call may follow each other in a turn, and must stay well below 50 ms together. */
 const SLICE_MS = 4
+const FEW_KEYS = 250
 
 export class Pacer {
   readonly #clock: Clock
@@ -47,5 +48,13 @@ export class Pacer {
     const results: Result[] = []
     await this.each(items, (item) => results.push(convert(item, results.length)))
     return results
+  }
+
+  /** As `map`, for work that does not grow with the values. A few keys are not worth a look at the clock. */
+  mapKeys<Item, Result>(
+    items: readonly Item[],
+    convert: (item: Item, at: number) => Result,
+  ): Result[] | Promise<Result[]> {
+    return items.length <= FEW_KEYS ? items.map(convert) : this.map(items, convert)
   }
 }

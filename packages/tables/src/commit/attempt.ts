@@ -162,7 +162,7 @@ export class Attempt {
 
   async getAll(keys: readonly string[]): Promise<(string | undefined)[]> {
     await this.load(keys)
-    return await this.store.pacer.map(keys, (key) => this.#record(key))
+    return await this.store.pacer.mapKeys(keys, (key) => this.#record(key))
   }
 
   /** The revision at which a key outside the database was created; 0 if it is missing. */
@@ -276,7 +276,7 @@ export class Attempt {
     const add = (key: string, value = written.get(key)): void => {
       if (value !== undefined && found.length < limit) found.push([key, value])
     }
-    await this.store.pacer.each(stored, (each) => {
+    await this.store.pacer.mapKeys(stored, (each) => {
       if (each.keyBytes !== undefined) throw new BinaryKeyError(each)
       while (unmerged.length > 0 && compare(unmerged.at(-1) as string, each.key) <= 0)
         add(unmerged.pop() as string)
@@ -287,6 +287,7 @@ export class Attempt {
   }
 
   #findWritten(range: Range, own: Writes): Writes {
+    if (this.#earlier.size + own.size === 0) return NO_WRITES
     return new Map([...this.#earlier, ...own].filter(([key]) => contains(range, key)))
   }
 

@@ -66,6 +66,7 @@ export class Draft {
   }
 
   async getAll(keys: readonly string[]): Promise<(string | undefined)[]> {
+    if (this.#own.size === 0 && this.#nesting === null) return await this.attempt.getAll(keys)
     const written = new Map<string, string | undefined>()
     const others = keys.filter((key) => {
       const writer = this.#findWriter(key)

@@ -145,7 +145,7 @@ export class IndexHandle {
   async #readRows({ draft, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
     const { layout, pacer } = draft.store
     const space = layout.space(index.table)
-    const owners = await pacer.map(entries, ([entry, owner]) => {
+    const owners = await pacer.mapKeys(entries, ([entry, owner]) => {
       const key = parseOwner(entry, owner)
       return { entry, key, stored: space + encodeKey(key) }
     })
