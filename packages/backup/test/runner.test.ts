@@ -115,6 +115,16 @@ test('one of two runners works, and the other goes on in the same chain', async 
   })
 })
 
+test('saved waits for the archive, also at a runner that only stands by, and ends with the runner', async () => {
+  const { client, to, runner } = await newBackedUp()
+  const second = await newRunner(client, { to })
+  const { revision } = await client.put('a', '')
+  await second.saved()
+  expect((await restore({ from: to, revision })).revision).toBe(revision)
+  await Promise.all([second.close(), runner.close()])
+  await expect(second.saved()).rejects.toThrow('was closed')
+})
+
 test('close saves the last writes', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
   const runner = await newRunner(client, { to, intervalMs: 60_000 })

@@ -9,38 +9,57 @@ import {
   type Member,
 } from '@coracle/tooling-processes'
 import type { Random } from '../random.ts'
+import { until } from '../until.ts'
 
 export class Runners implements AsyncDisposable {
   readonly log: string[] = []
-  /** In the order of their starts, so the first is most likely the one that works. */
-  readonly #children: Child[]
-  readonly #start: () => Child
+  readonly #command: readonly string[]
+  readonly #env: NodeJS.ProcessEnv
+  readonly #children: Child[] = []
+  #working: Child | null = null
 
   constructor(flags: readonly string[], bucket: Bucket) {
-    this.#start = () =>
-      new Child([...coracle().command, 'backup', 'run', ...flags], {
-        env: { ...process.env, ...bucket.variables },
-        onLine: ({ text }) => this.log.push(text),
-      })
-    this.#children = [this.#start(), this.#start()]
+    this.#command = [...coracle().command, 'backup', 'run', ...flags]
+    this.#env = { ...process.env, ...bucket.variables }
+    this.#start()
+    this.#start()
   }
 
-  async replaceFirst(): Promise<void> {
-    await this.#children.shift()?.[Symbol.asyncDispose]()
-    this.#children.push(this.#start())
+  async kill(): Promise<void> {
+    const victim = await this.#takeWorking()
+    await victim[Symbol.asyncDispose]()
+    this.#start()
   }
 
   /** It loses its turn, and then still writes what it has: so files overlap. */
-  async pauseFirst(ms: number): Promise<void> {
-    const first = this.#children.shift() as Child
-    this.#children.push(first)
-    first.kill('SIGSTOP')
+  async pause(ms: number): Promise<void> {
+    const victim = await this.#takeWorking()
+    victim.kill('SIGSTOP')
     await setTimeout(ms)
-    first.kill('SIGCONT')
+    this.#working ??= victim
+    victim.kill('SIGCONT')
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#children.map((child) => child[Symbol.asyncDispose]()))
+  }
+
+  #start(): void {
+    const child = new Child(this.#command, {
+      env: this.#env,
+      onLine: ({ text }) => {
+        this.log.push(text)
+        if (text.includes('info backing up to')) this.#working = child
+      },
+    })
+    this.#children.push(child)
+  }
+
+  /** Otherwise, on a slow machine, most runners would be killed before they have begun. */
+  async #takeWorking(): Promise<Child> {
+    const working = await until('a runner works', () => Promise.resolve(this.#working))
+    this.#working = null
+    return working
   }
 }
 
@@ -75,7 +94,7 @@ export async function injectFaults(
       await member.restart()
     }),
     repeat('kills and pauses of runners', () =>
-      random.next() < 0.6 ? runners.replaceFirst() : runners.pauseFirst(PAUSE_MS),
+      random.next() < 0.6 ? runners.kill() : runners.pause(PAUSE_MS),
     ),
     repeat('outages of the bucket', async () => {
       const fault = random.pick(BUCKET_FAULTS)

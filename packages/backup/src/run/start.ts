@@ -1,6 +1,6 @@
 /** A runner: it waits for its turn, works, and begins again after each failure. */
 import { coordination, type Grant } from '@coracle/coordination'
-import type { EtcdClient } from '@coracle/etcd-client'
+import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
@@ -10,7 +10,7 @@ import { begin } from './beginning.ts'
 import { type BackupOptions, resolveSettings, type Runner } from './options.ts'
 import { isEndOfHistory, toPauseMs } from './problems.ts'
 import { Session } from './session.ts'
-import { StatusKey } from './status.ts'
+import { StatusKey, untilSaved } from './status.ts'
 
 export interface RunningBackup extends AsyncDisposable {
   /**
@@ -18,6 +18,11 @@ export interface RunningBackup extends AsyncDisposable {
    * `WRONG_KEY`. All other failures are logged, and tried again for ever.
    */
   readonly stopped: Promise<BackupError | null>
+  /**
+   * Resolves when the archive has every key that was written before the call, whichever runner saves it. It
+   * makes one write of its own. Rejects as the client does, or when this runner has ended.
+   */
+  saved(options?: Pick<CallOptions, 'signal'>): Promise<void>
   /** Saves what is left, for up to three seconds, and lets the next runner work. The client stays open. */
   close(): Promise<void>
 }
@@ -68,7 +73,8 @@ function start(runner: Runner): RunningBackup {
     // Nothing aborts a call of a file system that hangs.
     await waitAtMost(CUT_OFF_MS, stopped)
   }
-  return { stopped, close, [Symbol.asyncDispose]: close }
+  const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(runner, stopped, signal)
+  return { stopped, saved, close, [Symbol.asyncDispose]: close }
 }
 
 interface Signals {

@@ -1,4 +1,5 @@
 /** The key in which the working runner tells the cluster how far the backup is. */
+import { setTimeout } from 'node:timers/promises'
 import type { Condition } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
 import type { Witness } from '../archive/archive.ts'
@@ -6,6 +7,24 @@ import { HistoryError, toWitness } from './history.ts'
 import type { Runner } from './options.ts'
 
 export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
+
+const REQUEST_KEY = `${BACKUP_KEYS.prefix}request`
+const POLL_MS = 100
+
+/** The last write of an idle cluster is the status, which is never saved by itself. So this makes another. */
+export async function untilSaved(
+  { client }: Runner,
+  stopped: Promise<Error | null>,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { revision } = await client.put(REQUEST_KEY, '', { signal })
+  for (;;) {
+    const end = await Promise.race([stopped, setTimeout(POLL_MS, 'running' as const)])
+    const status = parseBackupStatus((await client.get(STATUS_KEY, { signal }))?.text ?? '')
+    if (status !== null && status.revision >= revision) return
+    if (end !== 'running') throw end ?? new Error('the backup was closed before it had saved all')
+  }
+}
 
 export class StatusKey {
   readonly #runner: Runner
