@@ -46,6 +46,8 @@ export interface Receipts {
   /** An entry of the message from this index on that is in none of the batches was not forwarded. */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
+  /** The leader appends no second {@link Copy} of a batch. Missing in earlier versions. */
+  readonly recognizesCopies?: true
 }
 
 interface WithReceipts {
@@ -161,11 +163,21 @@ export interface ReadIndexReply extends Header<'read-index-reply'> {
   readonly index: LogIndex
 }
 
+/** One of the times that a follower sends the same batch. */
+export interface Copy {
+  /** Counts from 1. */
+  readonly number: number
+  /** The follower's commit index when it sent the first copy. None is appended at or before it. */
+  readonly after: LogIndex
+}
+
 /** Proposals that a follower forwards to the leader (§8). */
 export interface Propose extends Header<'propose'> {
   /** The id of this batch, chosen by the sender and never reused. */
   readonly id: number
   readonly commands: readonly Uint8Array[]
+  /** Missing if the batch will not be sent again, as in earlier versions. */
+  readonly copy?: Copy
 }
 
 export interface ProposeReply extends Header<'propose-reply'> {

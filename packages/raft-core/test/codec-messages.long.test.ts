@@ -304,6 +304,20 @@ describe('a message of an earlier version', () => {
     )
   })
 
+  test('knows no copies of a batch before version 7', () => {
+    const asVersion6 = (message: Message) =>
+      decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
+    const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
+    const receipts = { completeFrom: 1, batches: [] }
+    const fields = { term: 3, commitIndex: 1, round: 1, address: '', receipts }
+    const heartbeat: Message = { type: 'heartbeat', ...ENDS, ...fields }
+    const copy: Message = { ...batch, copy: { number: 2, after: 9 } }
+    const offer: Message = { ...heartbeat, receipts: { ...receipts, recognizesCopies: true } }
+    for (const today of [copy, offer])
+      expect(decodeMessage(encodeMessage(today), ENDS)).toEqual(today)
+    expect([batch, offer].map(asVersion6)).toEqual([batch, heartbeat])
+  })
+
   test('has no receipts before version 6', () => {
     const node = fc.string({ minLength: 1 })
     const batches = fc.array(fc.record({ node, id: integer, accepted: fc.nat(), first: position }))
@@ -335,7 +349,7 @@ describe('a message of an earlier version', () => {
   test('of any other type is decoded as today', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
-        fc.pre(message.type !== 'heartbeat-reply' && !NAMED.includes(message.type))
+        fc.pre(![...NAMED, 'heartbeat-reply', 'propose'].includes(message.type))
         expect(decodeMessage(encodeMessage(message).with(0, 1), message)).toEqual(message)
       }),
     )

@@ -31,7 +31,7 @@ export interface Plan {
   readonly weakReads: number
   /** The share of nodes that speak a later version of the protocol. */
   readonly laterVersions: number
-  /** The share of the others that send no receipts, as earlier versions. Missing: none. */
+  /** The share of the others that speak an earlier version. Missing: none. */
   readonly earlierVersions?: number
   /** The share of nodes whose state machine is durable. */
   readonly durableStates: number

@@ -37,7 +37,7 @@ import {
 } from './records.ts'
 
 /** The version that is written. All versions from 1 on can be read. */
-export const MESSAGE_VERSION = 6
+export const MESSAGE_VERSION = 7
 
 /** The position of a type in this list is its byte on the wire: append new types at the end. */
 const MESSAGE_TYPES = [
@@ -211,6 +211,8 @@ const CLUSTERS_SINCE = 4
 const INCREMENTAL_SINCE = 5
 /** The first version with receipts. */
 const RECEIPTS_SINCE = 6
+/** The first version in which a batch may be sent again. */
+const COPIES_SINCE = 7
 /** The size of an encoded receipt without the id of its node. */
 const RECEIPT_BYTES = 29
 
@@ -240,6 +242,7 @@ function writeTail(writer: Writer, message: Tail): void {
     writer.u32(accepted)
     writePosition(writer, first)
   }
+  writer.boolean(receipts.recognizesCopies === true)
 }
 
 function readTail(reader: Reader, version: number): Tail {
@@ -253,7 +256,9 @@ function readTail(reader: Reader, version: number): Tail {
     const accepted = reader.u32()
     batches.push({ node, id, accepted, first: readPosition(reader) })
   }
-  return { ...cluster, receipts: { completeFrom, batches } }
+  const recognizesCopies = version >= COPIES_SINCE && reader.boolean()
+  const receipts = { completeFrom, batches }
+  return { ...cluster, receipts: recognizesCopies ? { ...receipts, recognizesCopies } : receipts }
 }
 
 /** The origin of a message, and whether a later version may have added fields to it. */
@@ -316,10 +321,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const id = reader.u64()
       return { type, from, to, term, id, index: reader.u64() - 1 }
     }
-    case 'propose': {
-      const id = reader.u64()
-      return { type, from, to, term, id, commands: readCommands(reader) }
-    }
+    case 'propose':
+      return readPropose(reader, source, term)
     case 'propose-reply': {
       const id = reader.u64()
       const accepted = reader.u64()
@@ -400,6 +403,19 @@ function writePropose(writer: Writer, message: Propose): void {
   writer.u64(message.id)
   writer.u32(message.commands.length)
   for (const command of message.commands) writer.bytes(command)
+  writer.boolean(message.copy !== undefined)
+  if (message.copy === undefined) return
+  writer.u32(message.copy.number)
+  writer.u64(message.copy.after)
+}
+
+function readPropose(reader: Reader, { from, to, version }: Source, term: Term): Propose {
+  const id = reader.u64()
+  const commands = readCommands(reader)
+  if (version < COPIES_SINCE || !reader.boolean())
+    return { type: 'propose', from, to, term, id, commands }
+  const copy = { number: reader.u32(), after: reader.u64() }
+  return { type: 'propose', from, to, term, id, commands, copy }
 }
 
 function readCommands(reader: Reader): readonly Uint8Array[] {

@@ -3,9 +3,12 @@ import type { AppendEntries, Heartbeat, Message, Propose, ProposeReply } from '.
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import { type NodeId, ORIGIN, type Term } from '../types.ts'
-import type { Proposal } from './proposal.ts'
-import type { Proposals } from './proposals.ts'
+import { isAwaited, type Proposal } from './proposal.ts'
+import type { Batch, Proposals } from './proposals.ts'
 import { ReceiptBook } from './receipts.ts'
+import { AppendedBatches, isOverdue, isRepeat, type Placement } from './repeats.ts'
+
+type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 
 /** The maximum size of a batch to the leader, so that it does not delay the messages behind it. */
 const MAX_BATCH_BYTES = 1 << 20
@@ -16,45 +19,75 @@ const MAX_BATCH_BYTES = 1 << 20
  *
  * A follower may forward a batch again if the term of the first attempt has ended without it. It can
  * be sure of that because a leader appends a batch only in the term in which it was sent, and because
- * the entries of a batch come with its receipt.
+ * the entries of a batch come with its receipt. Within the term, the rules of repeats.ts apply.
  */
 export class Forwarding<Result> {
   readonly #raft: Raft
   readonly #proposals: Proposals<Result>
   readonly #transport: Pick<Transport, 'send'>
-  readonly #options: Pick<NodeOptions, 'maxCommandBytes'>
+  readonly #options: Options
   readonly #receipts: ReceiptBook
+  readonly #appended: AppendedBatches
   /** The newest term whose leader sends receipts. One that does not appends a batch in any term. */
   #termWithReceipts: Term | null = null
+  /** The newest term whose leader recognizes the copies of a batch. */
+  #termWithCopies: Term | null = null
+  /** The tick at which messages to the leader were last lost. */
+  #lostAt = -Infinity
 
   constructor(parts: {
     readonly raft: Raft
     readonly proposals: Proposals<Result>
     readonly transport: Pick<Transport, 'send'>
-    readonly options: Pick<NodeOptions, 'maxCommandBytes'>
+    readonly options: Options
   }) {
     this.#raft = parts.raft
     this.#proposals = parts.proposals
     this.#transport = parts.transport
     this.#options = parts.options
     this.#receipts = new ReceiptBook(parts.raft)
+    this.#appended = new AppendedBatches(this.#receipts)
   }
 
   // The follower's side.
 
-  /** Sends all queued proposals. */
-  forward(leader: NodeId): void {
-    const { id: from, term } = this.#raft
+  /** Sends all queued proposals, at the tick `now`. */
+  forward(leader: NodeId, now: number): void {
+    const { term, commitIndex: after } = this.#raft
     const isTraceable = this.#termWithReceipts === term
-    for (const batch of batches(this.#proposals.takeQueue()))
-      this.#transport.send({
-        type: 'propose',
-        from,
-        to: leader,
-        term,
-        id: this.#proposals.forward(batch, { term, isTraceable }),
-        commands: batch.map((proposal) => proposal.command),
-      })
+    const sent = this.#termWithCopies === term ? { number: 1, after, tick: now } : null
+    for (const proposals of inBatches(this.#proposals.takeQueue())) {
+      const id = this.#proposals.forward(proposals, { term, isTraceable, sent })
+      this.#send(leader, id, { proposals, term, sent })
+    }
+  }
+
+  /** The transport reports that messages to this peer were lost. */
+  noteLoss(peer: NodeId, now: number): void {
+    if (peer === this.#raft.leader) this.#lostAt = now
+  }
+
+  /** Sends the batches again whose reply is overdue, while their leader stays and a caller waits. */
+  repeatOverdue(now: number): void {
+    const { leader, term } = this.#raft
+    if (leader === null) return
+    const ticks = { now, lostAt: this.#lostAt, electionTicks: this.#options.electionTicks }
+    for (const [id, batch] of this.#proposals.forwarded) {
+      const { sent } = batch
+      if (sent === null || batch.term !== term) continue
+      if (!isOverdue(sent, ticks) || !batch.proposals.some(isAwaited)) continue
+      batch.sent = { number: sent.number + 1, after: sent.after, tick: now }
+      this.#send(leader, id, batch)
+    }
+  }
+
+  #send(to: NodeId, id: number, batch: Pick<Batch<Result>, 'proposals' | 'term' | 'sent'>): void {
+    const { proposals, term, sent } = batch
+    const commands = proposals.map((proposal) => proposal.command)
+    const message: Propose = { type: 'propose', from: this.#raft.id, to, term, id, commands }
+    this.#transport.send(
+      sent === null ? message : { ...message, copy: { number: sent.number, after: sent.after } },
+    )
   }
 
   /**
@@ -63,6 +96,7 @@ export class Forwarding<Result> {
    */
   handleReply({ id, accepted, first }: Pick<ProposeReply, 'id' | 'accepted' | 'first'>): void {
     const proposals = this.#proposals
+    if (accepted === 0 && isRepeat(proposals.forwarded.get(id)?.sent)) return
     const batch = proposals.takeForwarded(id)
     if (batch === null) return
     const [head] = batch
@@ -84,6 +118,7 @@ export class Forwarding<Result> {
     const { receipts } = message
     const isOfLeader = message.term === term && message.from === leader
     if (receipts !== undefined && isOfLeader) this.#termWithReceipts = term
+    if (receipts?.recognizesCopies === true && isOfLeader) this.#termWithCopies = term
     if (message.type === 'heartbeat') return
     if (receipts !== undefined)
       for (const receipt of receipts.batches) if (receipt.node === id) this.handleReply(receipt)
@@ -96,20 +131,29 @@ export class Forwarding<Result> {
   /** Appends as many commands as the limits allow, and replies with their position. */
   answer(message: Propose): void {
     const { id, from: node } = message
-    const { accepted, first } = this.#append(message)
-    if (accepted > 0) this.#receipts.record({ node, id, accepted, first })
+    const { accepted, first } = this.#appendOnce(message)
     const { id: from, term } = this.#raft
     this.#transport.send({ type: 'propose-reply', from, to: node, term, id, accepted, first })
+  }
+
+  #appendOnce(message: Propose): Placement {
+    const raft = this.#raft
+    // The sender may have seen that term end, and have forwarded the commands again.
+    if (message.term !== raft.term) return raft.propose([])
+    const earlier = this.#appended.find(message)
+    if (earlier === 'unknown') return raft.propose([])
+    if (earlier !== null) return earlier
+    const placement = this.#append(message)
+    if (placement.accepted > 0) this.#appended.record(message, placement)
+    return placement
   }
 
   /**
    * The leader's own limit on command size applies too: it appends only the commands before one that
    * is too large, and rejects that one when it is the first.
    */
-  #append({ term, commands }: Propose): Pick<ProposeReply, 'accepted' | 'first'> {
+  #append({ commands }: Propose): Placement {
     const raft = this.#raft
-    // The sender may have seen that term end, and have forwarded the commands again.
-    if (term !== raft.term) return raft.propose([])
     const tooLarge = commands.findIndex(({ length }) => length > this.#options.maxCommandBytes)
     if (tooLarge === 0 && raft.role === 'leader') return { accepted: 0, first: ORIGIN }
     return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
@@ -118,11 +162,12 @@ export class Forwarding<Result> {
   /** The message of the protocol as it is sent. */
   addReceipts(message: Message): Message {
     if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
-    return { ...message, receipts: this.#receipts.select(message) }
+    const { completeFrom, batches } = this.#receipts.select(message)
+    return { ...message, receipts: { completeFrom, batches, recognizesCopies: true } }
   }
 }
 
-function* batches<Result>(
+function* inBatches<Result>(
   proposals: readonly Proposal<Result>[],
 ): Iterable<readonly Proposal<Result>[]> {
   let start = 0

@@ -35,6 +35,10 @@ export function fulfill<Result>(proposal: Proposal<Result>, applied: Applied<Res
 
 function ignore(): void {}
 
+export function isAwaited<Result>(proposal: Proposal<Result>): boolean {
+  return !proposal.settled && proposal.isWanted?.() !== false
+}
+
 /** Rejects a proposal that its caller no longer wants, before it is sent or appended. */
 export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   if (!proposal.settled && proposal.isWanted?.() === false)

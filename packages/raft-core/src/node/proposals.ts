@@ -11,16 +11,19 @@ import {
   type Proposal,
   withSignal,
 } from './proposal.ts'
+import type { SentCopy } from './repeats.ts'
 import type { Applied, ProposeOptions } from './requests.ts'
 
 /** Proposals that were forwarded in one message, to which the leader has not replied. */
-interface Batch<Result> {
+export interface Batch<Result> {
   readonly proposals: readonly Proposal<Result>[]
   readonly term: Term
   /** The tick at which the wait for a reply ends. */
   deadline: number
   /** It can be committed only in its term, and not without this node seeing its receipt. */
   isTraceable: boolean
+  /** Null if its leader would not recognize a second copy. */
+  sent: SentCopy | null
 }
 
 type Limits = Pick<
@@ -68,6 +71,11 @@ export class Proposals<Result> {
   wantsLeader(term: Term): boolean {
     if (this.#queue.length === 0 || this.#isRefused) return false
     return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
+  }
+
+  /** The batches without a reply, by id, the oldest first. */
+  get forwarded(): ReadonlyMap<number, Batch<Result>> {
+    return this.#forwarded
   }
 
   get #count(): number {
@@ -192,7 +200,7 @@ export class Proposals<Result> {
   /** Records a batch that is forwarded to the leader. Returns its id. */
   forward(
     proposals: readonly Proposal<Result>[],
-    { term, isTraceable }: Pick<Batch<Result>, 'term' | 'isTraceable'>,
+    { term, isTraceable, sent }: Pick<Batch<Result>, 'term' | 'isTraceable' | 'sent'>,
   ): number {
     let deadline = 0
     for (const proposal of proposals) {
@@ -201,7 +209,7 @@ export class Proposals<Result> {
     }
     this.#sentTerm = term
     this.#batchId += 1
-    this.#forwarded.set(this.#batchId, { proposals, term, deadline, isTraceable })
+    this.#forwarded.set(this.#batchId, { proposals, term, deadline, isTraceable, sent })
     this.#forwardedCount += proposals.length
     this.#forwardedBytes += bytesOf(proposals)
     return this.#batchId
@@ -226,10 +234,11 @@ export class Proposals<Result> {
       if (terms.has(batch.term)) batch.isTraceable = false
   }
 
-  /** Ends the wait for the outstanding replies of this term at `deadline`, at the latest. */
+  /** Ends the wait for the batches of this term that cannot be repeated at `deadline`, at the latest. */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
-      if (batch.term === term) batch.deadline = Math.min(batch.deadline, deadline)
+      if (batch.term === term && batch.sent === null)
+        batch.deadline = Math.min(batch.deadline, deadline)
   }
 
   /** The entry at `index` is committed and applied. It is the proposal if the term matches. */

@@ -51,6 +51,15 @@ export class ReceiptBook {
     return entries.slice(0, knownFrom - first.index)
   }
 
+  /** The receipt of a batch that can only be after this index; null if it is not in the log. */
+  find({ node, id }: Pick<Receipt, 'node' | 'id'>, after: LogIndex): Receipt | 'unknown' | null {
+    const found = this.#receipts.findLast(
+      (each) => each.first.index <= after || (each.id === id && each.node === node),
+    )
+    if (found !== undefined && found.first.index > after) return found
+    return this.#completeFrom <= after + 1 ? null : 'unknown'
+  }
+
   /** The receipts to send with a message of this leader. */
   select(message: AppendEntries | Heartbeat): Receipts {
     const completeFrom = this.#completeFrom

@@ -200,6 +200,7 @@ export class RunLoop<Result> {
     for (const peer of this.#inbox.takeUnreachable()) {
       this.#raft.peerUnreachable(peer)
       const { now } = this.#ticking
+      this.#forwarding.noteLoss(peer, now)
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
     // After the messages: the last ones of a leader would make this node follow it again.
@@ -237,6 +238,7 @@ export class RunLoop<Result> {
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticking.now, leader)
     this.#proposals.retry()
+    this.#forwarding.repeatOverdue(this.#ticking.now)
     this.#reads.expire(this.#ticking.now, leader)
   }
 
@@ -252,7 +254,7 @@ export class RunLoop<Result> {
       const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
       this.#proposals.place(accepted === queue.length ? queue : queue.slice(0, accepted), first)
       if (accepted < queue.length) this.#proposals.putBack(queue.slice(accepted))
-    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader)
+    } else if (raft.leader !== null) this.#forwarding.forward(raft.leader, this.#ticking.now)
   }
 
   #requestReadIndex(): void {

@@ -202,8 +202,11 @@ describe('OUTCOME_UNKNOWN remains, and nothing is proposed again', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('an election timeout after the same leader is back', async () => {
+  test('an election timeout after the same leader is back, if it is of an earlier version', async () => {
     await using world = await World.of(ids)
+    dropReceipts(world, 'b')
+    await world.elect('c')
+    await world.elect('a')
     world.isolate('b')
     const outcome = propose(world, 'b', 'x')
     await world.tick(25)

@@ -45,7 +45,7 @@ export interface HostParts {
   readonly drift: number
   /** It speaks a later version of the protocol than the others. */
   readonly isLaterVersion: boolean
-  /** It speaks a version of the protocol without receipts. */
+  /** It speaks an earlier version of the protocol. */
   readonly isEarlierVersion: boolean
   /** The mean duration of a turn of the event loop. */
   readonly turnMs: number

@@ -5,7 +5,7 @@ export interface Endpoint {
   readonly id: NodeId
   /** It speaks a later version of the protocol. */
   readonly isLaterVersion: boolean
-  /** It speaks a version of the protocol without receipts. */
+  /** It speaks an earlier version of the protocol. */
   readonly isEarlierVersion?: boolean
   readonly isAlive: () => boolean
   /** When the event loop ends its stall. */

@@ -22,9 +22,20 @@ export function unknownMessage(random: Random): Uint8Array {
   return bytes
 }
 
-/** A message as a node of an earlier version sends it. */
-export function withoutReceipts(message: Message): Message {
+/**
+ * A message as a node of an earlier version sends or reads it. No such version knows the copies of a
+ * batch. In odd terms the node plays one that has no receipts either.
+ */
+export function asEarlierVersion(message: Message): Message {
+  if (message.type === 'propose') {
+    const { copy: _, ...earlier } = message
+    return earlier
+  }
   if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
-  const { receipts: _, ...earlier } = message
-  return earlier
+  const { receipts, ...earlier } = message
+  if (receipts === undefined || message.term % 2 === 1) return earlier
+  return {
+    ...earlier,
+    receipts: { completeFrom: receipts.completeFrom, batches: receipts.batches },
+  }
 }

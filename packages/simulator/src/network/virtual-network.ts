@@ -12,7 +12,7 @@ import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../environment/faults.ts'
 import type { Network, Endpoint } from './network.ts'
-import { encodeAsLaterVersion, unknownMessage, withoutReceipts } from './other-versions.ts'
+import { asEarlierVersion, encodeAsLaterVersion, unknownMessage } from './other-versions.ts'
 import { SnapshotStream } from './snapshot-stream.ts'
 
 /** How the network behaves, on all links. Probabilities are per message. */
@@ -133,7 +133,7 @@ export class VirtualNetwork implements Network {
 
   encode(message: Message, sender: Endpoint | undefined): Uint8Array {
     const isEarlier = sender?.isEarlierVersion === true
-    const bytes = encodeMessage(isEarlier ? withoutReceipts(message) : message)
+    const bytes = encodeMessage(isEarlier ? asEarlierVersion(message) : message)
     return sender?.isLaterVersion === true ? encodeAsLaterVersion(bytes, this.random) : bytes
   }
 
@@ -157,7 +157,9 @@ export class VirtualNetwork implements Network {
     const wait = receiver.endpoint.stalledUntil() - this.clock.now
     if (wait > 0) return this.clock.afterSync(wait, () => this.#arrive(from, to, bytes))
     const message = this.#decode(bytes, { from, to })
-    if (message !== null) receiver.handlers.onMessage(message)
+    if (message === null) return
+    const isEarlier = receiver.endpoint.isEarlierVersion === true
+    receiver.handlers.onMessage(isEarlier ? asEarlierVersion(message) : message)
   }
 
   /** A node must decode messages of a later version, and ignore what that version added. */
