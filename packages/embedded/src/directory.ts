@@ -46,6 +46,7 @@ export function openKeys(location: string, waitForSpace?: WaitForSpace): Keys {
   const stateMachine = durableKvStateMachine(files, {
     eventLoop: systemEnvironment(),
     deferValues: true,
+    stopAtUnknownCommand: true,
   })
   return {
     stateMachine,

@@ -60,7 +60,7 @@ const STORY: Readonly<Record<string, readonly Step[]>> = {
     ['nobody', 'Auth/RoleGrantPermission', { name: 'r', perm: perm(1, 'm') }],
     ['nobody', 'Auth/RoleGet', { role: 'r' }],
     ['nobody', 'Auth/RoleGrantPermission', { name: 'r', perm: perm(1, 'm', 'n') }],
-    ['nobody', 'Auth/RoleGrantPermission', { name: 'r', perm: perm(0, 'm', 'n') }],
+    ['nobody', 'Auth/RoleGrantPermission', { name: 'r', perm: perm(2, 'm', 'n') }],
     ['nobody', 'Auth/RoleGet', { role: 'r' }],
     ['nobody', 'Auth/RoleRevokePermission', { role: 'r', ...range('m', 'n') }],
     ['nobody', 'Auth/RoleRevokePermission', { role: 'r', ...range('m', 'n') }],

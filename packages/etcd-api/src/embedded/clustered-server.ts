@@ -70,7 +70,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
   const { environment = systemEnvironment() } = options
   const metrics = parts?.metrics ?? etcdMetrics(others)
-  const stateMachine = parts?.stateMachine ?? kvStateMachine()
+  const stateMachine = parts?.stateMachine ?? kvStateMachine({ stopAtUnknownCommand: true })
   const started = await cluster({
     stateMachine: stateMachine.cooperative(environment),
     trace: metrics.trace,

@@ -134,7 +134,8 @@ export class AuthStore implements Auth {
 
   /**
    * A permission for the same interval replaces the previous one. As in etcd, only the first
-   * permission with the same start key is compared.
+   * permission with the same start key is compared. That is a fault, but old logs must give the state
+   * that they gave, so the API revokes the permission that is left over.
    */
   grantPermission(name: string, permission: Permission): Change {
     if (!isPermissible(permission)) return 'INVALID_AUTH_MANAGEMENT'

@@ -1,5 +1,6 @@
-import { CodecError, type Reader, type Writer } from '@coracle/raft-core/codec'
+import type { Reader, Writer } from '@coracle/raft-core/codec'
 import { requireOneOf } from './arguments.ts'
+import { pick } from './codes.ts'
 import type { KeyInterval } from './types.ts'
 import type { AuthRequest, AuthRole, AuthUser, Permission, PermissionType } from './auth-types.ts'
 
@@ -70,8 +71,7 @@ export function writeAuthRequest(writer: Writer, request: AuthRequest): void {
 }
 
 export function readAuthRequest(reader: Reader): AuthRequest {
-  const type = REQUESTS[reader.u8()]
-  if (type === undefined) throw new CodecError('unknown type of auth request')
+  const type = pick(REQUESTS, reader.u8())
   switch (type) {
     case 'enable':
     case 'disable':
@@ -144,9 +144,7 @@ function writePermission(writer: Writer, permission: Permission): void {
 }
 
 function readPermission(reader: Reader): Permission {
-  const type = TYPES[reader.u8()]
-  if (type === undefined) throw new CodecError('unknown type of permission')
-  return { type, ...readInterval(reader) }
+  return { type: pick(TYPES, reader.u8()), ...readInterval(reader) }
 }
 
 function writeInterval(writer: Writer, interval: KeyInterval): void {

@@ -16,6 +16,7 @@ import {
 } from './arguments.ts'
 import { readAuthRequest, writeAuthRequest } from './auth-codec.ts'
 import type { Identity } from './auth-types.ts'
+import { pick, readFlags, unknownCode } from './codes.ts'
 import type { CommandInit } from './inits.ts'
 import { BytePool } from '../bytes/byte-pool.ts'
 import type {
@@ -160,7 +161,8 @@ export function decodeCommand(bytes: Uint8Array): KvCommand {
     readIdentity(reader)
     format = reader.u8()
   } else if (format === OWN) format = reader.u8()
-  if (format !== FORMAT) throw new CodecError('unknown format version of a command')
+  if (format > MIGRATION) throw unknownCode('format version of a command')
+  if (format !== FORMAT) throw new CodecError('a command has a misplaced format version')
   const command = readCommand(reader)
   reader.end()
   return command
@@ -514,16 +516,4 @@ export function readLease(reader: Reader): bigint {
 /** Every item takes at least two bytes, which bounds a valid count. */
 export function list<T>(reader: Reader, readItem: () => T): T[] {
   return Array.from({ length: reader.count(2) }, readItem)
-}
-
-function readFlags(reader: Reader, known: number): number {
-  const flags = reader.u8()
-  if ((flags & ~known) !== 0) throw new CodecError(`unknown flags ${flags}`)
-  return flags
-}
-
-export function pick<T>(values: readonly T[], index: number): T {
-  const value = values[index]
-  if (value === undefined) throw new CodecError(`unknown kind ${index}`)
-  return value
 }

@@ -1,5 +1,4 @@
 import type { Command } from '@coracle/raft-core'
-import { CodecError } from '@coracle/raft-core/codec'
 import { accessOf } from '../auth/auth-access.ts'
 import { type AuthObservers, changeAuth } from '../auth/auth-commands.ts'
 import type { AuthStore } from '../auth/auth-store.ts'
@@ -13,6 +12,7 @@ import {
   setDowngrade,
 } from '../cluster/cluster-state.ts'
 import type { AuthRequest } from '../commands/auth-types.ts'
+import { type OnUnknownCode, tryDecode } from '../commands/codes.ts'
 import { decodeCommand, identityOf, MIGRATION } from '../commands/command-codec.ts'
 import { failure } from '../commands/failure.ts'
 import type {
@@ -36,6 +36,7 @@ import {
   renewLeases,
   revokeLease,
 } from '../lease/lease-commands.ts'
+import { decodeMigrationCommand } from '../migration/migration-codec.ts'
 import { applyMigration, type MigratingMachine } from '../migration/migration-commands.ts'
 import { type IoTask, withoutPauses } from '../tasks/task.ts'
 import type { WatchHub } from '../watch/watch-hub.ts'
@@ -76,26 +77,42 @@ export class Applier {
   commandInProgress: Promise<void> | null = null
   readonly #state: State
   readonly #parts: Parts
+  readonly #stopAtUnknownCommand: boolean
   /** Notifies the observers when the current command has been applied. */
   #notifyApplied: (succeeded: boolean) => void = () => {}
 
-  constructor(state: State, parts: Parts) {
+  constructor(state: State, parts: Parts, options: { readonly stopAtUnknownCommand: boolean }) {
     this.#state = state
     this.#parts = parts
+    this.#stopAtUnknownCommand = options.stopAtUnknownCommand
   }
 
   /** Applies the command, or returns the task that does. */
   apply(command: Command): KvResult | IoTask<KvResult> {
-    if (command.data[0] === MIGRATION) return applyMigration(this.#migrating(command), command.data)
-    return command.data.length < LONG_COMMAND_BYTES
-      ? this.#applyDecoded(command, tryDecode(command.data))
-      : this.#applyLong(command)
+    if (!this.#stopAtUnknownCommand) return this.#apply(command)
+    return this.#apply(command, ({ message }) => {
+      throw new Error(
+        `entry ${command.index} of the log is a command of a later release (${message}), and this member's keys would differ from the others' without it. Nothing is lost: upgrade this member, and start it again`,
+      )
+    })
+  }
+
+  #apply(command: Command, onUnknown?: OnUnknownCode): KvResult | IoTask<KvResult> {
+    const { data } = command
+    if (data[0] === MIGRATION)
+      return applyMigration(
+        this.#migrating(command),
+        tryDecode(decodeMigrationCommand, data, onUnknown),
+      )
+    return data.length < LONG_COMMAND_BYTES
+      ? this.#applyDecoded(command, tryDecode(decodeCommand, data, onUnknown))
+      : this.#applyLong(command, onUnknown)
   }
 
   /** Decoding is a batch of its own. */
-  *#applyLong(command: Command): IoTask<KvResult> {
+  *#applyLong(command: Command, onUnknown?: OnUnknownCode): IoTask<KvResult> {
     yield
-    const decoded = tryDecode(command.data)
+    const decoded = tryDecode(decodeCommand, command.data, onUnknown)
     yield
     const outcome = this.#applyDecoded(command, decoded)
     return 'type' in outcome ? outcome : yield* outcome
@@ -130,7 +147,8 @@ export class Applier {
       setCluster: (cluster) => {
         this.#state.cluster = cluster
       },
-      apply: (data) => this.apply({ ...command, data }),
+      // These bytes may be joined from the parts of several requests, so they must stop nobody.
+      apply: (data) => this.#apply({ ...command, data }),
     }
   }
 
@@ -253,14 +271,5 @@ export class Applier {
     // etcd counts a range here: it reads a key to get the revision of its response.
     this.#state.counts.ranges += 1
     return { type: 'compact', revision: store.revision }
-  }
-}
-
-function tryDecode(bytes: Uint8Array): KvCommand | null {
-  try {
-    return decodeCommand(bytes)
-  } catch (error) {
-    if (error instanceof CodecError) return null
-    throw error
   }
 }

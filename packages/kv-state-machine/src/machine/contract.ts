@@ -141,4 +141,10 @@ export interface KvStateMachineOptions {
    * has the result. Default false: `apply` waits for them.
    */
   readonly deferValues?: boolean
+  /**
+   * `apply` throws, which stops the node, at a command with a format, a kind or a flag that only a later
+   * release has. Set it if members may run different releases, and the log has only commands of this
+   * package. Default false: like a malformed command, it fails with `UNKNOWN_COMMAND`, and has no effect.
+   */
+  readonly stopAtUnknownCommand?: boolean
 }

@@ -85,13 +85,13 @@ export class KvMachine implements KvStateMachine {
 
   constructor(options: KvStateMachineOptions, files?: Pick<Checkpoints, 'disk' | 'pins'>) {
     checkObject('options', options)
-    checkOptional(options, { deferValues: 'boolean' })
+    checkOptional(options, { deferValues: 'boolean', stopAtUnknownCommand: 'boolean' })
     const { sweepAtOnce = 10_000, sweepPerCommand = 16 } = options
     const { replayPerTurn = 1_000, replayBatchBytes = 256 * 1024 } = options
     const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
     checkInteger({ sweepAtOnce, maxHeldBytes }, 0)
     checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
-    const { eventLoop, deferValues = false } = options
+    const { eventLoop, deferValues = false, stopAtUnknownCommand = false } = options
     if (eventLoop !== undefined) checkMethods('eventLoop', eventLoop, ['now', 'schedule'])
     this.#hasEventLoop = eventLoop !== undefined
     this.scheduler = eventLoop === undefined ? synchronous : taskScheduler(eventLoop)
@@ -112,14 +112,15 @@ export class KvMachine implements KvStateMachine {
       maxHeldBytes,
     })
     this.#returned = new ReturnedPairs(deferValues ? this.#reads.views : null)
-    this.#applier = new Applier(this, {
+    const parts = {
       watches: this.#watches,
       reads: this.#reads,
       returned: this.#returned,
       leaseObservers: this.#leaseObservers,
       authObservers: this.#authObservers,
       workObservers: this.#workObservers,
-    })
+    }
+    this.#applier = new Applier(this, parts, { stopAtUnknownCommand })
   }
 
   /** The current state, between two commands. */

@@ -1,12 +1,12 @@
 /** The commands of a migration, and their encoding in the log. */
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { crc32c } from '../bytes/crc32c.ts'
+import { pick } from '../commands/codes.ts'
 import {
   encodeCommand,
   list,
   MIGRATION,
   ownCommand,
-  pick,
   readLease,
   readLeaseGrant,
   readStrings,
@@ -98,18 +98,13 @@ export function encodeMigrationCommand(
   })
 }
 
-/** Null unless the bytes are exactly one command of a migration. */
-export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand | null {
-  if (bytes[0] !== MIGRATION) return null
-  try {
-    const reader = new Reader(bytes.subarray(1))
-    const command = read(reader)
-    reader.end()
-    return command
-  } catch (error) {
-    if (error instanceof CodecError) return null
-    throw error
-  }
+/** Throws a CodecError unless the bytes are exactly one command of a migration. */
+export function decodeMigrationCommand(bytes: Uint8Array): LoggedCommand {
+  const reader = new Reader(bytes)
+  if (reader.u8() !== MIGRATION) throw new CodecError('not a command of a migration')
+  const command = read(reader)
+  reader.end()
+  return command
 }
 
 function encodeRevision(success: readonly OperationInit[]): Uint8Array {

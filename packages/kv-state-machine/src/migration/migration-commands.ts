@@ -1,5 +1,6 @@
 /** Applies the commands of a migration. Each has conditions, so a repeated one changes no key. */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
+import { tryDecode } from '../commands/codes.ts'
 import { failure } from '../commands/failure.ts'
 import type { KvResult, LeaseGrantRequest } from '../commands/types.ts'
 import { inOrder } from '../engine/index/leases.ts'
@@ -9,6 +10,7 @@ import { type LeaseObserver, renewLeases } from '../lease/lease-commands.ts'
 import { forEach, type IoTask, type Task } from '../tasks/task.ts'
 import {
   decodeMigrationCommand,
+  type LoggedCommand,
   type LoggedReplay,
   type MigrationTransition,
   type Part,
@@ -31,8 +33,10 @@ export interface MigratingMachine {
   apply(command: Uint8Array): KvResult | IoTask<KvResult>
 }
 
-export function* applyMigration(machine: MigratingMachine, bytes: Uint8Array): IoTask<KvResult> {
-  const command = decodeMigrationCommand(bytes)
+export function* applyMigration(
+  machine: MigratingMachine,
+  command: LoggedCommand | null,
+): IoTask<KvResult> {
   if (command === null) return failure('UNKNOWN_COMMAND')
   const migration = migrationOf({
     revision: machine.store.revision,
@@ -137,7 +141,7 @@ function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
     return toTxnResult(machine.store, true)
   }
   machine.setCluster(forgetMembers(machine.cluster(), { ids: [id] }))
-  return yield* applyMigration(machine, yield* joined(parts))
+  return yield* applyMigration(machine, tryDecode(decodeMigrationCommand, yield* joined(parts)))
 }
 
 function* joined(parts: readonly string[]): Task<Uint8Array> {

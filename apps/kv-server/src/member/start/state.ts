@@ -23,6 +23,7 @@ export function openState(
   const stateMachine = durableKvStateMachine(files, {
     eventLoop: systemEnvironment(),
     deferValues: true,
+    stopAtUnknownCommand: true,
     throttle: createThrottle(),
     ...options,
   })

@@ -9,6 +9,7 @@ import { outcome } from '../call/outcome.ts'
 import { bytes } from '../../protocol/kv-requests.ts'
 import * as errors from '../../protocol/errors.ts'
 import { permissionFrom, permissionTo } from '../../protocol/permission.ts'
+import { grantPermission } from './grant-permission.ts'
 import { type Passwords, passwords } from './passwords.ts'
 
 /** The service and its password hashing thread. */
@@ -135,10 +136,13 @@ function roles(context: ServiceContext): Record<string, Method> {
       change(context, ({ role }: wire.AuthRoleDeleteRequest) => ({ type: 'role-delete', role })),
     ),
     RoleGrantPermission: unary(
-      change(context, ({ name: role, perm }: wire.AuthRoleGrantPermissionRequest) => {
+      async ({ name: role, perm }: wire.AuthRoleGrantPermissionRequest, call) => {
         if (perm === null) throw errors.permissionNotGiven
-        return { type: 'role-grant-permission', role, permission: knownPermission(perm) }
-      }),
+        const permission = knownPermission(perm)
+        return {
+          header: context.header(await grantPermission(context, { role, permission }, call)),
+        }
+      },
     ),
     RoleRevokePermission: unary(
       change(context, ({ role, key, range_end }: wire.AuthRoleRevokePermissionRequest) => ({

@@ -1,0 +1,58 @@
+import { decodeCommand, kvStateMachine } from '@coracle/kv-state-machine'
+import { expect, test } from 'vitest'
+import { type Harness, startHarness, text } from './harness.ts'
+
+const TYPES = ['read', 'write', 'readwrite'] as const
+type Type = (typeof TYPES)[number]
+
+/** The role may read the key `app`, and has a permission of this type for the prefix. */
+async function withRole(type: Type): Promise<Harness> {
+  const harness = await startHarness()
+  await harness.client.call('Auth/RoleAdd', { name: 'r' })
+  await harness.client.call('Auth/RoleGrantPermission', { name: 'r', perm: { key: text('app') } })
+  await grantPrefix(harness, type)
+  return harness
+}
+
+function grantPrefix({ client }: Harness, type: Type): Promise<unknown> {
+  const perm = { permType: TYPES.indexOf(type), key: text('app'), range_end: text('apq') }
+  return client.call('Auth/RoleGrantPermission', { name: 'r', perm })
+}
+
+const typesOf = ({ auth }: Harness['stateMachine']) =>
+  auth.role('r')?.permissions.map(({ type }) => type)
+
+test.each<[Type, Type]>([
+  ['readwrite', 'read'],
+  ['readwrite', 'write'],
+  ['write', 'read'],
+])('%s is replaced by %s beside another permission with the same key', async (before, after) => {
+  await using harness = await withRole(before)
+  await grantPrefix(harness, after)
+  expect(typesOf(harness.stateMachine)).toEqual(['read', after])
+})
+
+test('a grant that takes nothing away revokes nothing', async () => {
+  await using harness = await withRole('read')
+  await grantPrefix(harness, 'read')
+  await grantPrefix(harness, 'readwrite')
+  expect(harness.node.commands.map(decodeCommand)).not.toContainEqual({
+    type: 'auth',
+    request: expect.objectContaining({ type: 'role-revoke-permission' }),
+  })
+})
+
+test('the command of a grant means what it did in earlier releases', async () => {
+  await using harness = await withRole('readwrite')
+  await grantPrefix(harness, 'read')
+  const replayed = kvStateMachine()
+  const log = harness.node.commands.map((data, at) => ({ index: at + 1, term: 1, data }))
+  replayed.apply(log.slice(0, -2))
+  expect(typesOf(replayed)).toEqual(['read', 'readwrite', 'read'])
+})
+
+test('of two grants at once, one remains', async () => {
+  await using harness = await withRole('readwrite')
+  await Promise.all([grantPrefix(harness, 'read'), grantPrefix(harness, 'write')])
+  expect(typesOf(harness.stateMachine)).toHaveLength(2)
+})
