@@ -8,7 +8,7 @@ import { fakeNode } from './fake-node.ts'
 test('a delayed status of an earlier term changes neither the term nor the leader', async () => {
   const membership = bootstrapMembership(['a', 'b'].map((id) => ({ id, address: '' })))
   const node = fakeNode(kvStateMachine(), 'a', membership)
-  await using leadership = followLeadership(node, { now: () => 0 })
+  await using leadership = followLeadership(node, { now: () => 0 }, 1_000)
   const status: NodeStatus = { ...node.status(), term: 5, leader: 'b' }
   leadership.observe(status)
   const { changes } = leadership

@@ -24,7 +24,7 @@ function setUp() {
     },
   }
   const { limits } = resolveOptions({ node, stateMachine, cluster: { id: 1n }, member: { id: 1n } })
-  const pending = pendingRequests(followLeadership(node, environment), limits, environment)
+  const pending = pendingRequests(followLeadership(node, environment, 1_000), limits, environment)
   return { pending, look: () => beats.forEach((beat) => beat()), isStopped: () => stopped }
 }
 

@@ -288,8 +288,9 @@ describe('without a leader', () => {
       harness.node.changeStatus({ leader: null, ...change })
       const options = { metadata: { hasleader: 'true' } }
       const ask = () => harness.client.call('KV/Range', { ...range, serializable: true }, options)
+      harness.time.advance(999)
       expect(await ask()).toHaveProperty('header')
-      harness.time.advance(250)
+      harness.time.advance(1)
       await expect(ask()).rejects.toMatchObject(refused(14, 'etcdserver: no leader'))
     },
   )

@@ -27,12 +27,17 @@ interface LeaderChange {
 type Clock = Pick<Environment, 'now'>
 
 const MAX_RECENT_CHANGES = 20
-/** Enough for an election that waits for no timeout, and short beside the time to notice a partition. */
-const FAILOVER_MS = 250
 
-/** Observes `node` until disposal or until the node stops. */
-export function followLeadership(node: EtcdNode, clock: Clock): Leadership {
-  return new LeadershipCache(node, clock)
+/**
+ * Observes `node` until disposal or until the node stops. An election takes a few round trips and disk
+ * writes, for which the operator has allowed in `electionTimeoutMs`. So it gets that long.
+ */
+export function followLeadership(
+  node: EtcdNode,
+  clock: Clock,
+  electionTimeoutMs: number,
+): Leadership {
+  return new LeadershipCache(node, clock, electionTimeoutMs)
 }
 
 class LeadershipCache implements Leadership {
@@ -43,11 +48,13 @@ class LeadershipCache implements Leadership {
   readonly recentChanges: LeaderChange[] = []
   #electingUntil = Number.NEGATIVE_INFINITY
   readonly #clock: Clock
+  readonly #electionTimeoutMs: number
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
 
-  constructor(node: EtcdNode, clock: Clock) {
+  constructor(node: EtcdNode, clock: Clock, electionTimeoutMs: number) {
     this.#clock = clock
+    this.#electionTimeoutMs = electionTimeoutMs
     this.observe(node.status())
     this.#following = this.#follow(node)
   }
@@ -61,7 +68,7 @@ class LeadershipCache implements Leadership {
     // A member that is cut off loses its leader by a timeout, and hears of no new term.
     const isElecting = status.isLeaderDown === true || status.term > this.term
     if (this.leader !== null && status.leader === null)
-      this.#electingUntil = isElecting ? this.#clock.now() + FAILOVER_MS : -Infinity
+      this.#electingUntil = isElecting ? this.#clock.now() + this.#electionTimeoutMs : -Infinity
     this.term = status.term
     this.leader = status.leader
     this.learner = status.membership.learners.includes(status.id)

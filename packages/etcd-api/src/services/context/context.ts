@@ -87,10 +87,10 @@ class Context implements ServiceContext {
   constructor(options: ResolvedOptions) {
     this.options = options
     this.#node = options.node
-    this.leadership = followLeadership(options.node, options.environment)
-    this.initialSync = trackInitialSync(options.node, (call) => this.readBarrier(call))
-    this.#pending = pendingRequests(this.leadership, options.limits, options.environment)
     const { environment, electionTimeoutMs } = options
+    this.leadership = followLeadership(options.node, environment, electionTimeoutMs)
+    this.initialSync = trackInitialSync(options.node, (call) => this.readBarrier(call))
+    this.#pending = pendingRequests(this.leadership, options.limits, environment)
     this.streams = openStreams(this.leadership, environment, electionTimeoutMs)
     this.#clusterId = fromBigInt(options.clusterId)
     this.#memberId = fromBigInt(options.memberId)

@@ -49,7 +49,7 @@ export interface EtcdServicesOptions {
   /**
    * The node's election timeout, in milliseconds. Leases last at least 1.5 times as long, and are
    * extended by it when the leader changes. Streams that require a leader end after three election
-   * timeouts without one. Default 1000.
+   * timeouts without one; other calls that do are still taken for one while an election runs. Default 1000.
    */
   readonly electionTimeoutMs?: number
   /**
