@@ -61,6 +61,7 @@ test.each<[string, string, ClusterFacts]>([
     { ...well, alarms: [{ memberId: 'c0ac123456780003', type: 'CORRUPT' }] },
   ],
   ['warning', 'an unfinished migration', cluster(moving, moving, moving)],
+  ['warning', 'm2 is catching up', cluster({}, { errors: ['catching up: it may be old'] }, {})],
   ['critical', 'm1 reports: disk full', cluster({ errors: ['disk full'] })],
   [
     'warning',

@@ -91,6 +91,15 @@ describe('a member without data', () => {
   })
 })
 
+test('the status of a member that is catching up has an error', async () => {
+  let isCatchingUp = true
+  await using harness = await startHarness({ isCatchingUp: () => isCatchingUp })
+  const status = () => harness.client.call('Maintenance/Status')
+  expect(await status()).toMatchObject({ errors: ['catching up: the revision may be old'] })
+  isCatchingUp = false
+  expect((await status()).errors ?? []).toEqual([])
+})
+
 describe('requests without a response from the cluster', () => {
   test.each(['KV/Put', 'KV/Range'])('%s times out after the request timeout', async (method) => {
     await using harness = await staged()

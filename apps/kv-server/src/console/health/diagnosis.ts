@@ -215,14 +215,18 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
         `${formatMember(member)} is ${formatCount(lag)} entries behind the leader.`,
         'After a start it catches up by itself. If the number grows, check its disk, CPU and network.',
       )
+    else if (member.status.errors.some((error) => error.startsWith('catching up:')))
+      yield warning(`${formatMember(member)} is catching up after its start.`, 'Wait for it.')
   }
 }
 
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
   for (const member of members.filter(isAnswering)) {
     const { fsyncMs = 0, errors } = member.status
-    // Alarms, a migration and a missing leader have findings of their own.
-    for (const error of errors.filter((each) => !/alarm:|migration:|no leader/.test(each)))
+    // Alarms, a migration, a missing leader and a lag have findings of their own.
+    for (const error of errors.filter(
+      (each) => !/alarm:|migration:|no leader|catching up:/.test(each),
+    ))
       yield critical(`${formatMember(member)} reports: ${error}.`, 'See its log.')
     if (fsyncMs > SLOW_FSYNC_MS)
       yield warning(

@@ -18,7 +18,7 @@ import type { Security } from '../tls/security.ts'
 
 export interface ClientApiParts extends Pick<
   EtcdServerOptions,
-  'node' | 'stateMachine' | 'isDiskFull'
+  'node' | 'stateMachine' | 'isDiskFull' | 'isCatchingUp'
 > {
   readonly metrics: EtcdMetrics
   readonly log: Log
@@ -38,6 +38,7 @@ export async function serveClients(
   parts: ClientApiParts,
 ): Promise<RunningEtcdServer> {
   const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
+  const { isCatchingUp } = parts
   const { api } = config
   const server: ReturnType<typeof etcdServer> = etcdServer({
     ...api,
@@ -65,6 +66,7 @@ export async function serveClients(
       }),
     ...(defragment === undefined ? {} : { defragment }),
     ...(isDiskFull === undefined ? {} : { isDiskFull }),
+    ...(isCatchingUp === undefined ? {} : { isCatchingUp }),
     ...(admit === undefined ? {} : { admit }),
     electionTimeoutMs: config.electionMs,
     tickMs: config.heartbeatMs,

@@ -96,7 +96,10 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       if (durable !== undefined) await defragmentState(durable, node, config)
       await parts.defragment?.()
     }
-    const api = await serveClients(config, { ...parts, node, stateMachine, metrics, defragment })
+    let member: Member | null = null
+    const isCatchingUp = (): boolean => member?.isReady !== true
+    const served = { node, stateMachine, metrics, defragment, isCatchingUp }
+    const api = await serveClients(config, { ...parts, ...served })
     parts.security?.renewClients(api)
     const { answerForwarded } = api
     peers?.serve({
@@ -107,7 +110,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       durable,
       answerForwarded,
     })
-    return new Member(config, { ...parts, node, stateMachine, api })
+    member = new Member(config, { ...parts, node, stateMachine, api })
+    return member
   } catch (error) {
     await node[Symbol.asyncDispose]()
     throw error
@@ -171,6 +175,8 @@ interface MemberParts {
 class Member implements Server {
   readonly node: RaftNode<KvResult>
   readonly ready: Promise<boolean>
+  /** It has applied a proposal of its own, and so all that was committed before its start. */
+  isReady = false
   readonly #api: RunningEtcdServer
   readonly #stateMachine: KvStateMachine
   readonly #log: Log
@@ -226,6 +232,7 @@ class Member implements Server {
     const { signal } = this.#disposed
     const isPublished = await publishMember(this.node, toMemberAttributes(config), { signal })
     if (!isPublished) return false
+    this.isReady = true
     this.#api.endInitialSync()
     this.#logCompaction(config.autoCompaction)
     const addresses = config.listenClients.map(formatEndpoint)

@@ -52,11 +52,14 @@ export function maintenanceService(
 
 /** The local state of this member, without a read barrier, so that it works without a leader. */
 export function readStatus(context: ServiceContext): Init<StatusResponse> {
-  const { node, stateMachine, limits, isDiskFull } = context.options
+  const { node, stateMachine, limits, isDiskFull, isCatchingUp } = context.options
   const status = node.status()
   context.leadership.observe(status)
   const noLeader = status.leader === null ? [errors.noLeader.message] : []
+  const catchingUp =
+    status.leader !== null && isCatchingUp() ? ['catching up: the revision may be old'] : []
   const diskFull = isDiskFull() ? ['no space left on the disk of this member'] : []
+  const alarms = stateMachine.alarms().map(describeAlarm)
   const migration = describeMigration(stateMachine) ?? []
   const { downgradeTarget } = stateMachine
   return {
@@ -67,9 +70,7 @@ export function readStatus(context: ServiceContext): Init<StatusResponse> {
     raftIndex: status.commitIndex,
     raftTerm: status.term,
     raftAppliedIndex: status.appliedIndex,
-    errors: [...noLeader, ...diskFull, ...stateMachine.alarms().map(describeAlarm)].concat(
-      migration,
-    ),
+    errors: [...noLeader, ...catchingUp, ...diskFull, ...alarms].concat(migration),
     dbSizeInUse: reportedSize(stateMachine.sizeInUse),
     isLearner: context.leadership.learner,
     storageVersion: ETCD_STORAGE_VERSION,

@@ -77,6 +77,11 @@ export interface EtcdServicesOptions {
    */
   readonly isDiskFull?: () => boolean
   /**
+   * While this returns true, `Status` has an error that says so, since its revision may be far older
+   * than clients have seen. Default: never.
+   */
+  readonly isCatchingUp?: () => boolean
+  /**
    * Lifts etcd's rule that a learner refuses nearly all calls, for a member whose callers have no
    * other. Its node forwards proposals and reads as that of a follower does. Default false.
    *
@@ -100,6 +105,7 @@ export interface ResolvedOptions extends Omit<EtcdServicesOptions, 'forward'> {
   readonly forward: Forward | null
   readonly defragment: () => Promise<void>
   readonly isDiskFull: () => boolean
+  readonly isCatchingUp: () => boolean
   readonly limits: EtcdLimits
   readonly electionTimeoutMs: number
   readonly auth: Required<EtcdAuthOptions>
@@ -125,6 +131,7 @@ export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
     forward: options.forward ?? null,
     defragment: options.defragment ?? (() => Promise.resolve()),
     isDiskFull: options.isDiskFull ?? (() => false),
+    isCatchingUp: options.isCatchingUp ?? (() => false),
     limits,
     electionTimeoutMs,
     auth: resolveAuth(options.auth ?? {}),
@@ -140,7 +147,8 @@ function checkTypes(options: EtcdServicesOptions): void {
   checkId('cluster.id', cluster?.id)
   checkId('member.id', member?.id)
   checkOptional(cluster, { peerUrls: 'function', strictReconfigCheck: 'boolean' })
-  checkOptional(options, { forward: 'function', defragment: 'function', isDiskFull: 'function' })
+  checkOptional(options, { forward: 'function', defragment: 'function' })
+  checkOptional(options, { isDiskFull: 'function', isCatchingUp: 'function' })
   for (const name of ['limits', 'auth', 'metrics'] as const) checkObject(name, options[name] ?? {})
   if (autoCompaction !== undefined) checkAutoCompaction(autoCompaction)
   if (environment) checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
