@@ -97,7 +97,7 @@ test('the status of a member that is catching up has an error', async () => {
   const status = () => harness.client.call('Maintenance/Status')
   expect(await status()).toMatchObject({ errors: ['catching up: the revision may be old'] })
   isCatchingUp = false
-  expect((await status()).errors ?? []).toEqual([])
+  expect((await status())['errors'] ?? []).toEqual([])
 })
 
 describe('requests without a response from the cluster', () => {
