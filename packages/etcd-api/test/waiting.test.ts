@@ -297,6 +297,7 @@ describe('without a leader', () => {
       harness.node.changeStatus({ leader: null, ...change })
       const options = { metadata: { hasleader: 'true' } }
       const ask = () => harness.client.call('KV/Range', { ...range, serializable: true }, options)
+      expect(await ask()).toHaveProperty('header')
       harness.time.advance(999)
       expect(await ask()).toHaveProperty('header')
       harness.time.advance(1)
