@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
 import { describe } from '../base/error.ts'
 import { alongside, sleep, type Task, within } from '../base/tasks.ts'
+import type { Batch } from '../follow/copy.ts'
 import { Follower } from '../follow/follower.ts'
 import type { Beginning } from './beginning.ts'
 import { takeSnapshot, writeFull } from './full.ts'
@@ -15,6 +16,9 @@ import type { StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
 const FOLLOWING = 'following the cluster'
+/** The time of a write may be recorded so much later. A batch of a backlog is not followed by a pause. */
+const GATHER_MS = 50
+const BACKLOG_BYTES = 256 << 10
 /** Less than this is replayed in a moment, however small the full backup is. */
 const LEAST_CHANGE_BYTES = 32 << 20
 /** Snapshots for changes of users take the cluster no more than a twentieth of the time. */
@@ -48,7 +52,7 @@ export class Session {
     this.#follower = new Follower(runner, {
       fetchRevision: (signal) => this.#checkHistory(signal),
       fetchLeaseIds: () => Promise.resolve(journal.leases),
-      apply: (batch, signal) => journal.apply(batch, signal),
+      apply: (batch, signal) => this.#take(batch, signal),
     })
   }
 
@@ -83,6 +87,14 @@ export class Session {
     return this.#problems.persist(FOLLOWING, signal, () =>
       this.#follower.run(signal).finally(() => this.#journal.fallBehind()),
     )
+  }
+
+  /** A record for each write would cost as much as the write itself, so the next ones gather for a moment. */
+  async #take(batch: Batch, signal: AbortSignal): Promise<void> {
+    await this.#journal.apply(batch, signal)
+    const bytes = batch.revisions?.reduce((sum, revision) => sum + revision.bytes, 0) ?? Infinity
+    if (bytes < BACKLOG_BYTES)
+      await sleep(Math.min(GATHER_MS, this.#runner.intervalMs / 10), signal)
   }
 
   /** A watch that has failed may come back at a cluster that was restored meanwhile. */
