@@ -11,6 +11,16 @@ import type { Resolved, TlsMaterial } from './options.ts'
  */
 const NO_SERVER_NAME = 'address.invalid'
 
+/** grpc-js tells only in words that the other end closed a connection before it had answered. */
+const HANG_UP = /Last error: (Failed to connect|.*\b(ECONNRESET|EPIPE)\b)/
+/** After the TLS handshake, those words may also mean that the peer has rejected a certificate. */
+const HANG_UP_BEFORE_TLS = /disconnected before secure TLS|\bconnect ECONNRESET\b/
+
+/** Whether a call to this address failed because the other end hung up without a byte. */
+export function isHangUp(options: Resolved, address: string, why: string): boolean {
+  return (placeToCall(address, options).secure ? HANG_UP_BEFORE_TLS : HANG_UP).test(why)
+}
+
 /** Throws if the address is invalid. Each client has its own connection. */
 export function openClient(options: Resolved, address: string): Client {
   const place = placeToCall(address, options)

@@ -20,12 +20,15 @@ const KEYS = {
   from: 'coracle-from-bin',
   to: 'coracle-to-bin',
   id: 'coracle-id-bin',
+  incarnation: 'coracle-incarnation',
 } as const
 
 export interface Hello {
   readonly cluster: string
   readonly from: NodeId
   readonly to: NodeId
+  /** Differs at each start of the sender. Missing in earlier releases, and for a snapshot. */
+  readonly incarnation?: string
 }
 
 export function helloMetadata(hello: Hello): Metadata {
@@ -34,6 +37,7 @@ export function helloMetadata(hello: Hello): Metadata {
   metadata.set(KEYS.cluster, Buffer.from(hello.cluster))
   metadata.set(KEYS.from, Buffer.from(hello.from))
   metadata.set(KEYS.to, Buffer.from(hello.to))
+  if (hello.incarnation !== undefined) metadata.set(KEYS.incarnation, hello.incarnation)
   return metadata
 }
 
@@ -68,6 +72,10 @@ export function readHello(metadata: Metadata, cluster: string, id: NodeId): Node
   if (from === id)
     return new Error(`duplicate node id: the peer claims to be ${id}, which is this node`)
   return from
+}
+
+export function readIncarnation(hello: Metadata): string | null {
+  return text(hello, KEYS.incarnation)
 }
 
 /** Why the client rejects the server's reply, or null if it accepts it. */

@@ -4,6 +4,7 @@ import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import type { WireInbound } from '@coracle/raft-core/transport'
 import { status } from '@grpc/grpc-js'
 import { unseal } from './frame.ts'
+import { readIncarnation } from './handshake.ts'
 import { Listener, type MessagesCall, type SnapshotCall } from './listener.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
 import type { Bytes } from './service.ts'
@@ -11,10 +12,16 @@ import { receiveSnapshot } from './snapshot-receiver.ts'
 
 const STOPPING = { code: status.UNAVAILABLE, details: 'the node is shutting down' }
 
+interface Observers {
+  readonly onChange: (peer: NodeId) => void
+  readonly onGreeting: ((peer: NodeId, incarnation: string) => void) | undefined
+}
+
 export class Inbound implements WireInbound<TlsMaterial> {
   readonly #options: Resolved
   readonly #handlers: TransportHandlers
-  readonly #onChange: (peer: NodeId) => void
+  readonly #onChange: Observers['onChange']
+  readonly #onGreeting: Observers['onGreeting']
   readonly #listener: Listener
   /**
    * The newest inbound stream of each peer. An older one is closed, since its remaining messages
@@ -24,10 +31,11 @@ export class Inbound implements WireInbound<TlsMaterial> {
   readonly #receiving = new Set<SnapshotCall>()
   #isClosed = false
 
-  constructor(options: Resolved, handlers: TransportHandlers, onChange: (peer: NodeId) => void) {
+  constructor(options: Resolved, handlers: TransportHandlers, observers: Observers) {
     this.#options = options
     this.#handlers = handlers
-    this.#onChange = onChange
+    this.#onChange = observers.onChange
+    this.#onGreeting = observers.onGreeting
     this.#listener = new Listener(options, {
       onMessages: (peer, call) => this.#receiveMessages(peer, call),
       onSnapshot: (peer, call) => this.#receiveSnapshot(peer, call),
@@ -62,6 +70,8 @@ export class Inbound implements WireInbound<TlsMaterial> {
 
   /** A peer has opened a stream and completed the handshake. */
   #receiveMessages(from: NodeId, call: MessagesCall): void {
+    const incarnation = readIncarnation(call.metadata)
+    if (incarnation !== null) this.#onGreeting?.(from, incarnation)
     const older = this.#streams.get(from)
     this.#streams.set(from, call)
     older?.emit('error', {

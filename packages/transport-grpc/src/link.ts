@@ -3,7 +3,7 @@ import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
 import type { Client, ClientDuplexStream } from '@grpc/grpc-js'
-import { openClient } from './dial.ts'
+import { isHangUp, openClient } from './dial.ts'
 import { FRAME_HEADER_BYTES, seal } from './frame.ts'
 import { helloMetadata, replyRejection } from './handshake.ts'
 import type { Resolved } from './options.ts'
@@ -11,6 +11,7 @@ import { type Bytes, MESSAGES } from './service.ts'
 
 /** One attempt: a channel with its stream, from the call to its final status. */
 interface Attempt {
+  readonly address: string
   readonly client: Client
   readonly call: ClientDuplexStream<Bytes, Bytes>
   readonly deadline: NodeJS.Timeout
@@ -67,10 +68,10 @@ export class Link {
   }
 
   #call(to: NodeId, address: string): Attempt {
-    const { id: from, cluster, handshakeTimeoutMs } = this.#options
+    const { id: from, cluster, incarnation, handshakeTimeoutMs } = this.#options
     const client = openClient(this.#options, address)
     const { path, requestSerialize, responseDeserialize } = MESSAGES
-    const metadata = helloMetadata({ cluster, from, to })
+    const metadata = helloMetadata({ cluster, from, to, incarnation })
     const call = client.makeBidiStreamRequest(
       path,
       requestSerialize,
@@ -79,7 +80,7 @@ export class Link {
       {},
     )
     const deadline = setTimeout(() => this.#ended(attempt, 'handshake timeout'), handshakeTimeoutMs)
-    const attempt: Attempt = { client, call, deadline, established: false, queuedBytes: 0 }
+    const attempt: Attempt = { address, client, call, deadline, established: false, queuedBytes: 0 }
     call.on('metadata', (answer) => {
       const objection = replyRejection(answer, cluster, to)
       if (objection === null) this.#established(attempt)
@@ -107,6 +108,7 @@ export class Link {
     if (attempt !== this.#attempt) return
     this.#cancel(attempt)
     if (attempt.established) this.reconnector.ended(why)
+    else if (isHangUp(this.#options, attempt.address, why)) this.reconnector.hungUp(why)
     else this.reconnector.failed(why)
   }
 

@@ -52,6 +52,8 @@ export interface GrpcTransportOptions extends NetworkTransportOptions<TlsMateria
 
 export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
   readonly onHttp: ((socket: Socket) => void) | null
+  /** Tells this transport from those that the node had before a restart. */
+  readonly incarnation: string
 }
 
 /** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
@@ -60,5 +62,5 @@ export function resolveOptions(options: GrpcTransportOptions): Resolved {
   checkOptional(options, { onHttp: 'function' })
   checkOptional(shared.tls ?? {}, { checkCaller: 'function', explain: 'function' })
   const { onHttp = null } = options
-  return { ...shared, onHttp }
+  return { ...shared, onHttp, incarnation: crypto.randomUUID() }
 }

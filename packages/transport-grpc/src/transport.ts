@@ -19,7 +19,8 @@ export type GrpcTransport = NetworkTransport<TlsMaterial>
 export function grpcTransport(options: GrpcTransportOptions): GrpcTransport & Closable {
   const resolved = resolveOptions(options)
   return peerTransport<TlsMaterial>(resolved, {
-    createInbound: (handlers, onChange) => new Inbound(resolved, handlers, onChange),
+    createInbound: (handlers, onChange, onGreeting) =>
+      new Inbound(resolved, handlers, { onChange, onGreeting }),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),
     sendSnapshot: (transfer) => sendSnapshot(resolved, transfer),
     checkTls: (tls) => createSecureContext({ ...tls, ...tls.whenCalling }),

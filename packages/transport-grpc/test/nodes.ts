@@ -29,6 +29,7 @@ export interface TestNode {
   readonly events: GrpcEvent[]
   readonly received: Message[]
   readonly unreachable: string[]
+  readonly down: string[]
 }
 
 /** A running node that is disposed when the test is over. */
@@ -39,6 +40,7 @@ export async function startNode(
   const events: GrpcEvent[] = []
   const received: Message[] = []
   const unreachable: string[] = []
+  const down: string[] = []
   const transport = grpcTransport({
     id,
     cluster: 'test',
@@ -55,10 +57,11 @@ export async function startNode(
       for (let next = await reader.next(); next.done !== true;) next = await reader.next()
     },
     onUnreachable: (peer) => unreachable.push(peer),
+    onDown: (peer) => down.push(peer),
   })
   const address = transport.address()
   const port = Number(address.split(':').at(-1))
-  return { transport, address, port, events, received, unreachable }
+  return { transport, address, port, events, received, unreachable, down }
 }
 
 /** A port at which nobody listens. */

@@ -9,6 +9,9 @@ const MAX_SILENT_INTERVALS = 4
 /** Up to this size, copying the writes of a turn into one buffer costs less than writing each. */
 const MAX_JOINED_BYTES = 65_536
 
+/** The other end closed the connection before it had sent a byte, or completed a TLS handshake. */
+export class HangUp extends Error {}
+
 export class Connection {
   readonly #socket: Socket
   readonly #parser = new FrameParser(MAX_HANDSHAKE_BYTES)
@@ -20,6 +23,7 @@ export class Connection {
   #onClosed: ((why: Error) => void)[] = []
   #onDrain: (() => void)[] = []
   #closed: Error | null = null
+  #isAnswered = false
   #hasRead = true
   #hasWritten = true
   #silentIntervals = 0
@@ -35,8 +39,12 @@ export class Connection {
     socket.setNoDelay(true)
     socket.on('data', (chunk) => this.#read(chunk))
     socket.on('drain', () => this.#drained())
-    socket.on('error', (error) => this.destroy(error))
-    socket.on('end', () => this.destroy(new Error('the peer closed the connection')))
+    socket.once('secureConnect', () => (this.#isAnswered = true))
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'ECONNRESET' || error.code === 'EPIPE') this.#closedByPeer(error)
+      else this.destroy(error)
+    })
+    socket.on('end', () => this.#closedByPeer(new Error('the peer closed the connection')))
     socket.on('close', () => this.destroy(new Error('the connection was closed')))
     this.#keepaliveTimer = setInterval(() => this.#checkKeepalive(), times.keepaliveMs)
     this.#deadline = setTimeout(
@@ -121,6 +129,10 @@ export class Connection {
     this.#close(why)
   }
 
+  #closedByPeer(why: Error): void {
+    this.destroy(this.#isAnswered ? why : new HangUp(why.message, { cause: why }))
+  }
+
   #close(why: Error): void {
     if (this.#closed !== null) return
     this.#closed = why
@@ -136,6 +148,7 @@ export class Connection {
 
   #read(chunk: Uint8Array): void {
     if (this.#closed !== null) return
+    this.#isAnswered = true
     this.#hasRead = true
     try {
       this.#parser.push(chunk, (payload) => {

@@ -51,10 +51,10 @@ function openSocket(options: Resolved, address: string): Socket {
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<void> {
-  const { id: from, cluster } = options
+  const { id: from, cluster, incarnation } = options
   const { peer: to, purpose } = call
   const versions = { minVersion: MIN_VERSION, maxVersion: MAX_VERSION }
-  connection.write(MAGIC, encodeHello({ cluster, from, to, purpose, ...versions }))
+  connection.write(MAGIC, encodeHello({ cluster, from, to, purpose, incarnation, ...versions }))
   return new Promise((resolve, reject) => {
     connection.onClosed(reject)
     connection.onPayload((payload) => {

@@ -30,6 +30,8 @@ export interface Hello {
   readonly purpose: Purpose
   readonly minVersion: number
   readonly maxVersion: number
+  /** Differs at each start of the sender. Missing in earlier releases. */
+  readonly incarnation?: string
 }
 
 /**
@@ -51,6 +53,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   writer.shortString(hello.cluster)
   writer.shortString(hello.from)
   writer.shortString(hello.to)
+  if (hello.incarnation !== undefined) writer.shortString(hello.incarnation)
   return seal(writer.finish())
 }
 
@@ -63,7 +66,8 @@ export function decodeHello(payload: Uint8Array): Hello {
   if (purpose === undefined) throw new ProtocolError('unknown purpose of a connection')
   const cluster = reader.shortString()
   const from = reader.shortString()
-  return { cluster, from, to: reader.shortString(), purpose, minVersion, maxVersion }
+  const hello = { cluster, from, to: reader.shortString(), purpose, minVersion, maxVersion }
+  return reader.remaining === 0 ? hello : { ...hello, incarnation: reader.shortString() }
 }
 
 export function encodeWelcome(welcome: Welcome): Uint8Array {

@@ -4,15 +4,21 @@ import { decodeMessage } from '@coracle/raft-core/codec'
 import type { WireInbound } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
-import type { Purpose } from './handshake.ts'
+import type { Hello, Purpose } from './handshake.ts'
 import { Listener } from './listener.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
 import { receiveSnapshot } from './snapshot-receiver.ts'
 
+interface Observers {
+  readonly onChange: (peer: NodeId) => void
+  readonly onGreeting: ((peer: NodeId, incarnation: string) => void) | undefined
+}
+
 export class Inbound implements WireInbound<TlsMaterial> {
   readonly #options: Resolved
   readonly #handlers: TransportHandlers
-  readonly #onChange: (peer: NodeId) => void
+  readonly #onChange: Observers['onChange']
+  readonly #onGreeting: Observers['onGreeting']
   readonly #listener: Listener
   /**
    * The newest inbound connection of each peer, by purpose. An older one is closed, since its
@@ -20,13 +26,12 @@ export class Inbound implements WireInbound<TlsMaterial> {
    */
   readonly #connections = new Map<string, Connection>()
 
-  constructor(options: Resolved, handlers: TransportHandlers, onChange: (peer: NodeId) => void) {
+  constructor(options: Resolved, handlers: TransportHandlers, observers: Observers) {
     this.#options = options
     this.#handlers = handlers
-    this.#onChange = onChange
-    this.#listener = new Listener(options, (peer, purpose, connection) =>
-      this.#accepted(peer, purpose, connection),
-    )
+    this.#onChange = observers.onChange
+    this.#onGreeting = observers.onGreeting
+    this.#listener = new Listener(options, (hello, connection) => this.#accepted(hello, connection))
   }
 
   listen(): Promise<void> {
@@ -50,7 +55,8 @@ export class Inbound implements WireInbound<TlsMaterial> {
   }
 
   /** A peer has connected and completed the handshake. */
-  #accepted(peer: NodeId, purpose: Purpose, connection: Connection): void {
+  #accepted({ from: peer, purpose, incarnation }: Hello, connection: Connection): void {
+    if (purpose === 'messages' && incarnation !== undefined) this.#onGreeting?.(peer, incarnation)
     const key = toKey(purpose, peer)
     this.#connections.get(key)?.destroy(new Error('replaced by a newer connection of the peer'))
     this.#connections.set(key, connection)

@@ -4,7 +4,7 @@
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessageParts } from '@coracle/raft-core/codec'
 import { type PeerReports, Reconnector } from '@coracle/raft-core/transport'
-import type { Connection } from './connection.ts'
+import { type Connection, HangUp } from './connection.ts'
 import { dial } from './dial.ts'
 import { FRAME_HEADER_BYTES, seal } from './frame.ts'
 import type { Resolved } from './options.ts'
@@ -59,7 +59,8 @@ export class Link {
   #call(peer: NodeId, address: string): void {
     dial(this.#options, { peer, address, purpose: 'messages' }, this.#closed.signal).then(
       (connection) => this.#connected(connection),
-      (error: unknown) => this.reconnector.failed(error),
+      (error: unknown) =>
+        error instanceof HangUp ? this.reconnector.hungUp(error) : this.reconnector.failed(error),
     )
   }
 

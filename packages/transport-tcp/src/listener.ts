@@ -1,5 +1,4 @@
 /** Accepting inbound connections from members of this cluster. */
-import type { NodeId } from '@coracle/raft-core'
 import { CodecError } from '@coracle/raft-core/codec'
 import {
   applyPartialChains,
@@ -23,14 +22,13 @@ import {
   encodeWelcome,
   findRejection,
   type Hello,
-  type Purpose,
 } from './handshake.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
 
 /** How long a rejected peer has to read the reason. */
 const REFUSAL_MS = 1_000
 
-export type OnCall = (peer: NodeId, purpose: Purpose, connection: Connection) => void
+export type OnCall = (hello: Hello, connection: Connection) => void
 
 /** An endpoint with its server. */
 interface Endpoint {
@@ -205,7 +203,7 @@ export class Listener {
       return false
     }
     connection.established(maxMessageBytes)
-    this.#onCall(hello.from, hello.purpose, connection)
+    this.#onCall(hello, connection)
     return true
   }
 

@@ -64,6 +64,8 @@ const OWN_NUMBERS = { maxSnapshotBufferBytes: 1 << 20 }
 export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
   readonly maxSnapshotBufferBytes: number
   readonly onHttp: ((socket: Socket) => void) | null
+  /** Tells this transport from those that the node had before a restart. */
+  readonly incarnation: string
 }
 
 /** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
@@ -73,5 +75,5 @@ export function resolveOptions(options: TcpTransportOptions): Resolved {
   checkOptional(shared.tls ?? {}, { checkCaller: 'function', explain: 'function' })
   const { onHttp = null } = options
   const numbers = resolveNumbers(options, OWN_NUMBERS)
-  return { ...shared, ...numbers, onHttp }
+  return { ...shared, ...numbers, onHttp, incarnation: crypto.randomUUID() }
 }

@@ -81,11 +81,11 @@ export interface TransportHandlers {
   /** Messages to this peer are being lost. Only a hint: it may come late, early or not at all. */
   onUnreachable(peer: NodeId): void
   /**
-   * The process of this peer has ended: it has no connection to this node, and its machine refuses
-   * new ones. A follower that is told so of its leader starts an election at once. Call it after the
-   * peer's last message, and never for silence, a full queue or a failed handshake. A transport that
-   * cannot know never calls it. A false report is harmless unless a majority gets one at once, and
-   * then costs a change of leader.
+   * The process of this peer has ended: it has no connection to this node, and new ones are refused or
+   * closed without a byte, or it greets this node as a new process. A follower that is told so of its
+   * leader starts an election at once. Call it after the last message of that process, and never for
+   * silence, a full queue or a rejected handshake. A transport that cannot know never calls it. A false
+   * report is harmless unless a majority gets one at once, and then costs a change of leader.
    */
   onDown?(peer: NodeId): void
 }

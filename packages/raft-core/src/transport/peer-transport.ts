@@ -15,8 +15,15 @@ import type { PeerReports, Reconnector } from './reconnector.ts'
  * @internal
  */
 export interface Wire<Tls extends object> {
-  /** `onChange` is called when a connection from a peer has begun or ended. */
-  createInbound(handlers: TransportHandlers, onChange: (peer: NodeId) => void): WireInbound<Tls>
+  /**
+   * `onChange` is called when a connection from a peer has begun or ended. `onGreeting` is called
+   * before one for messages begins, if the peer names its incarnation.
+   */
+  createInbound(
+    handlers: TransportHandlers,
+    onChange: (peer: NodeId) => void,
+    onGreeting?: (peer: NodeId, incarnation: string) => void,
+  ): WireInbound<Tls>
   /** The link must not connect until its reconnector is opened. */
   createLink(peer: Peer, reports: PeerReports): WireLink
   sendSnapshot(transfer: SnapshotTransfer): Promise<void>
@@ -93,8 +100,10 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     signal.throwIfAborted()
     if (this.#inbound !== null) throw new TypeError('a transport can be started only once')
     checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
-    const inbound = this.#wire.createInbound(handlers, (peer) =>
-      this.#links.get(peer)?.reconnector.hurry(),
+    const inbound = this.#wire.createInbound(
+      handlers,
+      (peer) => this.#links.get(peer)?.reconnector.hurry(),
+      (peer, incarnation) => this.#links.get(peer)?.reconnector.greeted(incarnation),
     )
     this.#inbound = inbound
     this.#handlers = handlers

@@ -1,5 +1,6 @@
 import { type Environment, systemEnvironment } from '../environment.ts'
 import type { NodeId } from '../types.ts'
+import { Absence, type Failure, isRefusal } from './absence.ts'
 import { AddressRotation } from './address-rotation.ts'
 import { Backoff } from './backoff.ts'
 import type { TransportEvent } from './event.ts'
@@ -9,19 +10,18 @@ const LOST_EVERY_MS = 100
 
 /**
  * The attempts without backoff after a connection has ended. A dying process may close its connections
- * before its listener, which then accepts the first attempt and resets it.
+ * before its listener, which then accepts the first attempt and resets it. A proxy hangs up on all.
  */
 const PROBES = 3
-
-/** The errors of an address at which nothing listens. Some libraries have them only in their text. */
-const NOBODY_LISTENS = /\bconnect (ECONNREFUSED|ENOENT)\b/
-const SILENCE = /\bconnect ETIMEDOUT\b/
 
 /** What a {@link Reconnector} tells its transport of a peer, and asks it. */
 export interface PeerReports {
   /** Called when messages to the peer were lost. */
   readonly onLost: (peer: NodeId) => void
-  /** Called when the peer has no connection to this node, and all its addresses have refused one. */
+  /**
+   * Called when the peer has no connection to this node, and all its addresses have refused one or keep
+   * hanging up, or it turns out to have restarted.
+   */
   readonly onDown?: (peer: NodeId) => void
   /** Whether the peer has a connection for messages to this node. Default: never. */
   readonly isHeard?: (peer: NodeId) => boolean
@@ -62,8 +62,8 @@ export class Reconnector {
   #lostAt = -Infinity
   #probedAt = -Infinity
   #probesLeft = 0
-  /** Nothing listens at the addresses that were tried since the last backoff. */
-  #isVacant = true
+  readonly #absence = new Absence()
+  #incarnation: string | null = null
 
   constructor(parts: ReconnectorParts) {
     this.address = parts.address
@@ -108,7 +108,7 @@ export class Reconnector {
   /** The attempt has succeeded. */
   connected(): void {
     this.#backoff.reset()
-    this.#isVacant = true
+    this.#absence.reset()
     this.#why = null
     this.#addresses.succeeded()
     const { peer, options } = this.#parts
@@ -117,17 +117,22 @@ export class Reconnector {
 
   /** The attempt has failed. Tries the next address at once, or waits if all have failed. */
   failed(reason: unknown): void {
-    if (this.#isClosed) return
-    this.#isVacant &&= isRefusal(reason)
-    const why = this.#addresses.failed(reason instanceof Error ? reason.message : String(reason))
-    if (why === null) return this.open()
-    const { peer, onDown, isHeard } = this.#parts
-    const isVacant = this.#isVacant
-    this.#isVacant = true
-    if (isVacant) this.#probesLeft = 0
-    this.#callLater(why, this.address)
-    // A peer that is still heard runs, behind a proxy that has failed or a firewall that rejects.
-    if (isVacant && isHeard?.(peer) !== true) onDown?.(peer)
+    this.#fail(reason, isRefusal(reason) ? 'refused' : 'other')
+  }
+
+  /** As {@link failed}, if the other end accepted the connection and closed it without sending a byte. */
+  hungUp(reason: unknown): void {
+    this.#fail(reason, 'hung up')
+  }
+
+  /**
+   * The peer is opening its connection for messages, and is not heard on it yet. Its `incarnation`
+   * differs at each of its starts, so a new one shows that the process which this node knew has ended.
+   */
+  greeted(incarnation: string): void {
+    const hasRestarted = this.#incarnation !== null && this.#incarnation !== incarnation
+    this.#incarnation = incarnation
+    if (hasRestarted) this.#reportDown()
   }
 
   /**
@@ -165,6 +170,23 @@ export class Reconnector {
     })
   }
 
+  #fail(reason: unknown, failure: Failure): void {
+    if (this.#isClosed) return
+    this.#absence.note(failure)
+    const why = this.#addresses.failed(reason instanceof Error ? reason.message : String(reason))
+    if (why === null) return this.open()
+    const isAbsent = this.#absence.endRound()
+    if (isAbsent) this.#probesLeft = 0
+    this.#callLater(why, this.address)
+    if (isAbsent) this.#reportDown()
+  }
+
+  /** A peer that is still heard runs: a proxy has failed, a firewall rejects, or a copy has its id. */
+  #reportDown(): void {
+    const { peer, onDown, isHeard } = this.#parts
+    if (isHeard?.(peer) !== true) onDown?.(peer)
+  }
+
   #callLater(why: string, address: string): void {
     const { peer, options } = this.#parts
     if (why !== this.#why) {
@@ -178,15 +200,4 @@ export class Reconnector {
     const waitMs = this.#backoff.nextMs(this.#environment.random())
     this.#stopWaiting = this.#environment.every(waitMs, () => this.hurry())
   }
-}
-
-/**
- * Node reports the failures of a name with several IP addresses as one error. Some may be unusable
- * from here; but the peer may listen at one that is silent.
- */
-function isRefusal(reason: unknown): boolean {
-  const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)
-  return (
-    failures.some((why) => NOBODY_LISTENS.test(why)) && !failures.some((why) => SILENCE.test(why))
-  )
 }

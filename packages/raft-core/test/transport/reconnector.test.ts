@@ -179,6 +179,39 @@ describe('a peer is reported as down', () => {
     },
   )
 
+  test('after three hang-ups in a row, without a backoff', () => {
+    const { reconnector, called, down } = ended('b:1')
+    for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
+    expect([called.length, down]).toEqual([4, []])
+    reconnector.hungUp('closed')
+    expect(down).toEqual(['b'])
+  })
+
+  test.each(['connected', 'failed'] as const)('not if it has %s between hang-ups', (sign) => {
+    const { reconnector, down } = ended('b:1')
+    for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
+    reconnector[sign]('refused: wrong cluster')
+    for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
+    expect(down).toEqual([])
+  })
+
+  test('when it greets with another incarnation', () => {
+    const { reconnector, down } = ended('b:1')
+    for (const incarnation of ['x', 'x']) reconnector.greeted(incarnation)
+    expect(down).toEqual([])
+    reconnector.greeted('y')
+    expect(down).toEqual(['b'])
+  })
+
+  test('for neither hang-ups nor greetings while it is heard', () => {
+    const { reconnector, down } = ended('b:1', () => true)
+    for (const incarnation of ['x', 'y', 'z']) {
+      reconnector.hungUp('closed')
+      reconnector.greeted(incarnation)
+    }
+    expect(down).toEqual([])
+  })
+
   test('and one that keeps hanging up is not called in a loop', () => {
     const { reconnector, called } = ended('b:1')
     reconnector.connected()

@@ -1,0 +1,56 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { certify } from '@coracle/tooling-certificates'
+import { until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test } from 'vitest'
+import { startNode } from './nodes.ts'
+
+const identity = certify('b', '127.0.0.1')
+const tls = { ...identity, ca: identity.cert }
+const EAGER = { minReconnectMs: 1, maxReconnectMs: 1 }
+
+/** The address of a proxy that has nobody behind it. */
+async function startProxy(onSocket: (socket: Socket) => void): Promise<string> {
+  const server = createServer(onSocket).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test.each([
+  ['destroy', {}],
+  ['resetAndDestroy', {}],
+  ['destroy', { tls }],
+] as const)('a peer is down if its proxy keeps hanging up (%s, %#)', async (hangUp, options) => {
+  const a = await startNode('a', { ...EAGER, ...options })
+  a.transport.setPeers([{ id: 'b', address: await startProxy((socket) => socket[hangUp]()) }])
+  await until(() => a.down.length > 0)
+  expect(a.down).toContain('b')
+})
+
+test('a peer that hangs up after the TLS handshake is not down', async () => {
+  let calls = 0
+  const checkCaller = (): Promise<void> => Promise.reject(new Error(`call ${++calls} is unwanted`))
+  const b = await startNode('b', { tls: { ...tls, checkCaller } })
+  const a = await startNode('a', { ...EAGER, tls })
+  a.transport.setPeers([{ id: 'b', address: b.address }])
+  await until(() => calls > 5)
+  expect(a.down).toEqual([])
+})
+
+test('a peer was down if it greets as a new process, while its proxy is silent', async () => {
+  const a = await startNode('a')
+  const silent = await startProxy((socket) => socket.on('error', () => {}).resume())
+  a.transport.setPeers([{ id: 'b', address: silent }])
+  const visit = async (): Promise<void> => {
+    const b = await startNode('b')
+    b.transport.setPeers([{ id: 'a', address: a.address }])
+    await until(() => b.events.some(({ type }) => type === 'peer-connected'))
+    await b.transport[Symbol.asyncDispose]()
+  }
+  await visit()
+  expect(a.down).toEqual([])
+  // A greeting counts only once the end of the earlier connection has arrived.
+  while (a.down.length === 0) await visit()
+  expect(a.down).toEqual(['b'])
+})
