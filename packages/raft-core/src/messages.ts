@@ -46,7 +46,7 @@ export interface Receipts {
   /** An entry of the message from this index on that is in none of the batches was not forwarded. */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
-  /** The leader appends no second {@link Copy} of a batch. Missing in earlier versions. */
+  /** The leader appends no second {@link BatchCopy} of a batch. Missing in earlier versions. */
   readonly recognizesCopies?: true
 }
 
@@ -164,7 +164,7 @@ export interface ReadIndexReply extends Header<'read-index-reply'> {
 }
 
 /** One of the times that a follower sends the same batch. */
-export interface Copy {
+export interface BatchCopy {
   /** Counts from 1. */
   readonly number: number
   /** The follower's commit index when it sent the first copy. None is appended at or before it. */
@@ -177,7 +177,7 @@ export interface Propose extends Header<'propose'> {
   readonly id: number
   readonly commands: readonly Uint8Array[]
   /** Missing if the batch will not be sent again, as in earlier versions. */
-  readonly copy?: Copy
+  readonly copy?: BatchCopy
 }
 
 export interface ProposeReply extends Header<'propose-reply'> {

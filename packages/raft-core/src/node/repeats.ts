@@ -8,12 +8,12 @@
  *
  * The model in apps/sim/models checks these rules in every order of events.
  */
-import type { Copy, Propose, Receipt } from '../messages.ts'
+import type { BatchCopy, Propose, Receipt } from '../messages.ts'
 import type { LogIndex } from '../types.ts'
 import type { ReceiptBook } from './receipts.ts'
 
 /** The newest copy of a batch that its follower has sent. */
-export interface SentCopy extends Copy {
+export interface SentCopy extends BatchCopy {
   readonly tick: number
 }
 
@@ -30,7 +30,7 @@ export function isOverdue(
   return ticks.now - tick >= Math.min(backoff, ticks.electionTicks)
 }
 
-export function isRepeat(copy: Copy | null | undefined): boolean {
+export function isRepeat(copy: BatchCopy | null | undefined): boolean {
   return (copy?.number ?? 1) > 1
 }
 
