@@ -7,13 +7,13 @@ import { eventually } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { database, table } from '../src/index.ts'
 
-test('a database that is put back from a backup refuses calls until its rows and indexes fit again', async () => {
+test('a database that is put back from a backup lets calls wait until its rows and indexes fit again', async () => {
   const to = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(to, { recursive: true }))
   await using server = await startServer()
   const { client } = server
   const tables = { users: table({ indexes: { byMail: { on: ['mail'], unique: true } } }) }
-  await using db = database(client, { prefix: 'app/', tables })
+  await using db = database(client, { prefix: 'app/', tables, onError() {} })
   const setMail = (name: string, mail: string) =>
     db.transaction(({ users }) => users.put(name, { mail }))
   await Promise.all(Array.from({ length: 100 }, (_, at) => setMail(`user-${at}`, `old-${at}`)))
@@ -27,7 +27,8 @@ test('a database that is put back from a backup refuses calls until its rows and
   const stop = new AbortController()
   const stopped = (await plan('app/')).apply({ signal: stop.signal, count: () => stop.abort() })
   await expect(stopped).rejects.toMatchObject({ code: 'UNFINISHED' })
-  await expect(setMail('ada', 'any')).rejects.toThrow('a backup is being put back')
+  const early = db.transaction(({ users }) => users.put('ada', { mail: 'any' }), { timeoutMs: 300 })
+  await expect(early).rejects.toMatchObject({ code: 'TIMEOUT' })
   await (await plan('app/')).apply()
   expect(await db.checkIndex('users.byMail')).toMatchObject({ stale: 0, missing: 0 })
   await expect(setMail('ada', 'old-7')).rejects.toThrow('byMail')
