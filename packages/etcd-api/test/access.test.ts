@@ -273,6 +273,14 @@ describe.each([
   })
 })
 
+test('a long transaction is not looked into before its caller is known', async () => {
+  const success = Array.from({ length: 2_001 }, () => ({ request_put: put(both) }))
+  expect(await ask('KV/Txn', { success }, null)).toEqual(NOBODY)
+  expect(await ask('KV/Txn', { success }, guarded.tokens.ann)).toMatchObject({
+    details: expect.stringMatching(/too many operations/),
+  })
+})
+
 describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 

@@ -9,6 +9,7 @@ import type { Access, AuthErrorCode, KvStateMachine } from '@coracle/kv-state-ma
 import type { EtcdLimits } from '../options/limits.ts'
 import {
   deleteRangeRequest,
+  isLongTxn,
   isReadOnly,
   putRequest,
   txnRequest,
@@ -164,12 +165,15 @@ function readTxn(
   request: wire.TxnRequest,
   { limits }: CheckContext,
 ): AuthErrorCode | null {
+  // A long one is validated later and in slices, since that takes too long for one turn.
+  if (isLongTxn(request) && access.user() === 'USER_EMPTY') return 'USER_EMPTY'
+  if (isLongTxn(request) && txnWrites(request)) return null
   const asked = txnRequest(request, limits.maxTxnOps)
   return isReadOnly(asked) || access.user() === 'USER_EMPTY' ? access.txn(asked) : null
 }
 
-function txnWrites(request: wire.TxnRequest, { limits }: CheckContext): boolean {
-  return !isReadOnly(txnRequest(request, limits.maxTxnOps))
+function txnWrites({ success, failure }: wire.TxnRequest): boolean {
+  return [success, failure].some((list) => list.some(({ request_range }) => !request_range))
 }
 
 /** The interval is passed on as the client sent it: `Access` interprets an end of one zero byte. */
