@@ -137,3 +137,17 @@ test('a worker clears the claim of a job that was deleted by hand, and a place i
   expect([await count('claims/'), await count('line/#a0')]).toEqual([0, 0])
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
+
+test('a group goes on after the job that filled it was deleted by hand', async () => {
+  const { open, clock, cluster } = await startBench()
+  const db = open(TABLES)
+  const started: string[] = []
+  await db.transaction(({ jobs }) => ['a', 'b'].forEach((name) => jobs.add(name, { group: 'g' })))
+  const handle = (name: string) => (started.push(name), clock.sleep(200))
+  const working = db.work('jobs', handle, { concurrency: 2, concurrencyPerGroup: 1 })
+  await clock.sleep(100)
+  await cluster.admin.client.delete({ prefix: 'db/jobs/!running' })
+  await clock.sleep(500)
+  expect(started).toEqual(['a', 'b'])
+  await Promise.all([db.close(), working])
+})

@@ -99,6 +99,9 @@ export class Scout {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
     await this.#orDoubt(this.#store.link.txn({ compare, success: [{ delete: key }] }))
+    // If another tool has deleted the job, nobody has told its group that it has room again.
+    if (job.group !== undefined)
+      await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }
 
   async #survey(wanted: Wanted): Promise<Survey> {
