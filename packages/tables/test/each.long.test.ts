@@ -157,3 +157,13 @@ test('mistakes are refused before anything is written', async () => {
   )
   expect(await readVisits(bench)).toEqual([0])
 })
+
+test('a walk over an index passes over a row that the body has moved out of its range', async () => {
+  const db = await fill(await startBench(), 'a', 40)
+  const visited: number[] = []
+  await db.each('rows.byTenant', { prefix: 'a' }, ({ rows }, { key: [tenant, id] }) => {
+    visited.push(id)
+    rows.put([tenant, id + 1], { tenant: 'moved', visits: 0 })
+  })
+  expect(visited).toEqual(range(20).map((at) => 2 * at))
+})

@@ -56,6 +56,27 @@ export class IndexHandle {
     this.#space = context.store.layout.space(name)
   }
 
+  /** Whether a list with these values and bounds would have the row. Static, so that a body does not see it. */
+  static selects(
+    handle: IndexHandle,
+    values: Values,
+    bounds: Bounds<Scalar>,
+    row: Entry,
+  ): Promise<boolean> {
+    return handle.#context.read(async (draft) => {
+      const index = handle.#declarations.require(
+        draft.attempt,
+        await readCatalog(draft),
+        handle.#name,
+      )
+      const view = { draft, index, own: new Map(), hasDuplicates: false }
+      const selection = handle.#select(view, [values].flat(), bounds)
+      const { range } = planListing(selection.whole, bounds, selection)
+      const entries = toEntryKeys(draft.store.layout, index, row.key, row.value)
+      return entries.some((entry) => contains(range, entry))
+    })
+  }
+
   get(values: Values): Promise<Entry | undefined> {
     return this.#context.read(async (draft) => {
       const parts = [values].flat()

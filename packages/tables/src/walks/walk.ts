@@ -6,12 +6,12 @@ import { checkOptions, checkType } from '../base/checks.ts'
 import { isFull } from '../base/errors.ts'
 import type { Bodies, Handles } from '../bodies.ts'
 import { onlyDeletes } from '../commit/full-database.ts'
-import { encodeKey } from '../format/keys.ts'
+import { encodeKey, type Scalar } from '../format/keys.ts'
 import type { Definitions } from '../options.ts'
 import { runAlone } from '../tables/alone.ts'
 import type { Context } from '../tables/context.ts'
-import type { Entry, Page, TablePageOptions } from '../tables/definition.ts'
-import type { IndexHandle } from '../tables/index-handle.ts'
+import type { Bounds, Entry, Page, TablePageOptions } from '../tables/definition.ts'
+import { IndexHandle } from '../tables/index-handle.ts'
 import { Stride } from '../tables/stride.ts'
 import { TableHandle } from '../tables/table-handle.ts'
 import { BEGINNING, Bookmark, type Position } from './bookmark.ts'
@@ -145,14 +145,27 @@ export class Walk {
   async #visit({ draft }: Context, tables: Handles, rows: readonly Entry[]): Promise<number> {
     const { table, visit } = this.#route
     const space = draft.store.layout.space(table)
-    const handle = tables[table] as TableHandle
     let visited = 0
-    for (const { key, value: listed } of rows) {
-      const value = draft.ownWrites.has(space + encodeKey(key)) ? await handle.get(key) : listed
-      if (value === undefined) continue
-      await visit(tables, { key, value })
+    for (const listed of rows) {
+      const isWritten = draft.ownWrites.has(space + encodeKey(listed.key))
+      const row = isWritten ? await this.#readAgain(tables, listed) : listed
+      if (row === undefined) continue
+      await visit(tables, row)
       visited++
     }
     return visited
+  }
+
+  /** Undefined if the row is gone, or has left the part of the index that the walk goes through. */
+  async #readAgain(tables: Handles, { key }: Entry): Promise<Entry | undefined> {
+    const { table, index, options } = this.#route
+    const { prefix = [], from, to } = options
+    const row = { key, value: await (tables[table] as TableHandle).get(key) }
+    if (row.value === undefined) return undefined
+    if (index === undefined) return row
+    const handle = Reflect.get(tables[table] as TableHandle, index) as IndexHandle
+    return (await IndexHandle.selects(handle, prefix, { from, to } as Bounds<Scalar>, row))
+      ? row
+      : undefined
   }
 }
