@@ -1,7 +1,10 @@
 import { startServer } from '@coracle/etcd-api'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { PublishedReservations } from '../src/commit/publication.ts'
+import * as keys from '../src/format/keys.ts'
 import { database, table } from '../src/index.ts'
 import { range, toCode } from './support.ts'
+import { startBench } from './virtual.ts'
 
 const tables = { rows: table({ indexes: { byCode: { on: ['code'], unique: true } } }) }
 
@@ -34,4 +37,28 @@ test('the first row may be as large as the server says, and an option sets a low
     'resolved',
     'TOO_LARGE',
   ])
+})
+
+test('calls that were made before the cluster answered have its limits', async () => {
+  const { open, clock } = await startBench()
+  const db = open({ rows: table<number>() })
+  db.link.reach = 'refused'
+  const fill = toCode(db.transaction(({ rows }) => range(500).forEach((n) => rows.put(`${n}`, n))))
+  await clock.sleep(300)
+  db.link.reach = 'open'
+  expect(await fill).toBe('resolved')
+})
+
+test('a large transaction does not compare each of its keys with each that is reserved', () => {
+  const ranges = range(1_000).map((n) => ({ from: `k${n}`, to: `k${n}\0` }))
+  const value = JSON.stringify(ranges)
+  const snapshot = { reservations: [{ value, hasLease: true, createRevision: 1 }] } as never
+  const cover = (written: string[]) =>
+    new PublishedReservations().cover(snapshot, written, Infinity)
+  const others = range(1_000).map((n) => `k${n}!`)
+  using comparisons = vi.spyOn(keys, 'compareKeys')
+  using searches = vi.spyOn(keys, 'contains')
+  expect(cover(others)).toBe(false)
+  expect(comparisons.mock.calls.length + searches.mock.calls.length).toBeLessThan(50_000)
+  for (const key of ['k0', 'k500', 'k999']) expect(cover([...others, key])).toBe(true)
 })

@@ -1,7 +1,7 @@
 /** Reservations as other processes see them: a key under a lease, with the ranges that a slow body has read. */
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope, whenAborted } from '../base/waiting.ts'
-import { contains, type Range, successor } from '../format/keys.ts'
+import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import type { Attempt } from './attempt.ts'
 import type { Snapshot, Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
@@ -56,11 +56,9 @@ export class PublishedReservations {
 
   /** Whether one that was published before the revision has one of the keys. */
   cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
-    return reservations.some(
-      (pair) =>
-        pair.createRevision < before &&
-        this.#parse(pair).some((range) => keys.some((key) => contains(range, key))),
-    )
+    const earlier = reservations.filter(({ createRevision }) => createRevision < before)
+    const sorted = earlier.length === 0 ? [] : keys.toSorted(compareKeys)
+    return earlier.some((pair) => this.#parse(pair).some((range) => containsAny(range, sorted)))
   }
 
   #parse(pair: Stored): readonly Range[] {
@@ -68,6 +66,17 @@ export class PublishedReservations {
     this.#parsed.set(pair, ranges)
     return ranges
   }
+}
+
+/** By bisection, since both a reservation and a transaction may have many thousand keys. */
+function containsAny(range: Range, sorted: readonly string[]): boolean {
+  let first = 0
+  for (let end = sorted.length; first < end;) {
+    const middle = (first + end) >>> 1
+    if (compareKeys(sorted[middle] as string, range.from) < 0) first = middle + 1
+    else end = middle
+  }
+  return first < sorted.length && contains(range, sorted[first] as string)
 }
 
 /** A key that another tool has written or copied reserves nothing. Without a lease it would never end. */

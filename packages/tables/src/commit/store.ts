@@ -51,7 +51,9 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     inContext(() => queueMicrotask(() => onError(error)))
   }
   const link = new Link({ etcd, clock, closed: closed.signal, report })
-  const limits = new Limits(etcd, clock, closed.signal, settings.limits)
+  const layout = new Layout(settings.prefix)
+  const probe = (): Promise<unknown> => link.txn({ success: [{ get: layout.catalog }] })
+  const limits = new Limits({ etcd, clock, closed: closed.signal, probe }, settings.limits)
   return {
     ...settings,
     limits,
@@ -66,7 +68,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     shortcut: new Shortcut(etcd, link, clock),
     clock,
     pacer: new Pacer(clock),
-    layout: new Layout(settings.prefix),
+    layout,
     tasks: new Tasks(),
     closed: closed.signal,
     halt(reason) {
