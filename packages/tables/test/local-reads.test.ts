@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { database, table } from '../src/index.ts'
 import { range, toCode, useServer } from './support.ts'
+import { startBench } from './virtual.ts'
 
 const tables = {
   rows: table({ schema: z.object({ n: z.number() }), indexes: { byN: { on: ['n'] } } }),
@@ -90,6 +91,35 @@ test('a transaction that begins behind the cluster ends as one that does not', a
     expect(await result.catch((error: Error) => Number(error.message))).toBe(n)
   }
   expect(seen.size).toBe(3)
+})
+
+test('a transaction that begins behind the cluster goes by the present catalog', async () => {
+  const { world, cluster, leader } = await startThree()
+  const link = new VirtualLink(world, cluster, 1)
+  link.hasLocalMember = true
+  for (const prefix of range(3).map((n) => `other${n}/`)) {
+    const db = database(link.client, { prefix, tables: { rows: table() } })
+    await db.transaction(({ rows }) => rows.put('a', { until: -1 }))
+    await db.read(({ rows }) => rows.get('a'))
+    const on = [{ path: ['until'], time: true }]
+    const indexes = [{ table: 'rows', name: '_expiry', on, unique: false, ready: false }]
+    await leader.client.put(`${prefix}.catalog`, JSON.stringify({ format: 2, indexes }))
+    expect(await db.transaction(({ rows }) => rows.get('a'))).toBeUndefined()
+  }
+})
+
+test('a database that was closed reports nothing of a wait for the other members', async () => {
+  const { open, clock, reported } = await startBench()
+  const db = open(tables)
+  db.link.hasLocalMember = true
+  await db.ready()
+  db.link.reach = 'silent'
+  const read = toCode(db.read(({ rows }) => rows.get('a')))
+  await clock.sleep(100)
+  await db.close({ timeoutMs: 0 })
+  reported.length = 0
+  await clock.sleep(5_000)
+  expect([await read, reported]).toEqual(['CLOSED', []])
 })
 
 describe('with the member in the process', () => {

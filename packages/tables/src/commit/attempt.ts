@@ -248,6 +248,7 @@ export class Attempt {
       Promise.all(this.#scans.map((scan) => repeatScan(snapshot, scan))),
       snapshot.loadAll(this.#reads.keys()),
     ])
+    if (haveOtherCatalogs(this.store, this.#snapshot, snapshot)) return false
     for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
     for (const [key, creation] of this.#creations)
       if (snapshot.peek(key)?.createRevision !== creation) return false
@@ -331,6 +332,12 @@ async function countOthers(
 ): Promise<number> {
   const [all] = await Promise.all([snapshot.count(range), snapshot.loadAll(written)])
   return all - written.filter((key) => snapshot.peek(key)?.value !== undefined).length
+}
+
+/** A body goes by the catalog of its snapshot, as for the expiry of rows, without recording it as a read. */
+function haveOtherCatalogs({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {
+  const [a, b] = snapshots.map((each) => each.peek(layout.catalog))
+  return a !== undefined && b !== undefined && a.value !== b.value
 }
 
 function haveSameResult(a: Scan, b: Scan): boolean {

@@ -119,6 +119,8 @@ export class Link {
 
   #checkSilence(): void {
     this.#stopChecking = this.#parts.clock.after(CHECK_MS, () => {
+      // A wait of the member goes on after the database is closed.
+      if (this.#parts.closed.aborted) return
       this.#silentMs += CHECK_MS
       if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
         this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
