@@ -41,11 +41,6 @@ export function parseCatalog(key: string, text: string | undefined): Catalog {
   const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
   const isKnown = format === 1 || format === LATEST_FORMAT
   if (isKnown && Array.isArray(indexes) && Array.isArray(features)) return { indexes, features }
-  if (format === 'put-back')
-    throw new TablesError(
-      'INCOMPATIBLE',
-      `${key} says that a backup is being put back: wait for \`coracle backup put-back\`, or repeat it if it was interrupted`,
-    )
   throw new TablesError(
     'INCOMPATIBLE',
     `${key} is not a catalog of format 1 or ${LATEST_FORMAT}: upgrade @coracle/tables, or choose another prefix`,
