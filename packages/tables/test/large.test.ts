@@ -62,3 +62,15 @@ test('a large transaction does not compare each of its keys with each that is re
   expect(comparisons.mock.calls.length + searches.mock.calls.length).toBeLessThan(50_000)
   for (const key of ['k0', 'k500', 'k999']) expect(cover([...others, key])).toBe(true)
 })
+
+test('a query works on a member that has lower limits than were learnt', async () => {
+  await using large = await startServer({ limits: { maxTxnOps: 4_000 } })
+  await using small = await startServer()
+  await using db = database(
+    { ...small.client, raw: large.client.raw, txn: (...all) => small.client.txn(...all) },
+    { prefix: 'db/', tables },
+  )
+  await db.ready()
+  const found = db.read(({ rows }) => Promise.all(range(200).map((n) => rows.get(`${n}`))))
+  expect(await toCode(found)).toBe('resolved')
+})

@@ -3,6 +3,7 @@ import { detached } from '@coracle/etcd-client/carrier'
 import { TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import type { Range } from '../format/keys.ts'
+import { ETCD_SIZES } from './limits.ts'
 import {
   type Beginning,
   FIRST_PAGE_ROWS,
@@ -140,7 +141,8 @@ export class Snapshot {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    const maxKeys = Math.min(this.#store.maxTxnOps - OWN_GETS, FIRST_PAGE_ROWS)
+    // Higher limits were learnt at some time, and the member that answers now may not have them.
+    const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
     let request = this.#unsent.at(-1)
     if (
       request === undefined ||
