@@ -1,7 +1,7 @@
 /** The public interface. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { Assembly } from './open-database.ts'
-import type { QueryTables, Transaction, TransactionTables, View } from './handles.ts'
+import type { MadeFrom, QueryTables, Transaction, TransactionTables, View } from './handles.ts'
 import type {
   CloseOptions,
   DatabaseOptions,
@@ -69,7 +69,8 @@ export interface Database<Tables extends Definitions = Definitions> extends Call
   View<Tables>
 > {}
 
-export interface Calls<Tables extends Definitions, Writable, Readable> extends AsyncDisposable {
+export interface Calls<Tables extends Definitions, Writable, Readable>
+  extends AsyncDisposable, MadeFrom<Tables> {
   /**
    * Runs the body and commits its writes, all or none, as if no other transaction ran meanwhile. If it
    * resolves, they were committed exactly once. If the body throws, nothing is written.
