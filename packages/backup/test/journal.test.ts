@@ -38,7 +38,8 @@ test('the newest state of a timeline never expires, nor a file that reaches into
   ] as const
   const names = files.map((file) => formatName({ ...file, timeline, time: file.revision }))
   const { timelines } = await toListing(names.map((name) => ({ name, bytes: 1 })))
-  const expire = (cutoff: number) => findExpired(timelines[0]!, cutoff).map(({ name }) => name)
+  const expire = (cutoff: number) =>
+    findExpired(timelines[0]!, { cutoff, now: cutoff }).map(({ name }) => name)
   expect(expire(4)).toEqual([])
   expect(expire(1e15)).toEqual(names.slice(0, 2))
 })

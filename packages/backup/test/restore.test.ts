@@ -92,6 +92,19 @@ test('a time at which no runner worked gives the state before, with a warning', 
   expect(state.warnings).toEqual([expect.stringContaining('was behind')])
 })
 
+test('a time that the clock of the runner has shown twice gives a warning', async () => {
+  const setTime = useFakeDate()
+  const { client, to: from } = await newBackedUp()
+  for (const time of ['10:10', '10:30', '10:15', '10:40']) {
+    setTime(time)
+    await saved(client)
+  }
+  const { warnings } = await describeState({ from, at: at('10:20') })
+  expect(warnings).toEqual([expect.stringContaining('was set back')])
+  for (const time of ['10:12', '10:35'])
+    expect((await describeState({ from, at: at(time) })).warnings).toEqual([])
+})
+
 test.for<[string, (path: string) => Promise<void>]>([
   ['missing', (path) => rm(path)],
   ['damaged', (path) => flipByte(path)],

@@ -25,6 +25,8 @@ import {
   untilIdle,
 } from './support.ts'
 
+const HOUR = 3_600_000
+
 /** Puts a file where the archive is. Resolves with the function that brings it back. */
 async function takeAway(to: string): Promise<() => Promise<void>> {
   const aside = join(await newDirectory(), 'archive')
@@ -233,20 +235,27 @@ test.for(['a runner works', 'none works'])(
   },
 )
 
-test('old files are removed, and each moment within the retention stays', async () => {
-  const hour = 3_600_000
+/** `saveAt` sets the clock to an hour, and resolves with a revision when a full backup has it. */
+async function newWithRetention(keepHours: number) {
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
   onTestFinished(() => void vi.useRealTimers())
-  const { client, to, runner } = await newBackedUp({ keepMs: 2.5 * hour, fullIntervalMs: hour })
-  const revisions: number[] = []
-  for (let count = 0; count < 5; count++) {
-    vi.setSystemTime(Date.now() + hour + 1_000)
-    revisions.push(await saved(client))
-    await until(
-      'a full backup',
-      async () => (await fetchStatus(client))!.fullRevision >= revisions.at(-1)!,
-    )
+  const start = Date.now()
+  const backedUp = await newBackedUp({ keepMs: keepHours * HOUR, fullIntervalMs: HOUR / 2 })
+  const { client } = backedUp
+  const toDate = (hour: number): Date => new Date(start + hour * HOUR)
+  const saveAt = async (hour: number): Promise<number> => {
+    vi.setSystemTime(toDate(hour))
+    const revision = await saved(client)
+    await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
+    return revision
   }
+  return { ...backedUp, toDate, saveAt }
+}
+
+test('old files are removed, and each moment within the retention stays', async () => {
+  const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
+  const revisions: number[] = []
+  for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
   await eventually(async () =>
     expect((await listBackups({ from: to })).timelines[0]?.fullBackups).toBe(4),
   )
@@ -258,10 +267,21 @@ test('old files are removed, and each moment within the retention stays', async 
   await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
     code: 'NOT_FOUND',
   })
-  expect(
-    (await restore({ from: to, at: new Date(Date.now() - 2.5 * hour) })).revision,
-  ).toBeLessThan(revisions[2]!)
+  // A restore that began before the last full backup may still read this moment.
+  const { revision } = await restore({ from: to, at: toDate(2.5) })
+  expect([revision >= revisions[1]!, revision < revisions[2]!]).toEqual([true, true])
 })
+
+test.for([-10_000, 10_000])(
+  'a clock that is wrong by %i hours for a while removes nothing',
+  async (hours) => {
+    const { client, to, saveAt } = await newWithRetention(100)
+    const revision = await saved(client)
+    // A full backup shows that the removal after the one before it has ended.
+    for (const hour of [1, hours, 2, 3, 4]) await saveAt(hour)
+    expect((await restore({ from: to, revision })).revision).toBe(revision)
+  },
+)
 
 test('a runner that cannot reach its archive leaves the work to one that can', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]

@@ -67,7 +67,11 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
     const { full, damage } = await findFull(reader, timeline, target)
     try {
       const built = await buildWhole(reader, { timeline, full, damage }, target)
-      const warnings = [...describeForeign(listing), ...describeDoubts(built, damage)]
+      const warnings = [
+        ...describeForeign(listing),
+        ...describeDoubts(built, damage),
+        ...describeClock(timeline, target),
+      ]
       const safeRevision = findSafeRevision(timelines)
       return toState({ full, built, warnings, safeRevision })
     } catch (error) {
@@ -130,6 +134,15 @@ function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Ite
     yield `${message}, but this moment does not need it`
   if (replay.isApproximate)
     yield `the backup was behind at that time, so revisions after ${replay.revision} may also be from before it: choose those by revision`
+}
+
+function describeClock({ changes }: Timeline, { time }: Target): readonly string[] {
+  const later = changes.find((file) => file.time > time)
+  const again = later && changes.find((file) => file.after >= later.revision && file.time <= time)
+  if (!again) return []
+  return [
+    `the clock of the backup was set back after revision ${again.after}, and has shown that time twice: if this is the wrong state, choose one by revision`,
+  ]
 }
 
 function listMessages(errors: readonly Error[]): readonly string[] {

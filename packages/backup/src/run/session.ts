@@ -172,12 +172,13 @@ export class Session {
     const { fullIntervalMs, now } = this.#runner
     for (;;) {
       await once(this.#events, 'saved', { signal })
-      const { time, bytes } = this.#full
+      const previous = this.#full
+      const { time, bytes } = previous
       const isOutgrown = this.#changeBytes >= Math.max(bytes, LEAST_CHANGE_BYTES)
       if (!isOutgrown && Math.abs(now() - time) < fullIntervalMs) continue
       await this.#saveFull(signal)
       // A store that forbids deletions must not keep the next full backup from being taken.
-      await removeExpired(this.#runner, signal).catch((error: unknown) => {
+      await removeExpired(this.#runner, previous, signal).catch((error: unknown) => {
         signal.throwIfAborted()
         this.#warn('removing old files', error)
       })
