@@ -1,9 +1,10 @@
 import type { EtcdClient } from '@coracle/etcd-client'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { openBackup, planPutBack, type PutBack } from '../src/index.ts'
 import { newBackedUp, saved } from './support.ts'
 
 const CATALOG = JSON.stringify({ format: 1, indexes: [{ table: 'users', name: 'byMail' }] })
+const CLOSED = '{"format":"put-back"}'
 
 /** Saves these keys. `plan` then compares the cluster with that state. */
 async function withSaved(
@@ -73,18 +74,69 @@ test('after a stop in the middle a database stays closed, and a new plan does th
   await expect(stopped).rejects.toMatchObject({ code: 'UNFINISHED' })
   expect((await client.get('db/.catalog'))?.text).toContain('put-back')
   const rest = await plan('db/')
-  expect(rest.changes).toHaveLength(300 - 128 + 1)
+  expect(rest.changes).toHaveLength(300 - 127 + 1)
   await rest.apply()
   expect(await read('db/')).toEqual(before)
 })
 
-test('a database that is written to since the preview is not closed', async () => {
-  const { client, plan } = await withSaved({ 'db/users/1': 'row', 'db/.catalog': CATALOG })
+test.for([
+  ['a catalog', { 'db/.catalog': CATALOG }],
+  ['only a session', { 'db/.sessions/1f': '1' }],
+] as const)(
+  'what is written since the preview to a database with %s is undone too',
+  async ([, own]) => {
+    const before = { 'db/users/1': 'row', ...own }
+    const { client, plan, read } = await withSaved(before)
+    await client.delete('db/users/1')
+    await client.put('db/.deleted/users', '')
+    const planned = await plan('d')
+    expect([summarize(planned), planned.databases]).toEqual([['create db/users/1'], ['db/']])
+    await client.put('db/users/1', 'newer')
+    const { revision } = await client.put('db/users/2', 'row')
+    // A request that was under way arrives while the database is closed.
+    const txn = client.txn.bind(client)
+    vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
+      await client.put('db/jobs/1', 'late')
+      return await txn(request)
+    })
+    expect(await planned.apply()).toEqual({ revisionBefore: revision })
+    expect(await read('db/')).toEqual(before)
+  },
+)
+
+test('a database is opened again if the put-back fails before it has changed a row', async () => {
+  const { client, plan, read } = await withSaved({ 'db/users/1': 'row', 'db/.catalog': CATALOG })
   await client.delete('db/users/1')
   const planned = await plan('db/')
-  await client.put('db/users/2', 'row')
-  await expect(planned.apply()).rejects.toMatchObject({ code: 'CHANGED' })
-  expect((await client.get('db/.catalog'))?.text).toBe(CATALOG)
+  vi.spyOn(client, 'pages').mockImplementationOnce(() => {
+    throw new Error('no answer')
+  })
+  await expect(planned.apply()).rejects.toThrow(/^no answer$/)
+  expect(await read('db/')).toEqual({ 'db/.catalog': CATALOG })
+})
+
+test('a put-back stops when another has taken its database over, and leaves it closed', async () => {
+  const { client, plan } = await withSaved({ ...manyRows(), 'db/.catalog': CATALOG })
+  await client.delete({ prefix: 'db/users/' })
+  const count = () => void client.put('db/.catalog', CLOSED)
+  await expect((await plan('db/')).apply({ count })).rejects.toMatchObject({ code: 'UNFINISHED' })
+  expect((await plan('db/')).changes).toHaveLength(300 - 127 + 1)
+  const again = await plan('db/')
+  vi.spyOn(client, 'pages').mockImplementationOnce(() => {
+    throw new Error('no answer')
+  })
+  await expect(again.apply()).rejects.toThrow('Calls of the database db/ may wait')
+})
+
+test('a moment in the middle of another put-back is refused', async () => {
+  const { plan } = await withSaved({ 'db/.catalog': CLOSED })
+  await expect(plan('db/')).rejects.toThrow('another put-back')
+})
+
+test('a queue is refused as a part if jobs have keys or groups', async () => {
+  const catalog = JSON.stringify({ format: 2, indexes: [], features: ['job-keys-and-groups'] })
+  const { plan } = await withSaved({ 'db/.catalog': catalog })
+  await expect(plan('db/jobs/')).rejects.toMatchObject({ code: 'PART_OF_DATABASE' })
 })
 
 test('a part of a database is refused if it concerns an index, also if the catalog is gone', async () => {

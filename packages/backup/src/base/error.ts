@@ -15,7 +15,8 @@ export interface Moment {
  * - `NOT_FOUND`: the archive does not have that moment.
  * - `AMBIGUOUS`: several timelines have it.
  * - `OTHER_CLUSTER`: the archive belongs to another cluster.
- * - `PART_OF_DATABASE`: the prefix is inside a database of `@coracle/tables`, and concerns an index.
+ * - `PART_OF_DATABASE`: the prefix is inside a database of `@coracle/tables`, and concerns an index or a queue;
+ *   or another put-back had changed a part of it at that moment.
  * - `CHANGED`: a key has changed since the preview of a put-back.
  * - `UNFINISHED`: a put-back has stopped, and may have changed some keys. Plan and apply it again.
  */

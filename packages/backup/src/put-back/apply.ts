@@ -1,87 +1,162 @@
 /** Writes the changes of a put-back. */
 import { ClientError, type Condition, type EtcdClient, type Operation } from '@coracle/etcd-client'
 import { BackupError, describe } from '../base/error.ts'
-import { CLOSED_CATALOG } from './databases.ts'
+import { CATALOG, CLOSED_CATALOG, DELETION_MARKERS, isClosed, toText } from './databases.ts'
 
 export interface ApplyOptions {
-  /** Stops it, as a kill would. */
+  /** Stops it after the current transaction. */
   readonly signal?: AbortSignal | undefined
   /** Is told of the number of keys that each transaction has written. */
   readonly count?: ((keys: number) => void) | undefined
 }
 
 export interface Step {
-  /** Only a catalog is a step though it stays as it is. */
-  readonly type: 'create' | 'change' | 'delete' | 'keep'
+  readonly type: 'create' | 'change' | 'delete'
   readonly key: Buffer
   readonly value: Uint8Array | undefined
-  /** When the plan was made; 0 for a missing key. */
+  /** When it was compared; 0 for a missing key. */
   readonly modRevision: number
-  /** For a catalog: the prefix of its database. */
-  readonly database: Buffer | null
+  /** The prefix of the database that has the key, with one character for each byte. */
+  readonly database: string | null
+}
+
+export interface Plan {
+  readonly steps: readonly Step[]
+  readonly revision: number
+  /** Those that the steps change. */
+  readonly databases: readonly string[]
+  /** The steps that a database needs now. */
+  compareAgain(database: string, signal: AbortSignal | undefined): Promise<readonly Step[]>
 }
 
 /** The default limits of etcd, with room for the conditions. */
-const TXN_OPERATIONS = 128
+const TXN_STEPS = 127
 const TXN_BYTES = 1 << 20
-
-/**
- * Rows and their indexes do not fit into one transaction. So the catalog of each database that changes is
- * closed first and written last, and no service sees or builds on a state in between, even after a kill.
- */
-export async function applySteps(
-  client: EtcdClient,
-  { steps, revision }: { readonly steps: readonly Step[]; readonly revision: number },
-  { signal, count }: ApplyOptions,
-): Promise<void> {
-  const changes = steps.filter(({ type }) => type !== 'keep')
-  const catalogs = steps.filter(
-    ({ database }) => database !== null && changes.some(({ key }) => startsWith(key, database)),
-  )
-  let hasWritten = false
-  const commit = async (compare: Condition[], success: Operation[]): Promise<number> => {
-    const outcome = await client.txn({ compare, success }, { signal }).catch((cause: unknown) => {
-      const isUntouched = cause instanceof ClientError && cause.outcome === 'not-applied'
-      throw isUntouched && !hasWritten ? cause : unfinished(describe(cause), cause)
-    })
-    if (!outcome.succeeded) throw hasWritten ? unfinished(CHANGED) : changed()
-    hasWritten = true
-    return outcome.revision
-  }
-  const closed: Step[] = []
-  for (const catalog of catalogs) {
-    // A commit of `tables` always puts a key, so this also notices deletions.
-    const untouched = { key: { prefix: catalog.database as Buffer }, is: '<' } as const
-    const modRevision = await commit(
-      [{ ...untouched, modRevision: revision + 1 }, toCondition(catalog)],
-      [{ put: catalog.key, value: CLOSED_CATALOG }],
-    )
-    closed.push({ ...catalog, modRevision })
-  }
-  const others = changes.filter(({ database }) => database === null)
-  for (const batch of splitIntoTransactions([...others, ...closed])) {
-    await commit(batch.map(toCondition), batch.map(toOperation))
-    count?.(batch.length)
-  }
-}
-
+/** Only requests that were under way still write to a closed database. More rounds mean another writer. */
+const ROUNDS = 10
 const CHANGED = 'a key has changed since the preview'
 
-function changed(): BackupError {
-  const advice = 'stop those who write under the prefix, and repeat it'
-  return new BackupError('CHANGED', `${CHANGED}, so nothing was put back: ${advice}`)
+/** One attempt to apply a plan. */
+export class Writer {
+  readonly #client: EtcdClient
+  readonly #plan: Plan
+  readonly #options: ApplyOptions
+  /** The number of transactions with steps that have, or may have, taken effect. */
+  #commits = 0
+  #firstRevision: number | null = null
+  /** The database that is, or may be, closed. */
+  #closed: string | null = null
+
+  constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
+    this.#client = client
+    this.#plan = plan
+    this.#options = options
+  }
+
+  /** Resolves with the revision before its first write. */
+  async run(): Promise<number> {
+    const { steps, databases, revision } = this.#plan
+    try {
+      if (!(await this.#write(steps.filter(({ database }) => database === null))))
+        throw new Conflict(CHANGED)
+      for (const database of databases) await this.#putBackDatabase(database)
+    } catch (error) {
+      throw this.#explain(error)
+    }
+    return this.#firstRevision === null ? revision : this.#firstRevision - 1
+  }
+
+  /**
+   * Rows and their indexes do not fit into one transaction. So the catalog is closed first and written last,
+   * and no service sees or builds on a state in between, even after a kill.
+   */
+  async #putBackDatabase(database: string): Promise<void> {
+    const key = Buffer.from(database + CATALOG, 'latin1')
+    const commits = this.#commits
+    this.#options.signal?.throwIfAborted()
+    this.#closed = database
+    // No write takes the signal: after an abort, nobody would know whether it has taken effect.
+    const { revision, previous } = await this.#client
+      .put(key, CLOSED_CATALOG, { previous: true })
+      .catch((error: unknown) => {
+        if (isNotApplied(error)) this.#closed = null
+        throw error
+      })
+    this.#firstRevision ??= revision
+    const own = { key, modRevision: revision }
+    try {
+      await this.#mend(database, own)
+    } catch (error) {
+      if (this.#commits === commits && !isClosed(previous?.value)) {
+        const success = [toOperation({ key, value: previous?.value })]
+        // If this fails too, the error says that the database is closed.
+        const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
+        if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
+      }
+      throw error
+    }
+    this.#closed = null
+  }
+
+  /** The service has written until the catalog was closed, so the steps of the preview are out of date. */
+  async #mend(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
+    for (let round = 0; round < ROUNDS; round++) {
+      const steps = await this.#plan.compareAgain(database, this.#options.signal)
+      const catalog = steps.find(({ key }) => key.equals(own.key))
+      if (catalog?.modRevision !== own.modRevision) break
+      const others = steps.filter((step) => step !== catalog)
+      if (others.length > 0) await this.#write(others, [own])
+      else {
+        // Without its marker, a transaction that has listed keys before does not rely on their being there.
+        const markers = { prefix: Buffer.from(database + DELETION_MARKERS, 'latin1') }
+        if (await this.#commit([own], [toOperation(catalog), { delete: markers }])) return
+      }
+    }
+    throw new Conflict('another put-back, or another tool, writes to the database')
+  }
+
+  /** Stops, and resolves with false, at a key that has changed. */
+  async #write(steps: readonly Step[], conditions: readonly Condition[] = []): Promise<boolean> {
+    for (const batch of splitIntoTransactions(steps)) {
+      const compare = batch.map(({ key, modRevision }) => ({ key, modRevision }))
+      if (!(await this.#commit([...conditions, ...compare], batch.map(toOperation)))) return false
+      this.#options.count?.(batch.length)
+    }
+    return true
+  }
+
+  async #commit(compare: Condition[], success: Operation[]): Promise<boolean> {
+    this.#options.signal?.throwIfAborted()
+    const outcome = await this.#client.txn({ compare, success }).catch((error: unknown) => {
+      if (!isNotApplied(error)) this.#commits++
+      throw error
+    })
+    if (!outcome.succeeded) return false
+    this.#commits++
+    this.#firstRevision ??= outcome.revision
+    return true
+  }
+
+  #explain(cause: unknown): unknown {
+    if (this.#commits > 0 || this.#closed !== null) {
+      const closed = this.#closed && toText(this.#closed)
+      const urgency = closed === null ? '' : `. Calls of the database ${closed} may wait until then`
+      const message = `only some keys may have been put back (${describe(cause)}): repeat it, with the same moment${urgency}`
+      return new BackupError('UNFINISHED', message, { cause })
+    }
+    if (!(cause instanceof Conflict)) return cause
+    const advice = 'stop those who write under the prefix, and repeat it'
+    return new BackupError('CHANGED', `${cause.message}, so nothing was put back: ${advice}`)
+  }
 }
 
-function unfinished(reason: string, cause?: unknown): BackupError {
-  const message = `only some keys may have been put back (${reason}): repeat it, with the same moment`
-  return new BackupError('UNFINISHED', message, { cause })
+class Conflict extends Error {}
+
+function isNotApplied(error: unknown): boolean {
+  return error instanceof ClientError && error.outcome === 'not-applied'
 }
 
-function toCondition({ key, modRevision }: Step): Condition {
-  return { key, modRevision }
-}
-
-function toOperation({ key, value }: Step): Operation {
+function toOperation({ key, value }: Pick<Step, 'key' | 'value'>): Operation {
   return value === undefined ? { delete: key } : { put: key, value }
 }
 
@@ -90,7 +165,7 @@ function* splitIntoTransactions(steps: readonly Step[]): Generator<readonly Step
   let bytes = 0
   for (const step of steps) {
     const size = 2 * step.key.length + (step.value?.length ?? 0)
-    if (batch.length === TXN_OPERATIONS || (batch.length > 0 && bytes + size > TXN_BYTES)) {
+    if (batch.length === TXN_STEPS || (batch.length > 0 && bytes + size > TXN_BYTES)) {
       yield batch
       batch = []
       bytes = 0
@@ -99,8 +174,4 @@ function* splitIntoTransactions(steps: readonly Step[]): Generator<readonly Step
     bytes += size
   }
   if (batch.length > 0) yield batch
-}
-
-function startsWith(key: Buffer, prefix: Buffer): boolean {
-  return key.subarray(0, prefix.length).equals(prefix)
 }

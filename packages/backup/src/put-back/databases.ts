@@ -5,49 +5,73 @@
  */
 import { BackupError } from '../base/error.ts'
 
-const CATALOG = '.catalog'
+export const CATALOG = '.catalog'
+/** Each tells transactions that keys of a table were deleted. They are no data, and are not put back. */
+export const DELETION_MARKERS = '.deleted/'
 /** How far new indexes are filled. */
 const FILL_CURSORS = '.filled/'
+/** A process that commits has such a key. By that, a database without a catalog is known. */
+const SESSION = /(?<=\/)\.sessions\/[\da-f]+$/
 
-/** Every call of a database reads its catalog, and fails while it has this value. */
+/** Every call of a database reads its catalog, and waits while it has this value. */
 export const CLOSED_CATALOG = '{"format":"put-back"}'
 
 interface Catalog {
   readonly format: unknown
   readonly indexes?: readonly { readonly table: string; readonly name: string }[]
+  readonly features?: readonly string[]
 }
 
-/** The keys of the catalogs of all databases that the prefix may be a part of. */
-export function listOuterCatalogs(prefix: string): readonly string[] {
-  return Array.from(
-    prefix.slice(0, -1).matchAll(/\//g),
-    ({ index }) => prefix.slice(0, index + 1) + CATALOG,
-  )
+/** The prefixes of all databases that a key or a prefix may be a part of. The longest is the last. */
+export function listOuterDatabases(key: string): readonly string[] {
+  return Array.from(key.slice(0, -1).matchAll(/\//g), ({ index }) => key.slice(0, index + 1))
 }
 
-/** The prefix of the database, if this pair is its catalog. */
+/** The prefix of the database, if this pair is its catalog or one of its sessions. */
 export function findDatabase(key: string, value: Uint8Array | undefined): string | null {
-  const isCatalog = key.endsWith(`/${CATALOG}`) && value !== undefined && parse(value) !== null
-  return isCatalog ? key.slice(0, -CATALOG.length) : null
+  if (value === undefined) return null
+  if (key.endsWith(`/${CATALOG}`)) return parse(value) && key.slice(0, -CATALOG.length)
+  const session = SESSION.exec(key)
+  return session && key.slice(0, session.index)
 }
 
-/** Throws `PART_OF_DATABASE` if the prefix has rows of a table with an index, an index, or the catalog. */
+export function isClosed(catalog: Uint8Array | undefined): boolean {
+  return catalog !== undefined && Buffer.from(catalog).toString() === CLOSED_CATALOG
+}
+
+/** Throws `PART_OF_DATABASE` if this pair of a backup is a closed catalog, which nobody would open again. */
+export function checkOpen(key: string, value: Uint8Array): void {
+  if (key.endsWith(`/${CATALOG}`) && isClosed(value))
+    throw new BackupError(
+      'PART_OF_DATABASE',
+      `at that moment, another put-back had changed a part of the database ${toText(key.slice(0, -CATALOG.length))}, and nothing was changed now: choose a moment before or after it`,
+    )
+}
+
+/** Throws `PART_OF_DATABASE` if the prefix has keys that must agree with others of the database. */
 export function checkPart(prefix: string, key: string, value: Uint8Array | undefined): void {
   const database = findDatabase(key, value)
   if (database === null) return
-  const { indexes } = parse(value as Uint8Array) as Catalog
-  const spaces = indexes?.flatMap(({ table, name }) => [`${table}/`, `${table}.${name}/`])
-  const part = Buffer.from(prefix.slice(database.length), 'latin1').toString()
+  const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
+  // Jobs with keys or groups rely on keys beside their queue, and the catalog does not say which has them.
+  const known = features.length === 0 ? indexes : undefined
+  const spaces = known?.flatMap(({ table, name }) => [`${table}/`, `${table}.${name}/`])
+  const part = toText(prefix.slice(database.length))
   // A catalog that is closed, or of a later format, may have any index.
   const isConcerned = [CATALOG, FILL_CURSORS, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )
   if (!isConcerned) return
-  const whole = Buffer.from(database, 'latin1').toString()
+  const whole = toText(database)
   throw new BackupError(
     'PART_OF_DATABASE',
-    `this part of the database ${whole} would no longer fit its indexes, and nothing was changed: put back the prefix ${whole}`,
+    `this part of the database ${whole} would no longer fit its indexes or queues, and nothing was changed: put back the prefix ${whole}`,
   )
+}
+
+/** For people. */
+export function toText(key: string): string {
+  return Buffer.from(key, 'latin1').toString()
 }
 
 function parse(value: Uint8Array): Catalog | null {

@@ -5,8 +5,16 @@ import type { KeyValue, KvContents } from '@coracle/kv-state-machine'
 import { checkBytes, checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { toLatin1 } from '../base/bytes.ts'
 import type { BackupState } from '../restore/open-state.ts'
-import { type ApplyOptions, applySteps, type Step } from './apply.ts'
-import { checkPart, findDatabase, listOuterCatalogs } from './databases.ts'
+import { type ApplyOptions, type Plan, type Step, Writer } from './apply.ts'
+import {
+  CATALOG,
+  checkOpen,
+  checkPart,
+  DELETION_MARKERS,
+  findDatabase,
+  listOuterDatabases,
+  toText,
+} from './databases.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** Empty for all keys. */
@@ -14,7 +22,7 @@ export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
 }
 
 export interface PutBack {
-  /** The revision of the cluster that was compared. A put-back to it undoes this one. */
+  /** The revision of the cluster that was compared. */
   readonly revision: number
   /** In the order of the keys. */
   readonly changes: readonly {
@@ -24,11 +32,17 @@ export interface PutBack {
   /** The number of keys that differ and are left alone, because they belong to the holder of a lease. */
   readonly leased: number
   /**
-   * Makes the changes, in as many transactions as they need, unless a key has changed since the plan. A
-   * database of `@coracle/tables` with indexes refuses all calls until the last. Rejects with `CHANGED` or
-   * `UNFINISHED`. After that or a kill, a new plan has the changes that are left.
+   * The prefixes of the databases of `@coracle/tables` that change. Each is put back whole, so what is written
+   * to it after the plan is undone too. Its calls wait meanwhile.
    */
-  apply(options?: ApplyOptions): Promise<void>
+  readonly databases: readonly string[]
+  /**
+   * Makes the changes, in as many transactions as they need, and resolves with the revision before the first.
+   * A put-back to that undoes this one. Rejects with `CHANGED` if a key outside the databases has changed
+   * since the plan, or with `UNFINISHED`. After that or a kill, a new plan has the changes that are left.
+   * After any other error, all is as it was.
+   */
+  apply(options?: ApplyOptions): Promise<{ readonly revisionBefore: number }>
 }
 
 type Saved = ReadonlyMap<string, Pick<KeyValue, 'value' | 'lease'>>
@@ -51,9 +65,8 @@ export async function planPutBack(
   checkObject('options', options)
   if (typeof options.prefix !== 'string') checkBytes('prefix', options.prefix)
   const { signal } = options
-  const bytes = Buffer.from(options.prefix)
-  const prefix = toLatin1(bytes)
-  const outer = listOuterCatalogs(prefix)
+  const prefix = toLatin1(Buffer.from(options.prefix))
+  const outer = listOuterDatabases(prefix).map((database) => database + CATALOG)
   const saved = await readSaved(
     state.contents,
     (key) => key.startsWith(prefix) || outer.includes(key),
@@ -63,12 +76,20 @@ export async function planPutBack(
     checkPart(prefix, key, (await client.get(Buffer.from(key, 'latin1'), { signal }))?.value)
     if (!key.startsWith(prefix)) saved.delete(key)
   }
-  const { steps, leased, revision } = await compare(client, saved, { prefix: bytes, signal })
+  for (const [key, { value }] of saved) checkOpen(key, value)
+  const { steps, leased, revision } = await compare(client, saved, prefix, signal)
+  const databases = [...new Set(steps.flatMap(({ database }) => database ?? []))]
+  const compareAgain: Plan['compareAgain'] = async (database, stop) =>
+    (await compare(client, saved, database, stop)).steps.filter(
+      (step) => step.database === database,
+    )
+  const plan = { steps, revision, databases, compareAgain }
   return {
     revision,
     leased,
-    changes: steps.flatMap(({ key, type }) => (type === 'keep' ? [] : { key, type })),
-    apply: (how = {}) => applySteps(client, { steps, revision }, how),
+    changes: steps.map(({ key, type }) => ({ key, type })),
+    databases: databases.map(toText),
+    apply: async (how = {}) => ({ revisionBefore: await new Writer(client, plan, how).run() }),
   }
 }
 
@@ -90,28 +111,29 @@ async function readSaved(
 async function compare(
   client: EtcdClient,
   saved: Saved,
-  { prefix, signal }: PutBackOptions,
+  prefix: string,
+  signal: AbortSignal | undefined,
 ): Promise<{ steps: readonly Step[]; leased: number; revision: number }> {
-  const steps: Step[] = []
-  const missing = new Set(saved.keys())
+  const differences = new Map<string, Omit<Step, 'database'>>()
+  const databases = new Set<string>()
+  const missing = new Set([...saved.keys()].filter((name) => name.startsWith(prefix)))
   let [leased, revision] = [0, 0]
   const add = (name: string, now?: Pick<KeyValue, 'value' | 'lease' | 'modRevision'>): void => {
     const then = saved.get(name)
-    const isSame = now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0
     const database = findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
-    if (isSame && database === null) return
+    if (database?.startsWith(prefix)) databases.add(database)
+    if (now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0) return
     // A lock or a session that came back, or went, would deceive its holder.
     if ((then ?? now)?.lease !== 0n) leased++
     else
-      steps.push({
-        type: isSame ? 'keep' : !now ? 'create' : then ? 'change' : 'delete',
+      differences.set(name, {
+        type: !now ? 'create' : then ? 'change' : 'delete',
         key: Buffer.from(name, 'latin1'),
         value: then?.value,
         modRevision: now?.modRevision ?? 0,
-        database: database === null ? null : Buffer.from(database, 'latin1'),
       })
   }
-  for await (const page of client.pages({ prefix }, { signal })) {
+  for await (const page of client.pages({ prefix: Buffer.from(prefix, 'latin1') }, { signal })) {
     revision = page.revision
     for (const pair of page.pairs) {
       const name = toLatin1(pair.key)
@@ -120,5 +142,9 @@ async function compare(
     }
   }
   for (const name of missing) add(name)
+  const steps = [...differences].flatMap(([name, step]) => {
+    const database = listOuterDatabases(name).findLast((each) => databases.has(each)) ?? null
+    return database && name.startsWith(database + DELETION_MARKERS) ? [] : { ...step, database }
+  })
   return { steps: steps.sort((a, b) => Buffer.compare(a.key, b.key)), leased, revision }
 }

@@ -2,6 +2,7 @@
 import { openBackup, planPutBack, type PutBack } from '@coracle/backup'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { readLine } from '../../base/terminal/read-line.ts'
+import { stopSignal } from '../../base/terminal/stop-signal.ts'
 import { goQuoted } from '../../base/text/escapes.ts'
 import { formatCount } from '../../base/text/units.ts'
 import {
@@ -53,12 +54,17 @@ export const putBack: BackupCommand<Flags> = {
     reportMoment(state)
     await printIfRead(formatPlan(plan, flags.limit))
     if (plan.changes.length === 0) return
+    for (const database of plan.databases)
+      printError(
+        `the database ${database} is put back whole: what is written to it until then is undone too, and its calls wait meanwhile`,
+      )
     if (!(flags.yes ?? (await confirm())))
       return printError('nothing was changed; --yes makes these changes')
-    printError(`if this is interrupted, repeat it. To undo it, use --revision ${plan.revision}`)
-    await plan.apply({ count: bar.begin('putting back', plan.changes.length) })
+    printError(`if this is interrupted, repeat it, or undo it with --revision ${plan.revision}`)
+    const count = bar.begin('putting back', plan.changes.length)
+    const { revisionBefore } = await plan.apply({ count, signal: stopSignal() })
     bar[Symbol.dispose]()
-    printError('the keys are put back')
+    printError(`the keys are put back. To undo it, use --revision ${revisionBefore}`)
   },
 }
 
