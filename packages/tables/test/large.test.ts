@@ -1,4 +1,5 @@
 import { startServer } from '@coracle/etcd-api'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { PublishedReservations } from '../src/commit/publication.ts'
 import * as keys from '../src/format/keys.ts'
@@ -73,4 +74,45 @@ test('a query works on a member that has lower limits than were learnt', async (
   await db.ready()
   const found = db.read(({ rows }) => Promise.all(range(200).map((n) => rows.get(`${n}`))))
   expect(await toCode(found)).toBe('resolved')
+})
+
+test('a look-up before each put does not go through all rows before it', async () => {
+  await using server = await startServer({ limits: { maxTxnOps: 4_000 } })
+  await using db = database(server.connect(), { prefix: 'db/', tables })
+  await db.ready()
+  using parse = vi.spyOn(JSON, 'parse')
+  await db.transaction(async ({ rows }) => {
+    for (const at of range(400)) {
+      rows.put('progress', { code: -at })
+      if (!(await rows.byCode.get(1 + (at % 300)))) rows.put(`r${at}`, { code: 1 + (at % 300) })
+    }
+  })
+  expect(parse.mock.calls.length).toBeLessThan(4_000)
+  expect(await db.read(({ rows }) => rows.byCode.count())).toBe(301)
+})
+
+test('between any writes, an index shows the rows as they are', async () => {
+  await using server = await startServer()
+  await using db = database(server.connect(), { prefix: 'db/', tables })
+  const write = fc.record({ key: fc.constantFrom('a', 'b', 'c', 'd'), code: fc.option(fc.nat(5)) })
+  await db.transaction(({ rows }) =>
+    ['a', 'b', 'c'].forEach((key, code) => rows.put(key, { code })),
+  )
+  const run = (steps: readonly (readonly { key: string; code: number | null }[])[]) =>
+    db.transaction(async ({ rows }) => {
+      for (const writes of steps) {
+        for (const { key, code } of writes)
+          if (code === null) rows.delete(key)
+          else rows.put(key, { code })
+        const found = await rows.byCode.list()
+        expect(found.toSorted((a, b) => a.key.localeCompare(b.key))).toEqual(await rows.list())
+        expect(await rows.byCode.count()).toBe(found.length)
+      }
+      throw new Error('nothing is kept')
+    })
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.array(write, { maxLength: 2 })), async (steps) => {
+      await expect(run(steps)).rejects.toThrow('nothing is kept')
+    }),
+  )
 })

@@ -118,13 +118,11 @@ test('calls, live queries and workers wait while a put-back has closed the catal
   const { client } = cluster.admin
   const { previous } = await client.put('db/.catalog', '{"format":"put-back"}', { previous: true })
   const stop = new AbortController()
+  const counts = db.watch(({ rows }) => rows.byN.count())
   const calls = Promise.all([
     db.transaction(({ jobs }) => void jobs.add(1)),
     db.read(({ rows }) => rows.get('a')),
-    db
-      .watch(({ rows }) => rows.byN.count())
-      [Symbol.asyncIterator]()
-      .next(),
+    counts[Symbol.asyncIterator]().next(),
     db.work('jobs', () => stop.abort(), { signal: stop.signal }),
   ])
   await clock.sleep(2_000)

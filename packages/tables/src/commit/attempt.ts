@@ -289,7 +289,10 @@ export class Attempt {
 
   #findWritten(range: Range, own: Writes): Writes {
     if (this.#earlier.size + own.size === 0) return NO_WRITES
-    return new Map([...this.#earlier, ...own].filter(([key]) => contains(range, key)))
+    const written = new Map<string, string | undefined>()
+    for (const writes of [this.#earlier, own])
+      for (const [key, value] of writes) if (contains(range, key)) written.set(key, value)
+    return written
   }
 
   #isAtHand(key: string): boolean {

@@ -39,6 +39,11 @@ export class Draft {
     return this.#own
   }
 
+  /** How often it was written. Null for a nested draft, which also changes with its parent. */
+  get writeCount(): number | null {
+    return this.#nesting === null ? this.#log.length : null
+  }
+
   /** Whether the parent has changed what this draft has seen of it. */
   get isStale(): boolean {
     if (this.#nesting === null) return false
@@ -58,6 +63,11 @@ export class Draft {
   listWrites(): Writes {
     if (this.#nesting === null) return this.#own
     return new Map([...this.#nesting.parent.listWrites(), ...this.#own])
+  }
+
+  /** The keys that were written since `writeCount` had this value, as they are now. */
+  listWritesSince(count: number): Writes {
+    return new Map(this.#log.slice(count).map((key) => [key, this.#own.get(key)]))
   }
 
   get(key: string): Promise<string | undefined> {

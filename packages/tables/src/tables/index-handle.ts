@@ -1,6 +1,6 @@
 /** An index, as one attempt sees it. */
 import { checkOptions } from '../base/checks.ts'
-import type { Found, Writes } from '../commit/attempt.ts'
+import type { Found } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { formatField, isEach, toIndexed } from '../format/fields.ts'
@@ -12,7 +12,6 @@ import {
   prefixRange,
   type Range,
   type Scalar,
-  SEPARATOR,
   tupleRange,
 } from '../format/keys.ts'
 import type { Context } from './context.ts'
@@ -29,17 +28,16 @@ import {
   planListing,
   type Selection,
 } from './listing.ts'
-import { dependOnEntries, listMoves, planEntries } from './moves.ts'
+import { dependOnEntries } from './moves.ts'
+import { findOwnEntries, type OwnEntries, toDuplicateKey } from './own-entries.ts'
 import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
 
 /** The index with the rows that the transaction has written. */
-interface View {
+interface View extends OwnEntries {
   readonly draft: Draft
   readonly index: StoredIndex
-  readonly own: Writes
-  readonly hasDuplicates: boolean
 }
 
 export class IndexHandle {
@@ -150,16 +148,10 @@ export class IndexHandle {
     }
   }
 
-  /** Two rows may share unique values until the transaction ends, as during a swap. The newcomer is second. */
   async #open(draft: Draft): Promise<View> {
     const index = this.#declarations.require(draft.attempt, await readCatalog(draft), this.#name)
-    const moves = await listMoves(draft, index)
-    if (moves.length === 0) return { draft, index, own: new Map(), hasDuplicates: false }
-    const { writes, duplicates } = await planEntries(draft, index, moves)
-    const own = new Map(writes)
-    for (const { key, entry } of duplicates)
-      own.set(toDuplicateKey(entry, key), JSON.stringify(key))
-    return { draft, index, own, hasDuplicates: duplicates.length > 0 }
+    const { own, hasDuplicates } = await findOwnEntries(draft, index)
+    return { draft, index, own, hasDuplicates }
   }
 
   /** Null for a row that has expired, or that another tool has changed or deleted without its entry. */
@@ -209,8 +201,4 @@ function readArguments<Options extends object>(
 
 function formatFields({ on }: StoredIndex): string {
   return on.map(formatField).join(', ')
-}
-
-function toDuplicateKey(entry: string, key: Entry['key']): string {
-  return entry + SEPARATOR + encodeKey(key)
 }

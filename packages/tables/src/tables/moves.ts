@@ -28,11 +28,15 @@ export interface EntryPlan {
   readonly duplicates: readonly Duplicate[]
 }
 
-/** The moves of all rows that the draft and its parents have written. */
-export async function listMoves(draft: Draft, index: StoredIndex): Promise<Move[]> {
+/** The moves of the rows among these writes: by default, all that the draft and its parents have made. */
+export async function listMoves(
+  draft: Draft,
+  index: StoredIndex,
+  writes: Writes = draft.listWrites(),
+): Promise<Move[]> {
   const { attempt, store } = draft
   const space = store.layout.space(index.table)
-  const rows = [...draft.listWrites()].filter(([stored]) => stored.startsWith(space))
+  const rows = [...writes].filter(([stored]) => stored.startsWith(space))
   if (rows.length === 0) return []
   const before = await attempt.getAll(rows.map(([stored]) => stored))
   const moves: Move[] = []

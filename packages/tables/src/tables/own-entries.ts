@@ -1,0 +1,97 @@
+/**
+ * The entries of the rows that a transaction has written so far, as its reads of an index must see them.
+ *
+ * An import looks each row up before it puts it. So the entries are kept from one read to the next, and only
+ * those of the rows written in between are made. That is right as long as no two rows meet at an entry.
+ */
+import type { Writes } from '../commit/attempt.ts'
+import type { Draft } from '../commit/draft.ts'
+import type { StoredIndex } from '../format/catalog.ts'
+import { encodeKey, type Key, SEPARATOR } from '../format/keys.ts'
+import { listMoves, planEntries } from './moves.ts'
+
+export interface OwnEntries {
+  readonly own: Writes
+  readonly hasDuplicates: boolean
+}
+
+const NONE: OwnEntries = { own: new Map(), hasDuplicates: false }
+const ledgers = new WeakMap<Draft, Map<StoredIndex, Ledger>>()
+
+export function findOwnEntries(draft: Draft, index: StoredIndex): OwnEntries | Promise<OwnEntries> {
+  if (draft.listWrites().size === 0) return NONE
+  const byIndex = ledgers.get(draft) ?? new Map<StoredIndex, Ledger>()
+  const ledger = byIndex.get(index) ?? new Ledger(draft, index)
+  ledgers.set(draft, byIndex.set(index, ledger))
+  return ledger.update()
+}
+
+/** Two rows may share unique values until the transaction ends, as during a swap. The newcomer is second. */
+export function toDuplicateKey(entry: string, key: Key): string {
+  return entry + SEPARATOR + encodeKey(key)
+}
+
+interface Part extends OwnEntries {
+  readonly own: Map<string, string | undefined>
+  /** The entries that each row leaves or takes, by its stored key. */
+  readonly byRow: Map<string, string[]>
+  readonly haveRowsMet: boolean
+}
+
+class Ledger {
+  readonly #draft: Draft
+  readonly #index: StoredIndex
+  /** With the number of the draft's writes that it covers. Null while it is being changed. */
+  #known: { readonly all: Part; readonly writes: number } | null = null
+
+  constructor(draft: Draft, index: StoredIndex) {
+    this.#draft = draft
+    this.#index = index
+  }
+
+  async update(): Promise<OwnEntries> {
+    const [known, writes] = [this.#known, this.#draft.writeCount]
+    if (known?.writes === writes) return known.all
+    this.#known = null
+    const all =
+      (known && (await this.#extend(known.all, this.#draft.listWritesSince(known.writes)))) ??
+      (await this.#plan(this.#draft.listWrites()))
+    if (writes !== null) this.#known = { all, writes }
+    return all
+  }
+
+  /** Null if rows meet. */
+  async #extend(all: Part, writes: Writes): Promise<Part | null> {
+    const part = all.haveRowsMet ? null : await this.#plan(writes)
+    if (part === null || part.haveRowsMet) return null
+    const outdated = new Set([...writes.keys()].flatMap((row) => all.byRow.get(row) ?? []))
+    for (const entry of part.own.keys()) if (all.own.has(entry) && !outdated.has(entry)) return null
+    for (const entry of outdated) all.own.delete(entry)
+    for (const [entry, owner] of part.own) all.own.set(entry, owner)
+    for (const row of writes.keys()) all.byRow.set(row, part.byRow.get(row) ?? [])
+    return all
+  }
+
+  async #plan(rows: Writes): Promise<Part> {
+    const [draft, index] = [this.#draft, this.#index]
+    const space = draft.store.layout.space(index.table)
+    const moves = await listMoves(draft, index, rows)
+    const { writes, duplicates } = await planEntries(draft, index, moves)
+    const own = new Map(writes)
+    for (const { key, entry } of duplicates)
+      own.set(toDuplicateKey(entry, key), JSON.stringify(key))
+    const byRow = new Map<string, string[]>()
+    let touches = 0
+    for (const { key, from, to } of moves) {
+      const [row, entries] = [
+        space + encodeKey(key),
+        [from, to].filter((each) => each !== undefined),
+      ]
+      byRow.set(row, byRow.get(row) ?? [])
+      byRow.get(row)?.push(...entries)
+      touches += entries.length
+    }
+    const hasDuplicates = duplicates.length > 0
+    return { own, byRow, hasDuplicates, haveRowsMet: hasDuplicates || touches > writes.size }
+  }
+}
