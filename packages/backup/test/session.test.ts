@@ -1,0 +1,41 @@
+import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { expect, test } from 'vitest'
+import { openArchive } from '../src/archive/open.ts'
+import { begin } from '../src/run/beginning.ts'
+import { HistoryError, toWitness } from '../src/run/history.ts'
+import { resolveSettings } from '../src/run/options.ts'
+import { Session } from '../src/run/session.ts'
+import { StatusKey } from '../src/run/status.ts'
+import { fetchStatus, listFiles, NEVER, newDirectory, newServer } from './support.ts'
+
+/** A runner that has taken its first full backup, and leads while the key `rival` is missing. */
+async function newLeader() {
+  const [{ client }, to] = [await newServer(), await newDirectory()]
+  const archive = await openArchive(to, {})
+  const runner = { ...resolveSettings({ to, log() {} }), client, archive }
+  const key = new StatusKey(runner, { key: 'rival', modRevision: 0 })
+  const beginning = await begin(runner, key, NEVER)
+  return { client, to, runner, key, beginning, status: (await fetchStatus(client))! }
+}
+
+test('a runner that no longer leads does not write the status', async () => {
+  const { client, key, status } = await newLeader()
+  await client.put('rival', '')
+  await expect(key.write(status, NEVER)).rejects.toThrow('taken over')
+})
+
+test('a runner does not write over the status of a cluster that was restored under it', async () => {
+  const { client, key, status } = await newLeader()
+  await client.put(BACKUP_KEYS.status, JSON.stringify({ ...status, timeline: null }))
+  await expect(key.write(status, NEVER)).rejects.toThrow(HistoryError)
+})
+
+test('a session saves nothing of a cluster that contradicts its history', async () => {
+  const { client, to, runner, key, beginning } = await newLeader()
+  const { revision } = await client.put('k', 'of the restored cluster')
+  const witnesses = [toWitness(Buffer.from('k'), revision, Buffer.from('of the old one'))]
+  const header = { ...beginning.header, witnesses }
+  const session = new Session(runner, key, { ...beginning, header })
+  await expect(session.run(NEVER, NEVER)).rejects.toThrow(HistoryError)
+  expect(await listFiles(to)).toEqual([beginning.full.name])
+})
