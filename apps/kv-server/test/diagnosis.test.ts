@@ -101,8 +101,18 @@ test.for([
   [{ runners: 0 }, /No runner is working/],
   [{ problem: 'saving changes failed' }, /Its runner reports: saving changes failed/],
   [{ gapAgeMs: 5_000 }, /^The backup had a gap 5 s ago/],
+  [{ revision: 0, problem: 'no bucket' }, /^There is no backup yet/],
+  [{ closed: ['shop/'] }, /^A put-back has closed the database shop\//],
 ] as const)('a backup with %j gives %s', ([facts, text]) => {
-  const well = { to: 'a', revision: 9, ageMs: 4_000, runners: 1, problem: null, gapAgeMs: null }
+  const well = {
+    to: 'a',
+    revision: 9,
+    ageMs: 4_000,
+    runners: 1,
+    problem: null,
+    gapAgeMs: null,
+    closed: [],
+  }
   const findings = diagnose({ ...cluster({}, {}, {}), backup: { ...well, ...facts } })
   expect(findings).toMatchObject([{ text: expect.stringMatching(text) }])
 })

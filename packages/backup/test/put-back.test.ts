@@ -75,8 +75,13 @@ test('after a stop in the middle a database stays closed, and a new plan does th
   expect((await client.get('db/.catalog'))?.text).toContain('put-back')
   const rest = await plan('db/')
   expect(rest.changes).toHaveLength(300 - 127 + 1)
-  await rest.apply()
+  expect(await read('.coracle/backup/put-back/')).toEqual({ '.coracle/backup/put-back/db/': '' })
+  const { revisionBefore: revision } = await rest.apply()
   expect(await read('db/')).toEqual(before)
+  expect(await read('.coracle/backup/put-back/')).toEqual({})
+  expect((await client.range({ prefix: 'db/' }, { revision })).pairs).toMatchObject([
+    { text: CATALOG },
+  ])
 })
 
 test.for([

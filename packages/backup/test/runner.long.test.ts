@@ -188,6 +188,16 @@ test('a runner saves a lost file again, while the cluster has its revisions', as
   )
 })
 
+test('a runner warns if the archive has lost the timeline, as a directory of another machine has', async () => {
+  const { client, to, runner } = await newBackedUp()
+  await runner.close()
+  await rm(to, { recursive: true })
+  const next = await newRunner(client, { to })
+  expect((await next.logged('backup-gap')).message).toContain('do not share this directory')
+  await saved(client)
+  expect((await fetchStatus(client))?.gapTime).toBeGreaterThan(0)
+})
+
 test('an archive refuses another cluster, though it has the same id', async () => {
   const { to, runner } = await newBackedUp()
   await runner.close()

@@ -4,6 +4,8 @@
 export const BACKUP_KEYS = {
   prefix: '.coracle/backup/',
   status: '.coracle/backup/status',
+  /** With the prefix of a database after it: a put-back may have closed that. */
+  putBack: '.coracle/backup/put-back/',
   /** The name of the election, after the prefix. */
   election: 'runners',
 } as const

@@ -125,7 +125,9 @@ test('calls, live queries and workers wait while a put-back has closed the catal
     counts[Symbol.asyncIterator]().next(),
     db.work('jobs', () => stop.abort(), { signal: stop.signal }),
   ])
-  await clock.sleep(2_000)
+  for (const call of [db.read, db.transaction])
+    await expect(call(({ rows }) => rows.get('a'), { timeoutMs: 500 })).rejects.toThrow('put-back')
+  await clock.sleep(1_000)
   await client.put('db/rows/a', '1')
   await client.put('db/.catalog', previous?.value ?? '')
   expect(await calls).toEqual([undefined, 1, { done: false, value: 0 }, undefined])

@@ -84,7 +84,10 @@ function Summary({ cluster }: { cluster: Cluster }) {
         {bytes(status.sizeBytes)}
       </Fact>
       {backup && (
-        <Fact label="Last backup" note={`revision ${number(backup.revision)}`}>
+        <Fact
+          label="Last backup"
+          note={`revision ${number(backup.revision)}${backup.to === null ? '' : ` in ${backup.to}`}`}
+        >
           {backup.revision === 0 ? 'None' : backup.ageMs === 0 ? 'Up to date' : ago(backup.ageMs)}
         </Fact>
       )}

@@ -1,5 +1,12 @@
 /** Writes the changes of a put-back. */
-import { ClientError, type Condition, type EtcdClient, type Operation } from '@coracle/etcd-client'
+import {
+  ClientError,
+  type Condition,
+  type EtcdClient,
+  type Operation,
+  type Pair,
+} from '@coracle/etcd-client'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
 import { CATALOG, CLOSED_CATALOG, DELETION_MARKERS, isClosed, toText } from './databases.ts'
 
@@ -74,6 +81,7 @@ export class Writer {
     const key = Buffer.from(database + CATALOG, 'latin1')
     const commits = this.#commits
     this.#options.signal?.throwIfAborted()
+    await this.#signpost(database, { isClosed: true })
     this.#closed = database
     // No write takes the signal: after an abort, nobody would know whether it has taken effect.
     const { revision, previous } = await this.#client
@@ -82,7 +90,7 @@ export class Writer {
         if (isNotApplied(error)) this.#closed = null
         throw error
       })
-    this.#firstRevision ??= revision
+    this.#firstRevision ??= await this.#findClosing(key, revision, previous)
     const own = { key, modRevision: revision }
     try {
       await this.#mend(database, own)
@@ -96,6 +104,25 @@ export class Writer {
       throw error
     }
     this.#closed = null
+    await this.#signpost(database, { isClosed: false })
+  }
+
+  /** Tells `coracle status` which catalog to look at. The user may lack the right, and nothing rests on it. */
+  async #signpost(database: string, state: { readonly isClosed: boolean }): Promise<void> {
+    const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
+    const client = this.#client
+    await Promise.allSettled([state.isClosed ? client.put(key, '') : client.delete(key)])
+  }
+
+  /** The revision since which the catalog is closed, which an attempt that was interrupted may have done. */
+  async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
+    if (!previous || !isClosed(previous.value)) return revision
+    const [before] = await Promise.allSettled([
+      this.#client.get(key, { revision: previous.modRevision - 1 }),
+    ])
+    // After a compaction, the oldest closing that is known has to do.
+    const earlier = before.status === 'fulfilled' ? before.value : null
+    return await this.#findClosing(key, previous.modRevision, earlier)
   }
 
   /** The service has written until the catalog was closed, so the steps of the preview are out of date. */

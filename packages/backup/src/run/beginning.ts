@@ -30,7 +30,9 @@ export async function begin(
   const { client, archive, log, now } = runner
   const status = await key.read(signal)
   const timeline = await findTimeline(runner, status, signal)
-  if (timeline === undefined) return await beginTimeline(runner, key, status, signal)
+  const gapTime = noteLoss(runner, status, timeline)
+  if (timeline === undefined)
+    return { ...(await beginTimeline(runner, key, status, signal)), gapTime }
   const last = findSpans(timeline).at(-1)?.last ?? timeline.last
   const header = await archive.readHeader(last.name, signal).catch((error: unknown) => {
     // One damaged file must not end all backups.
@@ -62,7 +64,18 @@ export async function begin(
   }
   const branched = { timeline: timeline.name, revision: status.revision }
   const parent = isOwn ? branched : status.parent
-  return await beginTimeline(runner, key, { ...status, lineage: lineage ?? null, parent }, signal)
+  const before = { ...status, lineage: lineage ?? null, parent }
+  return { ...(await beginTimeline(runner, key, before, signal)), gapTime }
+}
+
+/** The present time if the archive lacks what was saved at its address, and otherwise 0. */
+function noteLoss(runner: Runner, status: BackupStatus, found: Timeline | undefined): number {
+  const { archive, log, now } = runner
+  if (status.to !== archive.address || status.revision === 0 || found?.name === status.timeline)
+    return 0
+  const message = `${archive.address} lacks timeline ${status.timeline}, which was saved there: it was deleted, or the runners do not share this directory`
+  log({ level: 'warn', type: 'backup-gap', message })
+  return now()
 }
 
 /** The timeline that the status names, or else the newest. Of the first, only recent files may be listed. */
@@ -87,7 +100,7 @@ async function beginTimeline(
   key: StatusKey,
   before: BackupStatus,
   signal: AbortSignal,
-): Promise<Beginning> {
+): Promise<Omit<Beginning, 'gapTime'>> {
   const { client, archive, log, now } = runner
   const timeline = formatTimeline(now(), randomBytes(4).toString('hex'))
   const { clusterId } = await fetchPosition(client, signal)
@@ -101,7 +114,7 @@ async function beginTimeline(
   const after = parent && `, after revision ${parent.revision} of ${parent.timeline}`
   const message = `began timeline ${timeline}${after ?? ''}`
   log({ level: 'info', type: 'backup-timeline', message, fields: { timeline } })
-  return { ...beginning, gapTime: 0 }
+  return beginning
 }
 
 async function beginWithFull(

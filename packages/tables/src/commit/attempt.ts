@@ -32,7 +32,7 @@ export type Void =
   /** A read failed. */
   | { readonly type: 'failed'; readonly error: unknown }
   /** It needs something that is not there yet. */
-  | { readonly type: 'postponed'; readonly until: Promise<unknown> }
+  | { readonly type: 'postponed'; readonly until: Promise<unknown>; readonly cause?: unknown }
 
 export type Outcome =
   | { readonly type: 'returned'; readonly value: unknown }
@@ -144,9 +144,9 @@ export class Attempt {
     this.#refusal ??= reason
   }
 
-  /** Makes the call run again when the promise has resolved, or reject as it does. */
-  postpone(until: Promise<unknown>): void {
-    this.#void ??= { type: 'postponed', until }
+  /** Makes the call run again when the promise has resolved, or reject as it does. A timeout tells the cause. */
+  postpone(until: Promise<unknown>, cause?: unknown): void {
+    this.#void ??= { type: 'postponed', until, cause }
   }
 
   /** Whether the time had come when the attempt began. If not, what it has read holds only until then. */

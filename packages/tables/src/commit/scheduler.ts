@@ -116,7 +116,7 @@ export class Scheduler implements Host {
     if (outcome.type === 'postponed') {
       // What it waits for may have to write where it has read.
       this.#reservations.release(call, { isServed: false })
-      this.hold(call, outcome.until)
+      this.#holdThen(call, outcome.until, () => this.requeue(call), outcome.cause)
     } else if (isTransient(outcome.error)) {
       this.#hasFailed = true
       this.requeue(call, outcome.error)
@@ -165,7 +165,8 @@ export class Scheduler implements Host {
     const run = async (): Promise<void> => {
       const outcome = await call.run(this.takeSnapshot(isLocal))
       if (!isVoid(outcome)) call.conclude()
-      else if (outcome.type === 'postponed') this.#holdThen(call, outcome.until, again)
+      else if (outcome.type === 'postponed')
+        this.#holdThen(call, outcome.until, again, outcome.cause)
       else if (!isTransient(outcome.error)) call.fail(outcome.error)
       else this.#holdThen(call, clock.sleep(RETRY_MS, closed), again, outcome.error)
     }

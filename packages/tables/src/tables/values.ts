@@ -51,8 +51,9 @@ function recallCatalog(attempt: Attempt, text: string | undefined): Catalog {
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
   if (text === PUT_BACK) {
-    store.warn('calls wait for a put-back from a backup; if that has stopped, repeat it')
-    attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed))
+    const reason = 'calls wait for a put-back from a backup; if that has stopped, repeat it'
+    store.warn(reason)
+    attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed), new Error(reason))
   }
   const catalog = parseCatalog(store.layout.catalog, text)
   parsed.set(store, { text, catalog })

@@ -1,5 +1,5 @@
 /** How far the continuous backup of a cluster is, according to its runners. */
-import { type CallOptions, ClientError, type EtcdClient } from '@coracle/etcd-client'
+import { type CallOptions, ClientError, type EtcdClient, type Pair } from '@coracle/etcd-client'
 import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
@@ -13,6 +13,8 @@ export interface BackupFacts {
   readonly problem: string | null
   /** For how long the last gap has been over; null if there was none. */
   readonly gapAgeMs: number | null
+  /** The prefixes of the databases of `@coracle/tables` that a put-back has closed. */
+  readonly closed: readonly string[]
 }
 
 const TIMEOUT_MS = 2_000
@@ -43,5 +45,25 @@ export async function fetchBackup(
     runners: found.pairs.filter(({ lease }) => lease !== 0n).length,
     problem,
     gapAgeMs: gapTime === 0 ? null : now - gapTime,
+    closed: await findClosed(etcd, found.pairs, options),
   }
+}
+
+/** The key of a put-back may outlast it, so the catalog decides. */
+async function findClosed(
+  etcd: EtcdClient,
+  pairs: readonly Pair[],
+  options: CallOptions,
+): Promise<string[]> {
+  const databases = pairs
+    .filter(({ keyText }) => keyText.startsWith(BACKUP_KEYS.putBack))
+    .map(({ keyText }) => keyText.slice(BACKUP_KEYS.putBack.length))
+  const local = { ...options, serializable: true, timeoutMs: TIMEOUT_MS }
+  const catalogs = await Promise.allSettled(
+    databases.map((database) => etcd.get(`${database}.catalog`, local)),
+  )
+  return databases.filter((_, at) => {
+    const catalog = catalogs[at]
+    return catalog?.status !== 'fulfilled' || catalog.value?.text.includes('"format":"put-back"')
+  })
 }

@@ -260,8 +260,14 @@ function* versions({ members }: ClusterFacts): Iterable<Finding> {
 
 function* backups({ backup }: ClusterFacts): Iterable<Finding> {
   if (!backup) return
-  const { ageMs, runners, problem, gapAgeMs } = backup
-  const age = `The backup is ${formatDuration(ageMs)} old.`
+  const { revision, ageMs, runners, problem, gapAgeMs, closed } = backup
+  for (const database of closed)
+    yield critical(
+      `A put-back has closed the database ${database}, whose calls wait.`,
+      'If `coracle backup put-back` is no longer running, repeat it.',
+    )
+  const age =
+    revision === 0 ? 'There is no backup yet.' : `The backup is ${formatDuration(ageMs)} old.`
   if (problem !== null) yield warning(`${age} Its runner reports: ${problem}.`, 'See its log.')
   else if (runners === 0)
     yield warning(
@@ -271,7 +277,7 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
   else if (ageMs > BACKUP_AGE_MS) yield warning(age, 'See the log of its runner.')
   if (gapAgeMs !== null && gapAgeMs < RECENT_GAP_MS)
     yield warning(
-      `The backup had a gap ${formatDuration(gapAgeMs)} ago: the history was compacted before it was saved.`,
+      `The backup had a gap ${formatDuration(gapAgeMs)} ago: the history was compacted before it was saved, or the archive lost files.`,
       '`coracle backup list` shows what can be restored. Keep more history, or start a second runner.',
     )
 }

@@ -52,7 +52,7 @@ function addFlags(command: Command): Command {
 async function printReport(report: ArchiveReport, { writeOut }: Flags): Promise<void> {
   if (writeOut === 'json') return await printIfRead([JSON.stringify(report)])
   await printIfRead(report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))))
-  for (const problem of report.problems) printError(`warning: ${problem}`)
+  for (const problem of report.problems) printError(problem)
 }
 
 function* formatTimeline(timeline: TimelineReport): Iterable<string> {
