@@ -104,7 +104,8 @@ test.for([
       await client.put('db/jobs/1', 'late')
       return await txn(request)
     })
-    expect(await planned.apply()).toEqual({ revisionBefore: revision })
+    // The key that tells of the put-back takes one revision.
+    expect(await planned.apply()).toEqual({ revisionBefore: revision + 1 })
     expect(await read('db/')).toEqual(before)
   },
 )

@@ -49,6 +49,8 @@ export class Scheduler implements Host {
   #hasFailed = false
   /** The latest linearizable and local one. Weak, since they have all the rows that their queries have read. */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
+  /** The snapshot for the queries that arrive now, before the member has begun to catch up. */
+  #catchingUp: Promise<Snapshot> | null = null
 
   constructor(store: Store) {
     this.#store = store
@@ -89,11 +91,9 @@ export class Scheduler implements Host {
 
   /** Unless it is local, a snapshot includes all that is committed now. Calls that arrive together share it. */
   takeSnapshot(isLocal = false): Snapshot {
-    const store = this.#store
-    if (store.shortcut.findRevision(isLocal) !== null) return new Snapshot(store, { isLocal })
     const shared = this.#snapshots.get(isLocal)?.deref()
     if (shared?.hasBegun === false) return shared
-    const snapshot = new Snapshot(store, { isLocal })
+    const snapshot = new Snapshot(this.#store, { isLocal })
     this.#snapshots.set(isLocal, new WeakRef(snapshot))
     return snapshot
   }
@@ -163,7 +163,10 @@ export class Scheduler implements Host {
     const { clock, closed, halt } = this.#store
     const again = (): void => this.#query(call, isLocal)
     const run = async (): Promise<void> => {
-      const outcome = await call.run(this.takeSnapshot(isLocal))
+      const snapshot = this.#takeForQuery(isLocal)
+      const ready = snapshot instanceof Promise ? await snapshot : snapshot
+      if (call.isSettled) return
+      const outcome = await call.run(ready)
       if (!isVoid(outcome)) call.conclude()
       else if (outcome.type === 'postponed')
         this.#holdThen(call, outcome.until, again, outcome.cause)
@@ -171,6 +174,20 @@ export class Scheduler implements Host {
       else this.#holdThen(call, clock.sleep(RETRY_MS, closed), again, outcome.error)
     }
     run().catch(halt)
+  }
+
+  /** A member in the process catches up before the query begins, which then reads all at once. */
+  #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
+    const store = this.#store
+    const { shortcut, link } = store
+    if (!shortcut.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
+    if (isLocal || shortcut.findRevision(Infinity) !== null) return new Snapshot(store, { isLocal })
+    // Calls that arrive together share the wait, and the snapshot.
+    return (this.#catchingUp ??= Promise.resolve().then(async () => {
+      this.#catchingUp = null
+      const latest = await shortcut.catchUp()
+      return latest === null ? this.takeSnapshot() : new Snapshot(store, { latest })
+    }))
   }
 
   #wake(): void {

@@ -10,8 +10,9 @@ import {
 import type { Link } from './link.ts'
 import { type Stored, toMissing } from './stored.ts'
 
-/** In pairs: a few milliseconds, with all that their callers do with them. */
-const BUDGET = 1_000
+/** In pairs: some 20 ms, with all that their callers do with them. */
+const BUDGET = 4_000
+const PAIRS_PER_READ = 8
 const BYTES_PER_PAIR = 1_024
 
 export class Shortcut {
@@ -38,18 +39,20 @@ export class Shortcut {
     return this.#spent >= BUDGET
   }
 
-  /** The revision of the member, if that will do without asking the others. */
-  findRevision(isLocal: boolean): number | null {
+  /** The revision of the member, if it has reached `atLeast`, or knows that it is the latest. */
+  findRevision(atLeast: number): number | null {
     const member = findLocalMember(this.#etcd)
     const revision = member?.revision ?? null
-    if (revision === null) return null
-    return (isLocal && revision >= this.#link.lastCommit) || member?.isCurrent ? revision : null
+    return revision !== null && (revision >= atLeast || member?.isCurrent) ? revision : null
   }
 
-  /** The revision of the member, once it has every write that was acknowledged before. */
+  /** The revision of the member, once it has every write that was acknowledged before. Never rejects. */
   async catchUp(): Promise<number | null> {
     const member = this.isOpen ? findLocalMember(this.#etcd) : null
-    return member !== null && (await this.#link.follow(member.catchUp())) ? member.revision : null
+    if (member === null || !(await this.#link.follow(member.catchUp()))) return null
+    // That has taken a turn of the event loop.
+    this.#spent = 0
+    return member.revision
   }
 
   get(keys: readonly string[], revision: number): Stored[] | null {
@@ -64,7 +67,7 @@ export class Shortcut {
   #pay<Pair extends TextPair | undefined>(pairs: Pair[] | null | undefined): Pair[] | null {
     if (!pairs) return null
     const wasSpent = this.isSpent
-    this.#spent++
+    this.#spent += PAIRS_PER_READ
     for (const pair of pairs) this.#spent += 1 + (pair?.value.length ?? 0) / BYTES_PER_PAIR
     if (this.isSpent && !wasSpent) detached(() => this.#clock.schedule(() => (this.#spent = 0)))
     return pairs

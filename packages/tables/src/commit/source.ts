@@ -14,6 +14,8 @@ export interface ScanOptions {
 export interface SnapshotOptions {
   /** It asks no other member, and so may lack the latest commits of other processes. */
   readonly isLocal?: boolean
+  /** A revision that was the latest after its call began. A member that has it need not ask the others. */
+  readonly latest?: number
   /** It also looks at what other processes ask of commits: their reservations, and their wait for the turn. */
   readonly isForCommit?: boolean
 }
@@ -50,8 +52,8 @@ export class Source {
   /** As `begin`, if the shortcut can do it now. Otherwise null. */
   beginAtOnce(keys: readonly string[]): Beginning | null {
     const { shortcut } = this.#store
-    const { isLocal = false, isForCommit } = this.#options
-    const revision = isForCommit || shortcut.isSpent ? null : shortcut.findRevision(isLocal)
+    const mustWait = this.#options.isForCommit || shortcut.isSpent
+    const revision = mustWait ? null : shortcut.findRevision(this.#findLeast())
     const stored = revision === null ? null : shortcut.get(keys, revision)
     return stored && { revision: revision as number, stored, ...NO_RIVALS }
   }
@@ -67,7 +69,7 @@ export class Source {
     const { shortcut, link } = this.#store
     const { isLocal = false } = this.#options
     const { lastCommit } = link
-    const revision = shortcut.findRevision(isLocal) ?? (await shortcut.catchUp())
+    const revision = shortcut.findRevision(this.#findLeast()) ?? (await shortcut.catchUp())
     if (revision !== null) return await this.#beginAt(revision, keys)
     const local = isLocal ? await this.#requestBeginning(keys, true) : null
     return local && local.revision >= lastCommit ? local : await this.#requestBeginning(keys, false)
@@ -108,6 +110,12 @@ export class Source {
       etcd.range(range, { ...options, ...at, countOnly: true }),
     )
     return count
+  }
+
+  /** The least revision that will do. */
+  #findLeast(): number {
+    const { isLocal, latest = Infinity } = this.#options
+    return isLocal ? this.#store.link.lastCommit : latest
   }
 
   async #beginAt(revision: number, keys: readonly string[]): Promise<Beginning> {

@@ -60,7 +60,11 @@ export class TableHandle implements TableReader, TableWriter {
     this.#space = context.store.layout.space(name)
     // An index with the name count or page hides that method, which release 0.3 did not have.
     for (const index in definition.indexes)
-      Reflect.set(this, index, new IndexHandle(context, declarations, `${name}.${index}`))
+      (this as Record<string, unknown>)[index] = new IndexHandle(
+        context,
+        declarations,
+        `${name}.${index}`,
+      )
   }
 
   get(key: Key): Promise<unknown> {
