@@ -81,6 +81,7 @@ const STATEMENTS = {
   both: 'select * from accounts where id in ($1, $2) order by id',
   set: 'update accounts set sum = $2 where id = $1',
   move: 'update accounts set sum = sum + case id when $1 then -1 else 1 end where id in ($1, $2)',
+  insertOne: `insert into orders values ('o' || $1::int, $1::int % 997, $1::int, $2)`,
   insert: `insert into orders select 'o' || id, id % 997, id, $2 from unnest($1::int[]) id`,
 }
 
@@ -89,7 +90,10 @@ function toShop(pool: pg.Pool): Shop {
     get: (key) => ask(pool, 'get', key),
     list: (owner) => ask(pool, 'list', owner),
     transfer: (from, to) => retry(() => transfer(pool, from, to)),
-    insert: (ids) => ask(pool, 'insert', ids, PADDING),
+    insert: (ids) =>
+      ids.length === 1
+        ? ask(pool, 'insertOne', ids[0], PADDING)
+        : ask(pool, 'insert', ids, PADDING),
   }
 }
 

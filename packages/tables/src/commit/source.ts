@@ -161,9 +161,9 @@ export class Source {
     { limit, reverse }: ScanOptions,
     revision: number,
   ): Promise<{ readonly page: Stored[]; readonly more: boolean }> {
-    const { shortcut, pacer } = this.#store
+    const { shortcut, pacer, clock } = this.#store
     const isText = typeof from === 'string' && typeof to === 'string'
-    if (shortcut.isSpent) await pacer.rest()
+    if (shortcut.isSpent) await clock.nextTurn()
     const page = isText ? shortcut.scan({ from, to, limit, reverse }, revision) : null
     if (page !== null) return { page, more: page.length === limit }
     const order = reverse ? 'descending' : 'ascending'
