@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { freeAddresses } from '@coracle/tooling-test-support'
-import pg from 'pg'
+import { DatabaseError, Pool, type PoolClient, type QueryResult } from 'pg'
 import { OWNERS, PADDING, ROWS, type Shop } from './calls.ts'
 
 const DEBIAN = '/usr/lib/postgresql'
@@ -52,7 +52,7 @@ export async function startPostgres(programs: string): Promise<Postgres> {
     started.push(data)
   }
   const connection = { host: '127.0.0.1', port: Number(ports[0]), user: 'postgres' }
-  const pool = new pg.Pool({ ...connection, max: CONNECTIONS, idleTimeoutMillis: 0 })
+  const pool = new Pool({ ...connection, max: CONNECTIONS, idleTimeoutMillis: 0 })
   await pool.query(SCHEMA)
   const { rows } = await pool.query<{ server_version: string }>('show server_version')
   const shop = toShop(pool)
@@ -85,7 +85,7 @@ const STATEMENTS = {
   insert: `insert into orders select 'o' || id, id % 997, id, $2 from unnest($1::int[]) id`,
 }
 
-function toShop(pool: pg.Pool): Shop {
+function toShop(pool: Pool): Shop {
   return {
     get: (key) => ask(pool, 'get', key),
     list: (owner) => ask(pool, 'list', owner),
@@ -97,7 +97,7 @@ function toShop(pool: pg.Pool): Shop {
   }
 }
 
-async function transfer(pool: pg.Pool, from: string, to: string): Promise<void> {
+async function transfer(pool: Pool, from: string, to: string): Promise<void> {
   const client = await pool.connect()
   try {
     await client.query('begin isolation level serializable')
@@ -114,10 +114,10 @@ async function transfer(pool: pg.Pool, from: string, to: string): Promise<void> 
 
 /** A statement with a name is prepared once on each connection. */
 function ask(
-  on: pg.Pool | pg.PoolClient,
+  on: Pool | PoolClient,
   name: keyof typeof STATEMENTS,
   ...values: unknown[]
-): Promise<pg.QueryResult<{ id: string; sum: number }>> {
+): Promise<QueryResult<{ id: string; sum: number }>> {
   return on.query({ name, text: STATEMENTS[name], values })
 }
 
@@ -127,6 +127,6 @@ async function retry(transact: () => Promise<unknown>): Promise<unknown> {
     try {
       return await transact()
     } catch (error) {
-      if (!(error instanceof pg.DatabaseError && error.code?.startsWith('40'))) throw error
+      if (!(error instanceof DatabaseError && error.code?.startsWith('40'))) throw error
     }
 }
