@@ -61,3 +61,15 @@ test.each([
   const error = Object.assign(new Error(code), { code, syscall: 'listen', address: '::1', port })
   expect(howToChangePort(error, config)).toContain(flag)
 })
+
+test('a socket that no flag names gets no advice about addresses', () => {
+  const lock = { code: 'EROFS', syscall: 'listen', address: '/data/raft/lock', port: -1 }
+  expect(howToChangePort(Object.assign(new Error('EROFS'), lock), resolve([]))).toBe('')
+})
+
+test.each(['--listen-metrics-urls', '--listen-client-http-urls'])(
+  '%s with https and no certificate',
+  (flag) => {
+    expect(() => resolve([`${flag}=https://127.0.0.1:2381`])).toThrow(`provided for ${flag} with`)
+  },
+)

@@ -209,6 +209,22 @@ describe('a member that cannot start logs the reason in one line', () => {
     expect(refusal).toContain(`data directory ${raft} is corrupted: log-1 is truncated`)
   })
 
+  // A mount namespace needs root.
+  test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
+    'a data directory on a read-only file system',
+    async () => {
+      await using cluster = await startCluster({ size: 1 })
+      const [member] = cluster.members as [TestMember]
+      await member.kill()
+      const script = 'mount --bind -o ro "$0" "$0" && exec "$@"'
+      const program = [process.execPath, builtProgram('main'), ...member.flags]
+      const args = ['--mount', 'sh', '-c', script, member.plan.dataDir, ...program]
+      expect(spawnSync('unshare', args, { encoding: 'utf8' }).stderr).toContain(
+        'is on a read-only file system; under systemd, add it to ReadWritePaths=',
+      )
+    },
+  )
+
   test('a data directory that cannot be created', async () => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster

@@ -1,6 +1,6 @@
 /** Snapshots restored as the guides of etcd and Kubernetes describe, and members started with their previous flags. */
 import { spawnSync } from 'node:child_process'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -201,6 +201,19 @@ test('a member joins a restored cluster', async () => {
   })
   await expectAllHold(cluster.members, 'kept/', DATA)
 })
+
+test.runIf(process.getuid?.() === 0)(
+  'what root restores belongs to the owner of the data directory',
+  async () => {
+    const dataDir = join(old.directory, 'of-a-service')
+    await mkdir(dataDir)
+    await chown(dataDir, 4_711, 4_711)
+    restore(dataDir)
+    const names = await readdir(dataDir, { recursive: true })
+    const files = await Promise.all(names.map((name) => lstat(join(dataDir, name))))
+    expect(new Set(files.map(({ uid }) => uid))).toEqual(new Set([4_711]))
+  },
+)
 
 test('a member does not start from an interrupted restore, which can be repeated', async () => {
   await using cluster = await planned(1)

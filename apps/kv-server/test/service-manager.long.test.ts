@@ -1,11 +1,12 @@
 /** Notifications to systemd, for units with Type=notify. */
 import { spawnSync } from 'node:child_process'
-import { readFile, writeFile } from 'node:fs/promises'
+import { open, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
+import { recordRemoval } from '../src/member/data-dir/identity.ts'
 import { startMember } from '../src/tools/processes/index.ts'
-import { builtProgram, createCluster, type TestMember } from './members.ts'
+import { builtProgram, createCluster, startCluster, type TestMember } from './members.ts'
 import { type Notice, NotifySocket } from './notify-socket.ts'
 
 test.runIf(process.platform === 'linux').each(['in the file system', 'with an abstract name'])(
@@ -37,6 +38,40 @@ test.runIf(process.platform === 'linux').each(['in the file system', 'with an ab
     expect(await member.exited).toMatchObject({ code: 0 })
   },
 )
+
+test.runIf(process.platform === 'linux')(
+  'a removed member ends its start before it exits, so that systemd does not start it again',
+  async () => {
+    await using cluster = await startCluster({ size: 1 })
+    const [member] = cluster.members as [TestMember]
+    await member.kill()
+    await recordRemoval(member.plan)
+    const address = join(cluster.directory, 'notify')
+    using manager = new NotifySocket(address)
+    const { status } = spawnSync(process.execPath, [builtProgram('main'), ...member.flags], {
+      env: { ...process.env, NOTIFY_SOCKET: address },
+    })
+    expect([status, manager.take()?.state]).toEqual([0, 'READY=1'])
+  },
+)
+
+test.each([
+  ['is', /^<2>\{"level":"fatal"/m],
+  ['is not', /^\{"level":"fatal"/m],
+])('a line has a priority only for the journal, which stderr %s', async (is, line) => {
+  await using cluster = await startCluster({ size: 1 })
+  const [{ flags }] = cluster.members as [TestMember]
+  const path = join(cluster.directory, 'journal')
+  const journal = await open(path, 'w')
+  const { dev, ino } = await journal.stat({ bigint: true })
+  // The data directory is in use.
+  spawnSync(process.execPath, [builtProgram('main'), ...flags], {
+    env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
+    stdio: ['ignore', 'ignore', journal.fd],
+  })
+  await journal.close()
+  expect(await readFile(path, 'utf8')).toMatch(line)
+})
 
 test('a failed notification is a warning, and the member serves clients', async () => {
   await using cluster = await createCluster({ size: 1 })

@@ -1,5 +1,5 @@
 /** The log of a member: JSON lines with etcd's field names, or readable text. */
-import { openSync } from 'node:fs'
+import { fstatSync, openSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import pc from 'picocolors'
 import { type DestinationStream, type Logger, pino } from 'pino'
@@ -31,11 +31,13 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
   const streams = targets.map((target) => {
     const isTerminal = format === '' && typeof target === 'number' && isatty(target)
     const formatted = isTerminal ? terminalLine : format === 'console' ? consoleLine : jsonLine
-    return { stream: openOutput(target), isTerminal, formatted }
+    const prefix = isJournal(target) ? syslogPrefix : () => ''
+    return { stream: openOutput(target), isTerminal, formatted, prefix }
   })
   const destination: DestinationStream = {
     write(line) {
-      for (const { stream, formatted } of streams) stream.write(formatted(line))
+      for (const { stream, formatted, prefix } of streams)
+        stream.write(prefix(line) + formatted(line))
     },
   }
   return {
@@ -51,6 +53,27 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
 function resolveOutput(output: string): number | string {
   if (output === 'stdout') return 1
   return ['default', 'stderr', 'systemd/journal'].includes(output) ? 2 : output
+}
+
+/** A child process inherits `$JOURNAL_STREAM` even if its output goes elsewhere (systemd.exec(5)). */
+function isJournal(target: number | string): boolean {
+  const journal = process.env['JOURNAL_STREAM']
+  if (journal === undefined || typeof target !== 'number') return false
+  const { dev, ino } = fstatSync(target, { bigint: true })
+  return journal === `${dev}:${ino}`
+}
+
+/** The journal takes the prefix off, and keeps it as the priority of the line (sd-daemon(3)). */
+function syslogPrefix(line: string): string {
+  return `<${PRIORITIES[parseLine(line).level] ?? PRIORITIES['info']}>`
+}
+
+const PRIORITIES: Readonly<Record<string, number>> = {
+  debug: 7,
+  info: 6,
+  warn: 4,
+  error: 3,
+  fatal: 2,
 }
 
 function openOutput(target: number | string): ReturnType<typeof pino.destination> {

@@ -5,7 +5,7 @@ import { readLine } from './read-line.ts'
 export async function askPassword(prompt: string): Promise<string> {
   const line = process.stdin.isTTY ? await askTerminal(prompt) : (await readLine())?.toString()
   if (line === undefined) throw new UsageError('no password was entered')
-  return line.replace(/\r$/, '')
+  return line
 }
 
 async function askTerminal(prompt: string): Promise<string | undefined> {

@@ -1,5 +1,7 @@
 /** Decodes text files in the encodings of common editors. */
 
+export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
+
 /**
  * Decodes UTF-8, or UTF-16 with or without a byte order mark, and normalizes line ends to `\n`. Throws an
  * Error that names the line for other encodings: a guess could change letters of a name or a path.
@@ -17,7 +19,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** Every other byte of ASCII text in UTF-16 is zero. UTF-8 text has no zero bytes. */
-function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+export function detectEncoding([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
   return 'utf-8'

@@ -2,7 +2,14 @@
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { Settings } from '../flags/parse.ts'
 import { resolveClientTls, idleTls, resolvePeerTls, type TlsConfig } from './tls.ts'
-import { advertisedClientUrls, type Endpoint, parseHost, urls } from './urls.ts'
+import {
+  advertisedClientUrls,
+  type Endpoint,
+  listenEndpoints,
+  type ListenFlag,
+  parseHost,
+  urls,
+} from './urls.ts'
 
 export interface Security {
   /** Null: no client URL is https. */
@@ -36,7 +43,7 @@ export function resolveSecurity(settings: Settings, listening: Listening): Secur
   })
   if (clientTls === null && wanted.clients)
     throw new UsageError(
-      'TLS key/cert (--cert-file, --key-file) must be provided for client urls with HTTPS scheme: set both, or --auto-tls for a generated certificate',
+      `TLS key/cert (--cert-file, --key-file) must be provided for ${nameSecureUrls(settings)} with HTTPS scheme: set both, or --auto-tls for a generated certificate`,
     )
   if (peerTls === null && wanted.members)
     throw new UsageError(
@@ -48,6 +55,14 @@ export function resolveSecurity(settings: Settings, listening: Listening): Secur
 /** Warnings about flags without an effect. */
 export function idleSecurity(settings: Settings, listening: Listening): readonly string[] {
   return idleTls(settings, wantedBy(listening))
+}
+
+/** The first kind of URL that needs the certificate for clients; `client urls` is etcd's wording. */
+function nameSecureUrls(settings: Settings): string {
+  const endpoints = listenEndpoints(settings)
+  const isSecure = (flag: ListenFlag): boolean => endpoints[flag].some((each) => each.isSecure)
+  if (isSecure('listen-client-urls')) return 'client urls'
+  return isSecure('listen-client-http-urls') ? '--listen-client-http-urls' : '--listen-metrics-urls'
 }
 
 function wantedBy({ clients, peers }: Listening): Parameters<typeof idleTls>[1] {

@@ -1,6 +1,6 @@
 /** `member.json`: the member that a data directory belongs to. A member must not vote with another's log (§5.2). */
 import { existsSync } from 'node:fs'
-import { chmod, readdir, readFile, stat } from 'node:fs/promises'
+import { access, chmod, constants, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
@@ -149,12 +149,29 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
       )
     if (foreign.length > 0)
       log.warn({ 'data-dir': dataDir, files: foreign }, 'found other files in the data directory')
+    await checkWritable(dataDir)
     await restrictAccess(dataDir, log)
     if (!isInUse) return null
     const identity = await readIdentity(dataDir)
     checkIdentity(config, identity)
     return identity
   })
+}
+
+const HOW_TO_MAKE_WRITABLE: Readonly<Record<string, string>> = {
+  EROFS: 'is on a read-only file system; under systemd, add it to ReadWritePaths= of the unit',
+  EACCES: 'is not writable by this user; give it to the user of the member with `chown -R`',
+}
+
+async function checkWritable(dataDir: string): Promise<void> {
+  for (const part of listPartDirectories(dataDir)) {
+    const path = existsSync(part) ? part : dataDir
+    await access(path, constants.W_OK).catch((cause: NodeJS.ErrnoException) => {
+      const advice = HOW_TO_MAKE_WRITABLE[cause.code ?? '']
+      if (advice === undefined) throw cause
+      throw new DirectoryError(`data directory ${dataDir} cannot be used: ${path} ${advice}`)
+    })
+  }
 }
 
 /**
@@ -220,7 +237,7 @@ export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
 }
 
 /** Records that the member was removed, so that it does not start again. */
-export function recordRemoval({ dataDir }: ServerConfig): Promise<void> {
+export function recordRemoval({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
   return amendIdentity(dataDir, { removed: true })
 }
 

@@ -3,7 +3,7 @@ import { causes, isListenError, isPortTaken } from '../../base/log/explain.ts'
 import type { Endpoint } from '../config/urls.ts'
 
 type Listening = Readonly<
-  Record<'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Endpoint[]>
+  Record<'listenClients' | 'listenPeers' | 'listenMetrics' | 'listenHttp', readonly Endpoint[]>
 >
 
 /** A suffix for errors about an address to listen on: the flags that change it. Empty for other errors. */
@@ -14,14 +14,17 @@ export function howToChangePort(error: unknown, listening: Listening): string {
     endpoints.some((endpoint) =>
       'port' in endpoint ? endpoint.port === failed.port : endpoint.path === failed.address,
     )
-  const [, flags = '--listen-client-urls'] =
+  const [, flags] =
     (
       [
         [listening.listenPeers, '--listen-peer-urls and --initial-advertise-peer-urls'],
         [listening.listenMetrics, '--listen-metrics-urls'],
         [listening.listenHttp, '--listen-client-http-urls'],
+        [listening.listenClients, '--listen-client-urls'],
       ] as const
     ).find(([endpoints]) => isAmong(endpoints)) ?? []
+  // The lock of a directory is a socket, too.
+  if (flags === undefined) return ''
   return isPortTaken(failed)
     ? `; is this member running already? change the port with ${flags}`
     : `; change the address with ${flags}`

@@ -31,7 +31,7 @@ import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
-import { reportToServiceManager } from './service-manager.ts'
+import { openServiceManager, type ServiceManager } from './service-manager.ts'
 import { type MemberState, openState } from './state.ts'
 import { openStorage } from './storage.ts'
 
@@ -61,13 +61,16 @@ export async function runMember(
     return failure === null ? OK : FAILED
   }
   for (const warning of warnings) log.warn(warning)
+  const manager = await openServiceManager(log)
   try {
-    await runUntil(faults, withHealthSocket(config), { log, tell })
+    await runUntil(faults, withHealthSocket(config), { log, tell, manager })
     return stopped()
   } catch (error) {
     if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
     if (error instanceof RemovedError) {
-      // As in etcd, exit code 0: a service manager must not restart a removed member.
+      // As in etcd, exit code 0: a service manager must not restart a removed member. For systemd, an exit
+      // before the end of the start is a failure, whatever its code.
+      manager.ready()
       log.warn(error.message)
       log.warn({ 'data-dir': config.dataDir }, 'data-dir used by this member must be removed')
       return OK
@@ -99,10 +102,14 @@ function stopSignal(log: Log): AbortSignal {
   return controller.signal
 }
 
+interface Audience extends Pick<RunOptions, 'log' | 'tell'> {
+  readonly manager: ServiceManager
+}
+
 async function runUntil(
   { stop, onFault }: DiskFaults,
   flags: ServerConfig,
-  { log, tell }: Pick<RunOptions, 'log' | 'tell'>,
+  { log, tell, manager }: Audience,
 ): Promise<void> {
   const claimed = await claimDirectory(flags, log)
   using security = await openSecurity(flags, log)
@@ -146,14 +153,14 @@ async function runUntil(
     const server = await startServer(config, { ...parts, signal: stop })
     await sealIdentity(config).catch((error: unknown) => log.warn(String(error)))
     const moving = address === null ? null : recordNewAddress(server, address, { config, log })
-    const greeting = greet(server, { config, tell })
+    const greeting = announceReady(server, config, { tell, manager })
     try {
       logStart(config, log)
-      using _ = await reportToServiceManager(server.ready, { log })
       await tuningGarbageCollection(() =>
         untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() }),
       )
     } finally {
+      manager.stopping()
       space[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
       await Promise.all([moving, greeting])
@@ -169,11 +176,14 @@ async function runUntil(
   }
 }
 
-async function greet(
+async function announceReady(
   { ready }: Server,
-  { config, tell }: { readonly config: ServerConfig; readonly tell: RunOptions['tell'] },
+  config: ServerConfig,
+  { tell, manager }: Omit<Audience, 'log'>,
 ): Promise<void> {
-  if (await ready) tell(firstSteps(config))
+  if (!(await ready)) return
+  manager.ready()
+  tell(firstSteps(config))
 }
 
 /** Records the new peer URLs in the data directory once the membership has them. */

@@ -7,16 +7,17 @@ type Send = (state: string) => boolean
 
 const RETRY_MS = 100
 
-/**
- * Sends READY=1 once the member serves clients, WATCHDOG=1 periodically if the service has a watchdog, and
- * STOPPING=1 on disposal. Does nothing without NOTIFY_SOCKET.
- */
-export async function reportToServiceManager(
-  ready: Promise<boolean>,
-  { log, env = process.env }: { readonly log: Log; readonly env?: NodeJS.ProcessEnv },
-): Promise<Disposable> {
+export interface ServiceManager {
+  /** The start is over. */
+  ready(): void
+  stopping(): void
+}
+
+/** Sends WATCHDOG=1 periodically if the service has a watchdog. Does nothing without NOTIFY_SOCKET. */
+export async function openServiceManager(log: Log): Promise<ServiceManager> {
+  const { env } = process
   const address = env['NOTIFY_SOCKET'] ?? ''
-  if (address === '') return { [Symbol.dispose]() {} }
+  if (address === '') return { ready() {}, stopping() {} }
   const send = await openSocket(address).catch((error: unknown) => () => {
     throw error
   })
@@ -31,14 +32,10 @@ export async function reportToServiceManager(
       warn(error)
     }
   }
-  const tellWhenReady = async (): Promise<void> => {
-    if (await ready) tell('READY=1')
-  }
-  tellWhenReady().catch(warn)
   // Until the process exits, so that a slow shutdown does not trigger the watchdog.
   const watchdogMs = parseWatchdogTimeout(env)
   if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), watchdogMs / 2).unref()
-  return { [Symbol.dispose]: () => tell('STOPPING=1') }
+  return { ready: () => tell('READY=1'), stopping: () => tell('STOPPING=1') }
 }
 
 /** The timeout of the watchdog. Null if it is disabled. */

@@ -14,6 +14,7 @@ import {
   listPartDirectories,
   storageLocation,
 } from '../../member/data-dir/identity.ts'
+import { copyOwnership } from '../../member/data-dir/owner.ts'
 import {
   forgetRestored,
   readRestored,
@@ -85,7 +86,10 @@ export function restoreSnapshot(
   })
 }
 
-/** Reserves the data directory for a restore. If that fails, it removes what the restore has written. */
+/**
+ * Reserves the data directory for a restore, and gives the files to the directory's owner. If the restore fails, it
+ * removes what that has written.
+ */
 export async function inFreeDirectory<Result>(
   options: Destination,
   restore: () => Promise<Result>,
@@ -101,7 +105,9 @@ export async function inFreeDirectory<Result>(
   const log = storageLocation(options)
   const hadLog = existsSync(log)
   try {
-    return await restore()
+    const result = await restore()
+    await copyOwnership(dataDir, dataDir)
+    return result
   } catch (error) {
     if (hadLog) for (const name of await filesIn(log)) await remove(join(log, name))
     else await remove(log)

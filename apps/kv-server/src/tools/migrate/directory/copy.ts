@@ -7,7 +7,6 @@ import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import type { Access } from '../operator/access.ts'
 import { say } from '../operator/say.ts'
-import { copyOwnership } from './owner.ts'
 
 /** Takes a snapshot of a running cluster, and restores it. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
@@ -19,7 +18,6 @@ export async function copyCluster(from: Access, flags: MemberFlags): Promise<voi
     bumpRevision: 0,
     skipHashCheck: false,
   })
-  await copyOwnership(dataDir, dataDir)
   say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
 Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
 }

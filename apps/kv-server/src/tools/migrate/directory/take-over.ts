@@ -14,12 +14,12 @@ import {
   MEMBER_FILES,
 } from '../../../member/data-dir/identity.ts'
 import { readRestored } from '../../../member/data-dir/restored.ts'
+import { copyOwnership } from '../../../member/data-dir/owner.ts'
 import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.ts'
 import { restoreSnapshot } from '../../snapshot/restore.ts'
 import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
-import { copyOwnership } from './owner.ts'
 
 export interface TakeOverFlags extends MemberFlags {
   readonly walDir?: string

@@ -1,7 +1,7 @@
 import { lchown, lstat, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ETCD_FINGERPRINT } from '../../../member/data-dir/etcd-data.ts'
-import { MEMBER_FILES } from '../../../member/data-dir/identity.ts'
+import { ETCD_FINGERPRINT } from './etcd-data.ts'
+import { MEMBER_FILES } from './identity.ts'
 
 /** If root has created a member, gives its files to the owner of `model`, who is the user of the service. */
 export async function copyOwnership(model: string, dataDir: string): Promise<void> {

@@ -1,0 +1,32 @@
+/** A file on standard input has the same lines, however an editor has saved it. */
+import { PassThrough } from 'node:stream'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { readLine } from '../src/base/terminal/read-line.ts'
+
+async function linesOf(bytes: Buffer): Promise<Buffer[]> {
+  const stdin = new PassThrough().end(bytes)
+  const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never)
+  onTestFinished(() => spy.mockRestore())
+  const lines: Buffer[] = []
+  for (let line = await readLine(); line !== null; line = await readLine()) lines.push(line)
+  return lines
+}
+
+/** In UTF-16, two neighbours in the last line have the bytes of a line feed between them. */
+const LINES = ['sécret', '', '\u0100\u0A05\u0100']
+const WINDOWS = LINES.join('\r\n')
+
+test.each([
+  ['UTF-8', Buffer.from(`${LINES.join('\n')}\n`)],
+  ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${WINDOWS}\r\n`)],
+  ['UTF-16', Buffer.from(WINDOWS, 'utf16le')],
+  ['UTF-16 with a byte order mark', Buffer.from(`\uFEFF${WINDOWS}\r\n`, 'utf16le')],
+  ['big-endian UTF-16', Buffer.from(`\uFEFF${WINDOWS}`, 'utf16le').swap16()],
+])('%s', async (_, bytes) => {
+  expect((await linesOf(bytes)).map(String)).toEqual(LINES)
+})
+
+test('bytes that are not UTF-8 stay as they are, since a key may have them', async () => {
+  const line = Buffer.from('put \u00FF\u00FE x', 'latin1')
+  expect(await linesOf(line)).toEqual([line])
+})
