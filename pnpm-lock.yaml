@@ -714,6 +714,9 @@ importers:
       '@coracle/storage-file':
         specifier: workspace:^
         version: link:../storage-file
+      p-map:
+        specifier: 'catalog:'
+        version: 7.1.2
     devDependencies:
       '@aws-sdk/client-s3':
         specifier: 'catalog:'

@@ -1,10 +1,16 @@
 /** A file on standard input has the same lines, however an editor has saved it. */
-import { PassThrough } from 'node:stream'
+import { Readable } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { readLine } from '../src/base/terminal/read-line.ts'
 
-async function linesOf(bytes: Buffer): Promise<Buffer[]> {
-  const stdin = new PassThrough().end(bytes)
+/** A stream joins the chunks that arrive in one turn of the event loop. */
+async function* oneByOne(chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
+  for (const chunk of chunks) yield await setImmediate(chunk)
+}
+
+async function linesOf(...chunks: Buffer[]): Promise<Buffer[]> {
+  const stdin = Readable.from(oneByOne(chunks), { objectMode: false })
   const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never)
   onTestFinished(() => spy.mockRestore())
   const lines: Buffer[] = []
@@ -24,6 +30,14 @@ test.each([
   ['big-endian UTF-16', Buffer.from(`\uFEFF${WINDOWS}`, 'utf16le').swap16()],
 ])('%s', async (_, bytes) => {
   expect((await linesOf(bytes)).map(String)).toEqual(LINES)
+})
+
+test('a line feed of UTF-16 may arrive in two chunks', async () => {
+  const bytes = Buffer.from('one\ntwo', 'utf16le')
+  expect((await linesOf(bytes.subarray(0, 7), bytes.subarray(7))).map(String)).toEqual([
+    'one',
+    'two',
+  ])
 })
 
 test('bytes that are not UTF-8 stay as they are, since a key may have them', async () => {

@@ -7,6 +7,7 @@
 export {
   BACKUP_KEYS,
   type BackupStatus,
+  CLOSED_CATALOG,
   measureBackupAge,
   parseBackupStatus,
 } from './backup-status.ts'

@@ -72,7 +72,7 @@ async function readPart<Item>(parse: (line: string) => Item | Promise<Item>): Pr
     // A program that fails before the pipe must not have half of its transaction applied.
     if (bytes === null)
       throw new UsageError('the transaction is incomplete: an empty line ends each of its 3 parts')
-    const line = bytes.toString('latin1').replaceAll(/^[ \t]+|[ \t]+$/g, '')
+    const line = bytes.toString('latin1').replaceAll(/^[ \t]+|[ \t\r]+$/g, '')
     if (line === '') return items
     try {
       items.push(await parse(line))

@@ -19,7 +19,8 @@ holds() { [ "$(coracle get "$1" --print-value-only)" = "$2" ]; }
 
 eventually 'the boot ends without a quorum' systemctl is-active multi-user.target
 eventually 'a warning has its priority' logged warning 'peer unreachable'
-eventually 'other lines have a lower one' lacks logged warning 'started member'
+eventually 'the start is logged' logged info 'started member'
+eventually 'that line has a lower priority' lacks logged warning 'started member'
 eventually 'the member is not ready without a quorum' is ActiveState activating
 
 b=http://localhost:22380

@@ -2,6 +2,7 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ClientError } from '@coracle/etcd-client'
+import pMap from 'p-map'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
 
@@ -36,16 +37,7 @@ export async function inParallel<Item>(
   items: Iterable<Item>,
   work: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  const waiting = [...items].reverse()
-  const workOn = async (): Promise<void> => {
-    try {
-      while (waiting.length > 0) await work(waiting.pop() as Item)
-    } finally {
-      // After a failure, the others begin nothing new.
-      waiting.length = 0
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(AT_ONCE, waiting.length) }, workOn))
+  await pMap([...items], (item) => work(item), { concurrency: AT_ONCE })
 }
 
 const AHEAD = 8

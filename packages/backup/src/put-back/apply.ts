@@ -6,9 +6,9 @@ import {
   type Operation,
   type Pair,
 } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, CLOSED_CATALOG } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
-import { CATALOG, CLOSED_CATALOG, DELETION_MARKERS, isClosed, toText } from './databases.ts'
+import { CATALOG, DELETION_MARKERS, isClosed, toText } from './databases.ts'
 
 export interface ApplyOptions {
   /** Stops it after the current transaction. */

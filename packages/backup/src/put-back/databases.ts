@@ -3,6 +3,7 @@
  * under its prefix. The rows of a table are under `TABLE/`, and an index is under `TABLE.INDEX/`. All keys
  * here have one character for each byte.
  */
+import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
 import { BackupError } from '../base/error.ts'
 
 export const CATALOG = '.catalog'
@@ -12,9 +13,6 @@ export const DELETION_MARKERS = '.deleted/'
 const FILL_CURSORS = '.filled/'
 /** A process that commits has such a key. By that, a database without a catalog is known. */
 const SESSION = /(?<=\/)\.sessions\/[\da-f]+$/
-
-/** Every call of a database reads its catalog, and waits while it has this value. */
-export const CLOSED_CATALOG = '{"format":"put-back"}'
 
 interface Catalog {
   readonly format: unknown

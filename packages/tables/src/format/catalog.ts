@@ -2,8 +2,8 @@
  * The catalog lists the indexes, so that code which does not declare one maintains it too.
  *
  * It also has the version of the whole layout, which every call reads, so that a later one shuts earlier code
- * out. The version follows from the contents: release 0.3 can use a database until it has something that
- * this release would damage, and again once that is dropped.
+ * out. The version follows from the contents. It is 1, which release 0.3 reads, unless the database has
+ * something that release 0.3 would damage.
  */
 import { busy, TablesError } from '../base/errors.ts'
 import { formatField, type StoredField } from './fields.ts'

@@ -97,12 +97,8 @@ export class Worker<Tables> {
   async #grantLease(): Promise<Lease | null> {
     const { signal } = this.#stop
     try {
-      return await this.#store.link.ask(
-        (etcd, options) => etcd.lease(this.#settings.ttl, options),
-        {
-          signal,
-        },
-      )
+      const { ttl } = this.#settings
+      return await this.#store.link.ask((etcd, options) => etcd.lease(ttl, options), { signal })
     } catch (error) {
       if (!signal.aborted) await this.#waitOut(error)
       return null

@@ -18,17 +18,20 @@ const encodings = new WeakMap<object, Encoding>()
 export async function readLine(): Promise<Buffer | null> {
   const { stdin } = process
   if (stdin.readableEnded) return null
-  let bytes = Buffer.alloc(0)
+  const chunks: Buffer[] = []
   let encoding = encodings.get(stdin)
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes = Buffer.concat([bytes, chunk])
-    encodings.set(stdin, (encoding ??= detectEncoding(bytes)))
+    chunks.push(chunk)
+    encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
+    // A long line is joined once. In UTF-16, its line feed may begin in the chunk before.
+    if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
+    const bytes = Buffer.concat(chunks)
     const end = findUnit(bytes, LINE_FEED[encoding])
     if (end < 0) continue
     stdin.unshift(bytes.subarray(end + LINE_FEED[encoding].length))
     return decodeLine(bytes.subarray(0, end), encoding)
   }
-  return encoding === undefined || bytes.length === 0 ? null : decodeLine(bytes, encoding)
+  return encoding && chunks.length > 0 ? decodeLine(Buffer.concat(chunks), encoding) : null
 }
 
 /** In UTF-16, the bytes of a line feed may also be halves of two other characters. */

@@ -1,6 +1,11 @@
 /** How far the continuous backup of a cluster is, according to its runners. */
 import { type CallOptions, ClientError, type EtcdClient, type Pair } from '@coracle/etcd-client'
-import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
+import {
+  BACKUP_KEYS,
+  CLOSED_CATALOG,
+  measureBackupAge,
+  parseBackupStatus,
+} from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
   /** Null in a cluster that was restored, until a runner has begun. */
@@ -64,6 +69,6 @@ async function findClosed(
   )
   return databases.filter((_, at) => {
     const catalog = catalogs[at]
-    return catalog?.status !== 'fulfilled' || catalog.value?.text.includes('"format":"put-back"')
+    return catalog?.status !== 'fulfilled' || catalog.value?.text === CLOSED_CATALOG
   })
 }

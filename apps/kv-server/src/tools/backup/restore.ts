@@ -79,7 +79,7 @@ async function toSnapshot(
   flags: Flags,
   bar: ProgressBar,
 ): Promise<void> {
-  if (existsSync(path)) throw new OperatorError(`${path} exists, and is unchanged`)
+  checkMissing(path)
   const directory = dirname(resolve(path))
   using scratch = scratchIn(directory)
   const partial = scratch.makePath('snapshot.db')
@@ -87,10 +87,16 @@ async function toSnapshot(
   bar[Symbol.dispose]()
   reportMoment(state)
   await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
+  // The restore may have taken minutes, and a rename replaces what it finds.
+  checkMissing(path)
   await rename(partial, path)
   await syncDirectory(directory)
   bar[Symbol.dispose]()
   printError(
     `wrote ${path}; a cluster from it goes on at revision ${state.toFirstContents(flags).revision}`,
   )
+}
+
+function checkMissing(path: string): void {
+  if (existsSync(path)) throw new OperatorError(`${path} exists, and is unchanged`)
 }
