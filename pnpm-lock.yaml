@@ -225,6 +225,9 @@ importers:
       jose:
         specifier: ^6.2.17
         version: 6.2.17
+      p-map:
+        specifier: ^7.0.3
+        version: 7.1.2
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
