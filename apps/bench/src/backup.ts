@@ -11,7 +11,7 @@ import { loadGenerator } from './etcd/generator.ts'
 import { CORACLE, type Cluster, startCluster } from './etcd/servers.ts'
 import { cpuMsOf, memoryOf } from './etcd/usage.ts'
 import { figure, type Row } from './report.ts'
-import { median } from './statistics.ts'
+import { median, middleRound } from './statistics.ts'
 
 const ROUNDS = 5
 const ROUND_SECONDS = 5
@@ -66,14 +66,19 @@ async function* measurePuts(): AsyncGenerator<Row> {
   for (const [field, what, unit] of [
     ['rate', 'puts of 100 clients beside a runner', '/s'],
     ['members', 'CPU time of three members for a put', 'µs'],
-  ] as const)
+  ] as const) {
+    const { value, theirs, ratio } = middleRound(rounds, ({ beside, without }) => [
+      beside[field],
+      without[field],
+    ])
     yield {
       what: `backup: ${what}`,
-      value: median(rounds.map(({ beside }) => beside[field])),
+      value,
       unit,
-      ratio: median(rounds.map(({ beside, without }) => beside[field] / without[field])),
-      note: `without: ${figure(median(rounds.map(({ without }) => without[field])))} ${unit}`,
+      ratio,
+      note: `without: ${figure(theirs)} ${unit}`,
     }
+  }
   const value = median(rounds.map(({ beside }) => beside.runner))
   yield {
     what: 'backup: CPU time of the runner for a put',

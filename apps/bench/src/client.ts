@@ -3,7 +3,7 @@ import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { CORACLE, startCluster } from './etcd/servers.ts'
 import { figure, type Row } from './report.ts'
-import { median } from './statistics.ts'
+import { middleRound } from './statistics.ts'
 
 type Call = (key: string) => Promise<unknown>
 
@@ -36,12 +36,13 @@ export async function* benchClient(): AsyncGenerator<Row> {
           ours: await callsPerCpuSecond(own, load),
           theirs: await callsPerCpuSecond(other, load),
         })
+      const { value, theirs, ratio } = middleRound(rounds, (round) => [round.ours, round.theirs])
       yield {
         what: `client: ${load.operation} of ${VALUE.length} bytes, ${load.inFlight} in flight`,
-        value: median(rounds.map(({ ours }) => ours)),
+        value,
         unit: '/CPU s',
-        ratio: median(rounds.map(({ ours, theirs }) => ours / theirs)),
-        note: `etcd3: ${figure(median(rounds.map(({ theirs }) => theirs)))} /CPU s`,
+        ratio,
+        note: `etcd3: ${figure(theirs)} /CPU s`,
       }
     }
   } finally {

@@ -1,6 +1,6 @@
 import { buildGoProgram } from './go-program.ts'
 import { figure, type Row } from './report.ts'
-import { median } from './statistics.ts'
+import { median, middleRound } from './statistics.ts'
 import { measureInTurns, MEMBER, startTrio } from './trio.ts'
 
 const IN_FLIGHT = [1, 16, 256, 4_096]
@@ -23,13 +23,15 @@ export async function* benchLibraries(progress: (what: string) => void): AsyncGe
       [coracle, hashicorp, dragonboat, tuned],
       load,
     )
-    const theirs = peers.map(median)
-    const best = peers[theirs.indexOf(Math.max(...theirs))] ?? []
-    const ratio = median(ours.map((rate, round) => rate / (best[round] ?? Number.NaN)))
+    const medians = peers.map(median)
+    const best = peers[medians.indexOf(Math.max(...medians))] ?? []
+    const { value, place } = middleRound(ours, (rate, at) => [rate, best[at] ?? Number.NaN])
+    const theirs = peers.map((peer) => peer[place] ?? Number.NaN)
+    const ratio = value / Math.max(...theirs)
     const rates = theirs.map((rate, at) => `${names[at]} ${figure(rate)} /s`)
     yield {
       what: `proposals of 256 bytes, ${inFlight} in flight`,
-      value: median(ours),
+      value,
       unit: '/s',
       note: `${figure(ratio)} times the best of ${rates.join(', ')}`,
     }

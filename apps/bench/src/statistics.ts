@@ -2,6 +2,27 @@ export function median(values: readonly number[]): number {
   return percentile(values, 0.5)
 }
 
+/**
+ * The two figures of the round whose ratio is the median. The machine changes its speed between rounds, so
+ * the medians of the two sides could come from different ones, and their quotient would mislead.
+ */
+export function middleRound<Round>(
+  rounds: readonly Round[],
+  toFigures: (round: Round, place: number) => readonly [ours: number, theirs: number],
+): {
+  readonly value: number
+  readonly theirs: number
+  readonly ratio: number
+  readonly place: number
+} {
+  const all = rounds
+    .map(toFigures)
+    .map(([value, theirs], place) => ({ value, theirs, ratio: value / theirs, place }))
+  const middle = all.toSorted((a, b) => a.ratio - b.ratio)[(all.length - 1) >> 1]
+  if (middle === undefined) throw new RangeError('no round was measured')
+  return middle
+}
+
 /** `part` is in [0, 1]. */
 export function percentile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b)

@@ -1,5 +1,5 @@
 import type { Row } from '../report.ts'
-import { median } from '../statistics.ts'
+import { median, middleRound } from '../statistics.ts'
 
 /** The results of one round: of our server, and of etcd if it is installed. */
 export type Round<Result> = readonly [Result, Result?]
@@ -26,15 +26,14 @@ export async function inTurn<Server, Result>(
   return results
 }
 
-/** The median of each server, and of the ratios within a round. */
+/** Both servers in the middle round, or the median of ours if it was measured alone. */
 export function compare<Result>(
   rounds: readonly Round<Result>[],
   valueOf: (result: Result) => number,
 ): Pick<Row, 'etcd' | 'ratio' | 'value'> {
   const ours = rounds.map(([own]) => valueOf(own))
   const etcd = rounds.flatMap(([, theirs]) => (theirs === undefined ? [] : [valueOf(theirs)]))
-  const value = median(ours)
-  if (etcd.length === 0) return { value }
-  const ratios = etcd.map((theirs, i) => (ours[i] ?? Number.NaN) / theirs)
-  return { value, etcd: median(etcd), ratio: median(ratios) }
+  if (etcd.length === 0) return { value: median(ours) }
+  const { value, theirs, ratio } = middleRound(etcd, (each, at) => [ours[at] ?? Number.NaN, each])
+  return { value, etcd: theirs, ratio }
 }

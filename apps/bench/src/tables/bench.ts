@@ -2,7 +2,7 @@
 import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { type Bench, figure, type Row } from '../report.ts'
-import { median } from '../statistics.ts'
+import { median, middleRound } from '../statistics.ts'
 import { type CallName, type Consistency, timeCalls, type Timing } from './calls.ts'
 import { findPostgres, startPostgres } from './postgres.ts'
 import { type Service, type ServiceOptions, startService } from './service.ts'
@@ -52,24 +52,33 @@ async function* benchPostgres(progress: (what: string) => void): AsyncGenerator<
   await using service = await startService({ ...DATA, rows: 0 })
   const [leader] = await service.listMembers()
   progress(`beside Postgres ${postgres.version}`)
-  for (const { what, call, consistency = 'linearizable', theirs = 'shop' } of COMPARISONS)
+  for (const {
+    what,
+    call,
+    consistency = 'linearizable',
+    theirs: counterpart = 'shop',
+  } of COMPARISONS)
     for (const inFlight of call === 'import' ? [1] : [1, 64]) {
       const load = { call, inFlight, seconds: 1 }
       const rounds = await repeat(async () => ({
         ours: await leader.ask('call', { ...load, consistency }),
-        theirs: await timeCalls(postgres[theirs], load),
+        theirs: await timeCalls(postgres[counterpart], load),
       }))
       const pick = (side: 'ours' | 'theirs', field: keyof Timing): string =>
         figure(medianOf(rounds, (round) => round[side][field]))
       const waits = (side: 'ours' | 'theirs'): string =>
         `median ${pick(side, 'medianMs')} ms, p99 ${pick(side, 'p99Ms')} ms`
       const stallMs = figure(Math.max(...rounds.map(({ ours }) => ours.longestStallMs)))
+      const { value, theirs, ratio } = middleRound(rounds, (round) => [
+        round.ours.rate,
+        round.theirs.rate,
+      ])
       yield {
         what: `tables: ${what}, ${inFlight} in flight`,
-        value: medianOf(rounds, ({ ours }) => ours.rate),
+        value,
         unit: '/s',
-        ratio: medianOf(rounds, (round) => round.ours.rate / round.theirs.rate),
-        note: `${waits('ours')}, longest stall ${stallMs} ms; Postgres: ${pick('theirs', 'rate')} /s, ${waits('theirs')}`,
+        ratio,
+        note: `${waits('ours')}, longest stall ${stallMs} ms; Postgres: ${figure(theirs)} /s, ${waits('theirs')}`,
       }
     }
   if ((await service.listMembers())[0] !== leader) throw new Error('the leader has changed')
@@ -114,12 +123,13 @@ async function* benchStm(): AsyncGenerator<Row> {
     ours: (await measure((row) => increment(db, row), load)).rate,
     theirs: (await measure(incrementByStm, load)).rate,
   }))
+  const { value, theirs, ratio } = middleRound(rounds, (round) => [round.ours, round.theirs])
   yield {
     what: `tables: ${load.inFlight} in flight over gRPC`,
-    value: medianOf(rounds, ({ ours }) => ours),
+    value,
     unit: '/s',
-    ratio: medianOf(rounds, ({ ours, theirs }) => ours / theirs),
-    note: `stm of etcd3: ${figure(medianOf(rounds, ({ theirs }) => theirs))} /s`,
+    ratio,
+    note: `stm of etcd3: ${figure(theirs)} /s`,
   }
 }
 
@@ -134,12 +144,16 @@ async function* benchSize(progress: (what: string) => void): AsyncGenerator<Row>
     small: await runApart(small, SMALL, divide(IN_FLIGHT)),
   }))
   const beside = `with ${figure(SMALL)} rows`
+  const { value, theirs, ratio } = middleRound(rounds, (round) => [
+    round.large.rate,
+    round.small.rate,
+  ])
   yield {
     what: `tables: ${rows}, ${IN_FLIGHT} in flight over three processes`,
-    value: medianOf(rounds, (round) => round.large.rate),
+    value,
     unit: '/s',
-    ratio: medianOf(rounds, (round) => round.large.rate / round.small.rate),
-    note: `${beside}: ${figure(medianOf(rounds, (round) => round.small.rate))} /s`,
+    ratio,
+    note: `${beside}: ${figure(theirs)} /s`,
   }
   const stallMs = (size: 'large' | 'small'): number =>
     Math.max(...rounds.map((round) => round[size].longestStallMs))
