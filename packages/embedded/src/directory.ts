@@ -1,4 +1,4 @@
-/** The directory of a member: the log in `raft` and the keys in `state`, as `coracle serve` has them. */
+/** The directory of a member: the log in `raft` and the keys in `state`, as the server has them. */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
@@ -26,7 +26,7 @@ export async function locateLog(location: string): Promise<string> {
   const refuse = (what: string, advice: string): RaftError =>
     new RaftError('WRONG_STORAGE', `${location} ${what}, and is unchanged: ${advice}`)
   if (['member.json', 'member'].some((name) => existsSync(join(location, name))))
-    throw refuse('is the data directory of coracle serve or of etcd', 'choose another')
+    throw refuse('is the data directory of a server, Coracle or etcd', 'choose another')
   if (await isFileStorage(location))
     throw refuse(
       'has the log of another member',

@@ -199,7 +199,7 @@ test('wrong options and the directory of a server are refused', async () => {
     'unknown option founder',
   )
   await writeFile(join(location, 'member.json'), '{}')
-  await expect(startEmbedded({ location })).rejects.toThrow('data directory of coracle serve')
+  await expect(startEmbedded({ location })).rejects.toThrow('data directory of a server')
 })
 
 test('members tell the least of their limits, also of one that has stopped', async () => {

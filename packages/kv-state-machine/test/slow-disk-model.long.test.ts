@@ -88,7 +88,7 @@ test('on a slow disk and with huge numbers, all agrees with the model and no rea
       const machine = await open(files, options)
       const sweep = { next: sequence, end: sequence, revision: -1 }
       ;(machine as unknown as KvMachine).store.loadKeys(
-        { origin: 0, end: sequence, sweep, keyBytes: 0 },
+        { numbering: 0, end: sequence, sweep, keyBytes: 0 },
         new Tree(),
         [],
       )

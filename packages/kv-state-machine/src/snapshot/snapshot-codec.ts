@@ -416,7 +416,7 @@ export class Loader {
       throw new CodecError('the snapshot is incomplete: the number of records does not match')
     reader.end()
     auth.checkLoaded()
-    this.#store.origin = 1 + this.#blockChecksum
+    this.#store.numbering = 1 + this.#blockChecksum
     this.#ended = true
   }
 }

@@ -59,8 +59,8 @@ export function decodeCheckpoint(reader: Reader): Checkpoint {
   return { meta, keys, index, files, segments, rest }
 }
 
-export function writeKeysInfo(writer: Writer, { origin, end, sweep, keyBytes }: KeysInfo): void {
-  writer.u64(origin)
+export function writeKeysInfo(writer: Writer, { numbering, end, sweep, keyBytes }: KeysInfo): void {
+  writer.u64(numbering)
   writer.u64(end)
   writer.u64(sweep.next)
   writer.u64(sweep.end)
@@ -70,9 +70,9 @@ export function writeKeysInfo(writer: Writer, { origin, end, sweep, keyBytes }: 
 }
 
 export function readKeysInfo(reader: Reader): KeysInfo {
-  const [origin, end] = [reader.u64(), reader.u64()]
+  const [numbering, end] = [reader.u64(), reader.u64()]
   const sweep = { next: reader.u64(), end: reader.u64(), revision: reader.u64() - 1 }
-  return { origin, end, sweep, keyBytes: reader.u64() }
+  return { numbering, end, sweep, keyBytes: reader.u64() }
 }
 
 export function writeDead(writer: Writer, dead: SegmentInfo['dead']): void {

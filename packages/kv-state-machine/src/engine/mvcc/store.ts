@@ -50,10 +50,10 @@ export interface Put {
 /** What a store knows of its keys besides the index and the log. */
 export interface KeysInfo {
   /**
-   * Stores of one cluster with the same origin give a change the same sequence number. It is 0, or
+   * Stores of one cluster with the same numbering give a change the same sequence number. It is 0, or
    * identifies the snapshot whose changes were numbered anew when they were loaded.
    */
-  readonly origin: number
+  readonly numbering: number
   /** The sequence number of the next change. */
   readonly end: Sequence
   readonly sweep: Sweep
@@ -84,8 +84,8 @@ export class Store implements Readable {
   readonly leases: Leases = new Leases()
   /** How much of {@link writtenBytes} is in files. */
   flushedBytes = 0
-  /** See {@link KeysInfo.origin}. */
-  origin = 0
+  /** See {@link KeysInfo.numbering}. */
+  numbering = 0
   /** Passed on to the next store when a snapshot is restored. */
   readonly counts: Counts
   readonly pins: Pins
@@ -128,7 +128,7 @@ export class Store implements Readable {
   loadKeys(keys: KeysInfo, tree: Tree, segments: readonly Segment[]): void {
     this.#tree = tree
     this.#log = ChangeLog.of(segments, keys.end, this.#segmentBytes)
-    this.origin = keys.origin
+    this.numbering = keys.numbering
     this.#sweep = keys.sweep
     this.#keyBytes = keys.keyBytes
     if (tree.entries > tree.live) this.#purgeFrom = ''
@@ -305,7 +305,7 @@ export class Store implements Readable {
       revision: this.#revision,
       readRevision: this.#revision,
       compactRevision: this.#compactRevision,
-      origin: this.origin,
+      numbering: this.numbering,
       end: this.#log.end,
       sweep: this.#sweep,
       keyBytes: this.#keyBytes,

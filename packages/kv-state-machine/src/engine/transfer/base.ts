@@ -6,14 +6,14 @@ import type { HistoryView } from '../mvcc/store.ts'
 import { TRANSFER_VERSION } from './frames.ts'
 
 /** The newest checkpoint of the receiver. */
-export type Base = Pick<HistoryView, 'origin' | 'end' | 'compactRevision'>
+export type Base = Pick<HistoryView, 'numbering' | 'end' | 'compactRevision'>
 
-export const NO_BASE: Base = { origin: 0, end: 0, compactRevision: -1 }
+export const NO_BASE: Base = { numbering: 0, end: 0, compactRevision: -1 }
 
-export function encodeBase({ origin, end, compactRevision }: Base): Uint8Array {
+export function encodeBase({ numbering, end, compactRevision }: Base): Uint8Array {
   const writer = new Writer()
   writer.u8(TRANSFER_VERSION)
-  writer.u64(origin)
+  writer.u64(numbering)
   writer.u64(end)
   writer.u64(compactRevision + 1)
   return writer.finish()
@@ -24,7 +24,7 @@ export function decodeBase(bytes: Uint8Array): Base | null {
   try {
     const reader = new Reader(bytes)
     if (reader.u8() !== TRANSFER_VERSION) return null
-    return { origin: reader.u64(), end: reader.u64(), compactRevision: reader.u64() - 1 }
+    return { numbering: reader.u64(), end: reader.u64(), compactRevision: reader.u64() - 1 }
   } catch (error) {
     if (error instanceof CodecError) return null
     throw error
@@ -33,10 +33,10 @@ export function decodeBase(bytes: Uint8Array): Base | null {
 
 /** The start of the first segment that has to be sent: the receiver has what is readable before it. */
 export function sharedEnd(
-  { origin, log, sweep, compactRevision }: HistoryView,
+  { numbering, log, sweep, compactRevision }: HistoryView,
   base: Base,
 ): Sequence {
-  if (base.origin !== origin || base.compactRevision > compactRevision) return 0
+  if (base.numbering !== numbering || base.compactRevision > compactRevision) return 0
   // The receiver continues this sweep, and needs the changes for it that its own may have removed.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
   const end = sweepsAgain ? Math.min(base.end, sweep.next) : base.end
