@@ -361,9 +361,11 @@ describe('a member', () => {
     const transport = metrics.measureTransport(silent)
     const delivered: Message[] = []
     const down: string[] = []
+    const up: string[] = []
     await transport.start({
       onMessage: (message) => delivered.push(message),
       onDown: (peer) => down.push(peer),
+      onUp: (peer) => up.push(peer),
       onUnreachable() {},
       async onSnapshot() {},
     })
@@ -391,7 +393,8 @@ describe('a member', () => {
     )
     started[0]?.onUnreachable('b')
     started[0]?.onDown?.('b')
-    expect([delivered.length, down]).toEqual([2, ['b']])
+    started[0]?.onUp?.('c')
+    expect([delivered.length, down, up]).toEqual([2, ['b'], ['c']])
     const body = await metrics.registry.metrics()
     expect(body).toContain('etcd_network_active_peers{Local="a",Remote="b"} 0\n')
     expect(body).toContain('etcd_network_disconnected_peers_total{Local="a",Remote="b"} 1\n')

@@ -20,8 +20,9 @@ export interface ProtocolOptions {
   readonly preVote: boolean
   /**
    * The part of the first election timeout that counts as elapsed when a node starts, so that a
-   * restarted cluster elects a leader sooner. Less than `electionTicks`; needs `preVote`, which keeps
-   * the node from disrupting a cluster that has a leader. Default 0.
+   * restarted cluster elects a leader sooner. Above 0, the node also campaigns as soon as its transport
+   * reaches another voter, until it learns of a leader or an election. Less than `electionTicks`; needs
+   * `preVote`, which keeps the node from disrupting a cluster that has a leader. Default 0.
    */
   readonly initialElectionTickAdvance?: number
   /**

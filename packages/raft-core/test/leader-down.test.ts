@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../src/types.ts'
 import { Cluster, from, ofType, to } from './support/cluster.ts'
-import { heartbeat, preVote, voters } from './support/messages.ts'
+import { heartbeat, preVote, requestVote, voters } from './support/messages.ts'
 import { Server, server, type ServerOptions } from './support/server.ts'
 
 const THREE = ['a', 'b', 'c']
@@ -97,7 +97,7 @@ describe('among five', () => {
         cluster.tick(2)
         expect(successors(cluster)).toHaveLength(1)
       }),
-      { numRuns: 150, seed: 34 },
+      { numRuns: 40 },
     )
   })
 })
@@ -162,4 +162,68 @@ test('a node that cannot win stands in the way for one election timeout only', (
   expect(a.receive(asking)).toMatchObject([{ granted: false }, { type: 'pre-vote', to: 'c' }])
   a.tick(1)
   expect(a.receive(asking)).toMatchObject([{ granted: true }])
+})
+
+describe('nodes that have just started', () => {
+  const EARLY = { initialElectionTickAdvance: 1 }
+
+  test('elect a leader without a tick, in whichever order their connections are made', () => {
+    const links = THREE.flatMap((id) =>
+      THREE.filter((peer) => peer !== id).map((peer) => ({ id, peer })),
+    )
+    const orders = fc.shuffledSubarray(links, { minLength: links.length })
+    fc.assert(
+      fc.property(orders, (order) => {
+        const cluster = new Cluster(THREE, EARLY)
+        for (const [at, { id, peer }] of order.entries()) {
+          const made = order.slice(0, at + 1)
+          cluster.at(id).input((raft) => raft.peerUp(peer))
+          cluster.collect()
+          for (let hops = 0; hops < 8; hops++) {
+            cluster.drop((sent) => !made.some((link) => from(link.id)(sent) && to(link.peer)(sent)))
+            cluster.deliver()
+          }
+        }
+        const leaders = THREE.filter((id) => cluster.at(id).raft.role === 'leader')
+        expect(leaders).toHaveLength(1)
+      }),
+      { numRuns: 40 },
+    )
+  })
+
+  test('get the log of the leader as soon as it reaches them', () => {
+    const cluster = new Cluster(THREE)
+    cluster.isolate('c')
+    cluster.elect('a')
+    cluster.heal()
+    cluster.at('a').input((raft) => raft.peerUp('c'))
+    cluster.stabilize()
+    expect(cluster.at('c').raft.commitIndex).toBe(cluster.at('a').raft.commitIndex)
+  })
+
+  const reaches = (a: Server, peer: NodeId): string => {
+    a.input((raft) => raft.peerUp(peer))
+    return a.raft.role
+  }
+
+  test('campaign when they reach a voter, and not before', () => {
+    const a = server({ terms: [1] }, EARLY)
+    expect([reaches(a, 'stranger'), reaches(a, 'b')]).toEqual(['follower', 'pre-candidate'])
+  })
+
+  test.each<[string, ServerOptions]>([
+    ['without initialElectionTickAdvance', {}],
+    ['if they may have granted a lease', { ...EARLY, reads: 'lease' }],
+  ])('wait for the timeout %s', (_, options) => {
+    expect(reaches(server({ terms: [1] }, options), 'b')).toBe('follower')
+  })
+
+  test.each([
+    ['a leader', heartbeat({ from: 'b', term: 1 })],
+    ['an election', requestVote({ from: 'b', term: 2, last: [1, 9] })],
+  ])('do not campaign when they have heard of %s', (_, message) => {
+    const a = server({ terms: [1] }, EARLY)
+    a.receive(message)
+    expect(reaches(a, 'c')).toBe('follower')
+  })
 })

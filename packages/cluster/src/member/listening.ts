@@ -10,6 +10,7 @@ export async function startListening(transport: Transport): Promise<Transport> {
     onMessage: (message) => node?.onMessage(message),
     onUnreachable: (peer) => node?.onUnreachable(peer),
     onDown: (peer) => node?.onDown?.(peer),
+    onUp: (peer) => node?.onUp?.(peer),
     onSnapshot: (message, open) =>
       node?.onSnapshot(message, open) ??
       Promise.reject(new RaftError('UNAVAILABLE', 'the node has not started yet')),

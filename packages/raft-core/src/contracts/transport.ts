@@ -88,4 +88,9 @@ export interface TransportHandlers {
    * report is harmless unless a majority gets one at once, and then costs a change of leader.
    */
   onDown?(peer: NodeId): void
+  /**
+   * Messages to this peer begin to get through. Only a hint, with which nodes that have just started
+   * elect or find their leader without waiting for a tick.
+   */
+  onUp?(peer: NodeId): void
 }

@@ -11,6 +11,7 @@ export class Inbox {
   /** A set, since a peer may be reported several times per turn. */
   #unreachable = new Set<NodeId>()
   #down = new Set<NodeId>()
+  #up = new Set<NodeId>()
 
   constructor(turns: Turns, options: Pick<NodeOptions, 'maxPendingMessages'>) {
     this.#turns = turns
@@ -36,6 +37,12 @@ export class Inbox {
     this.#turns.request()
   }
 
+  noteUp(peer: NodeId): void {
+    if (this.#turns.isOver) return
+    this.#up.add(peer)
+    this.#turns.request()
+  }
+
   takeMessages(): readonly Message[] {
     const messages = this.#messages
     if (messages.length > 0) this.#messages = []
@@ -52,5 +59,11 @@ export class Inbox {
     const down = this.#down
     if (down.size > 0) this.#down = new Set()
     return down
+  }
+
+  takeUp(): Iterable<NodeId> {
+    const up = this.#up
+    if (up.size > 0) this.#up = new Set()
+    return up
   }
 }

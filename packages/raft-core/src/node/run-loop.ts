@@ -116,6 +116,7 @@ export class RunLoop<Result> {
       onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
       onUnreachable: (peer) => this.#inbox.lose(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
+      onUp: (peer) => this.#inbox.noteUp(peer),
     })
     this.#addresses.follow(this.#raft.membership.peers)
     this.#ticking.start()
@@ -205,6 +206,7 @@ export class RunLoop<Result> {
     }
     // After the messages: the last ones of a leader would make this node follow it again.
     for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
+    for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
     this.#turns.runJobs()
     this.#tick()
     this.#handleLeaderChange()

@@ -11,7 +11,7 @@ export interface NodeStatus {
   readonly term: Term
   /** The leader of `term`; null if this node knows none. */
   readonly leader: NodeId | null
-  /** Present while this voter elects a successor at once, because its leader's process has ended. */
+  /** Present while this voter elects a leader at once, because its leader's process has ended or it has just started. */
   readonly isLeaderDown?: true
   /** The first and last entry in the log; `firstIndex` is one more than `lastIndex` if it is empty. */
   readonly firstIndex: LogIndex

@@ -57,6 +57,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.peerDown(id))
   }
 
+  override peerUp(id: NodeId): void {
+    this.#checked(super.peerUp(id))
+  }
+
   override propose(commands: readonly Uint8Array[]): ProposeOutcome {
     return this.#checked(super.propose(commands))
   }

@@ -1,5 +1,7 @@
 import type { PreVote, RequestVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
+import { isLeaseGranted } from './lease.ts'
+import { isVoter } from './quorum.ts'
 import {
   answerPreVote,
   campaign,
@@ -10,7 +12,7 @@ import {
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
 import { isDiskStalled } from './stalled-leader.ts'
-import type { RaftState } from './state.ts'
+import { membership, type RaftState } from './state.ts'
 
 /**
  * An election without the election timeout, when the transport reports that the leader's process has
@@ -30,6 +32,22 @@ const SPLIT_VOTE_TICKS = 2
  */
 export function handlePeerDown(raft: RaftState, peer: NodeId): void {
   if (peer !== raft.leader || !raft.options.preVote || !forgetLeader(raft)) return
+  campaignByRank(raft)
+}
+
+/**
+ * The transport reports that it reaches this peer. A node that has found no leader since its start
+ * supposes that all were down. Once the term has changed, an election is under way or over, and
+ * another would only disturb it.
+ */
+export function handlePeerUp(raft: RaftState, peer: NodeId): void {
+  if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
+  if (raft.leader !== null || raft.term !== raft.startedInTerm) return
+  if (isLeaseGranted(raft)) return
+  if (isVoter(membership(raft), peer)) campaignByRank(raft)
+}
+
+function campaignByRank(raft: RaftState): void {
   if (!mayCampaign(raft) || isDiskStalled(raft)) return
   raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
   campaign(raft)

@@ -22,7 +22,7 @@ import {
   installSnapshot,
   wantsSnapshot,
 } from './install-snapshot.ts'
-import { handlePeerDown } from './leader-down.ts'
+import { handlePeerDown, handlePeerUp } from './leader-down.ts'
 import { isLeaseGranted } from './lease.ts'
 import {
   changeMembership,
@@ -85,6 +85,7 @@ export class Raft {
       )
     this.#raft = createState(init)
     restart(this.#raft, init)
+    this.#raft.startedInTerm = this.#raft.term
     restartElectionTimer(this.#raft)
     this.#raft.electionElapsed = init.options.initialElectionTickAdvance ?? 0
     // The only voter needs no election timeout: no other node can be elected.
@@ -119,6 +120,13 @@ export class Raft {
   /** The process of this peer has ended: if it is the leader, campaign without waiting. */
   peerDown(id: NodeId): void {
     handlePeerDown(this.#raft, id)
+  }
+
+  /** Messages to this peer begin to get through: repeat a probe or, after a start, campaign. */
+  peerUp(id: NodeId): void {
+    const peer = progressOf(this.#raft, id)
+    if (peer?.state === 'probe') peer.probing = false
+    handlePeerUp(this.#raft, id)
   }
 
   // Inputs: the application.
@@ -281,7 +289,7 @@ export class Raft {
     return this.#raft.leader
   }
 
-  /** This node has lost its leader by `peerDown`, less than an election timeout ago. */
+  /** This node began to campaign by `peerDown` or `peerUp`, less than an election timeout ago. */
   get isLeaderDown(): boolean {
     return this.#raft.leaderDown !== null
   }

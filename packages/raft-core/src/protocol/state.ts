@@ -53,6 +53,8 @@ export interface RaftState {
   readonly votes: Map<NodeId, boolean>
   /** This node campaigns because the leader of that term is down: see leader-down.ts. */
   leaderDown: { readonly term: Term; ticksLeft: number } | null
+  /** The term that this node had when it started: see leader-down.ts. */
+  startedInTerm: Term
 
   // Leader variables.
   peers: Progress[]
@@ -185,6 +187,7 @@ export function createState(init: RaftInit): RaftState {
     leaderContactAt: Number.NEGATIVE_INFINITY,
     votes: new Map(),
     leaderDown: null,
+    startedInTerm: 0,
     peers: [],
     commitAtLastTurn: 0,
     termStart: 0,

@@ -191,6 +191,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     const link = this.#wire.createLink(peer, {
       onLost: (id) => this.#handlers?.onUnreachable(id),
       onDown: (id) => this.#handlers?.onDown?.(id),
+      onUp: (id) => this.#handlers?.onUp?.(id),
       isHeard: (id) => this.#inbound?.isHeard(id) ?? false,
     })
     this.#links.set(peer.id, link)

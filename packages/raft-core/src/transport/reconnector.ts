@@ -23,6 +23,8 @@ export interface PeerReports {
    * hanging up, or it turns out to have restarted.
    */
   readonly onDown?: (peer: NodeId) => void
+  /** Called when a connection to the peer is established. */
+  readonly onUp?: (peer: NodeId) => void
   /** Whether the peer has a connection for messages to this node. Default: never. */
   readonly isHeard?: (peer: NodeId) => boolean
 }
@@ -111,8 +113,9 @@ export class Reconnector {
     this.#absence.reset()
     this.#why = null
     this.#addresses.succeeded()
-    const { peer, options } = this.#parts
+    const { peer, options, onUp } = this.#parts
     options.trace({ type: 'peer-connected', peer, address: this.#addresses.current })
+    onUp?.(peer)
   }
 
   /** The attempt has failed. Tries the next address at once, or waits if all have failed. */

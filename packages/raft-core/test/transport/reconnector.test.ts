@@ -122,6 +122,14 @@ describe('a peer is dialed', () => {
   })
 })
 
+test('a peer is reported as up when a connection is established', () => {
+  const up: string[] = []
+  const { reconnector } = start('b:1', () => {}, { onUp: (peer) => up.push(peer) })
+  expect(up).toEqual([])
+  reconnector.connected()
+  expect(up).toEqual(['b'])
+})
+
 describe('a peer is reported as down', () => {
   const refused = new Error('connect ECONNREFUSED 127.0.0.1:1')
 

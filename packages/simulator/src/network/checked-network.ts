@@ -142,6 +142,7 @@ class CheckedTransport implements Transport {
       },
       onUnreachable: (peer) => this.#whenFree(() => handlers.onUnreachable(peer)),
       onDown: (peer) => this.reportDown(peer),
+      onUp: (peer) => this.#whenFree(() => handlers.onUp?.(peer)),
     })
   }
 

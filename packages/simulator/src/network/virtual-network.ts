@@ -71,6 +71,17 @@ export class VirtualNetwork implements Network {
   join(endpoint: Endpoint, handlers: TransportHandlers): void {
     if (!endpoint.isAlive()) return
     this.#endpoints.set(endpoint.id, { endpoint, handlers })
+    for (const other of this.#endpoints.keys()) {
+      if (other === endpoint.id) continue
+      this.#reportUp(other, endpoint.id)
+      this.#reportUp(endpoint.id, other)
+    }
+  }
+
+  #reportUp(peer: NodeId, to: NodeId): void {
+    this.clock.afterSync(this.conditions.minDelayMs, () => {
+      if (!this.isCut(to, peer)) this.handlersOf(to)?.onUp?.(peer)
+    })
   }
 
   leave(id: NodeId): void {

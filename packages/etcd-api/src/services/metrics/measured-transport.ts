@@ -68,6 +68,7 @@ export function measuredTransport(
           handlers.onUnreachable(peer)
         },
         onDown: (peer) => handlers.onDown?.(peer),
+        onUp: (peer) => handlers.onUp?.(peer),
       }),
     setPeers: (peers) => transport.setPeers(peers),
     send(message) {
