@@ -27,6 +27,7 @@ const FILES = [
   'reflection',
   'migration',
   'inspection',
+  'cluster',
 ]
 const HEADER = 'Generated from the .proto files by `pnpm schema`'
 

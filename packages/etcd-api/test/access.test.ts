@@ -156,6 +156,7 @@ const TABLE: readonly Row[] = [
   forUsers('Inspection/Limits'),
   forRoot('Inspection/Activity'),
   forRoot('Inspection/MoveLeader'),
+  forRoot('Cluster/MemberAddWithPromotion'),
   forRoot('Migration/Follow'),
   forRoot('Migration/State'),
   forRoot('Migration/Transition'),

@@ -1,5 +1,6 @@
 /** Membership changes never cause quorum loss. */
 import { encodeCommand } from '@coracle/kv-state-machine'
+import type { Membership } from '@coracle/raft-core'
 import { until } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
 import { text, wireId } from './harness.ts'
@@ -137,6 +138,34 @@ describe.concurrent('a learner', () => {
     const leader = await without(cluster, 1)
     await expect(call(leader, 'MemberPromote', id)).rejects.toThrow(UNHEALTHY)
     await expectWrites(leader)
+  })
+})
+
+describe.concurrent('a learner that was added with promotion', () => {
+  async function addWithPromotion({ client }: RealMember): Promise<string> {
+    const request = { peerURLs: [`http://new${++added}:1`] }
+    const { member } = await client.call('Cluster/MemberAddWithPromotion', request)
+    expect(member).toMatchObject({ isLearner: true })
+    return BigInt((member as { ID: number | bigint }).ID).toString(16)
+  }
+
+  async function start(cluster: RealCluster, id: string): Promise<void> {
+    const { node } = await cluster.join(id)
+    const request = { id, name: id, clientUrls: [] }
+    await node.propose(encodeCommand({ type: 'publish-member', request }))
+  }
+
+  test('is promoted by a later leader once it runs, unlike other learners', async () => {
+    await using cluster = await started(3)
+    const plain = await add(cluster.leader, true)
+    await start(cluster, plain)
+    const absent = await addWithPromotion(cluster.leader)
+    const id = await addWithPromotion(cluster.leader)
+    await cluster.leader.node.transferLeadership()
+    await start(cluster, id)
+    const membership = (): Membership => cluster.members[0]!.node.status().membership
+    await until(() => membership().voters.includes(id))
+    expect(membership().learners).toEqual([plain, absent].sort())
   })
 })
 

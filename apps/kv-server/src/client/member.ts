@@ -29,18 +29,31 @@ const list: ClientCommand<{ readonly consistency: 'l' | 's' }> = {
   },
 }
 
-const add: ClientCommand<{ readonly peerUrls: string; readonly learner?: boolean }> = {
+interface AddFlags {
+  readonly peerUrls: string
+  readonly learner?: boolean
+  readonly autoPromote?: boolean
+}
+
+const add: ClientCommand<AddFlags> = {
   operands: '<name>',
   description: 'Adds a member, and prints the variables to start it with.',
   formats: ['json'],
-  options: [PEER_URLS, toggle('learner', 'it does not count for the quorum until it is promoted')],
+  options: [
+    PEER_URLS,
+    toggle('learner', 'it does not count for the quorum until it is promoted'),
+    toggle('auto-promote', 'as a learner that the cluster promotes when it has caught up'),
+  ],
   async run({ etcd, flags, operands: [name = ''] }) {
-    const request = { peerURLs: flags.peerUrls.split(','), isLearner: flags.learner ?? false }
-    const response = await etcd.raw.call('etcdserverpb.Cluster/MemberAdd', request)
+    const isLearner = flags.learner === true || flags.autoPromote === true
+    const method = flags.autoPromote
+      ? 'coracle.Cluster/MemberAddWithPromotion'
+      : 'etcdserverpb.Cluster/MemberAdd'
+    const response = await etcd.raw.call(method, { peerURLs: flags.peerUrls.split(','), isLearner })
     if (flags.writeOut === 'json')
       return print([formatJson('etcdserverpb.MemberAddResponse', response, flags)])
     return print([
-      changeLine(response.member?.ID, flags.learner ? 'added as learner to' : 'added to', response),
+      changeLine(response.member?.ID, isLearner ? 'added as learner to' : 'added to', response),
       '',
       `ETCD_NAME=${goQuoted(name)}`,
       `ETCD_INITIAL_CLUSTER=${goQuoted(formatInitialCluster(response, name))}`,

@@ -47,7 +47,7 @@ describe.runIf(hasTools)('the guide', () => {
   const [save, stop, restore] = ['snapshot save', 'systemctl stop', 'snapshot restore'].map(
     (text) => blocksOf('operate/backup').find((block) => block.includes(text)),
   )
-  const [remove, add, startLearner, promote] = blocksOf('operate/replace-member')
+  const [remove, add, startLearner, findVoter] = blocksOf('operate/replace-member')
 
   async function addC(): Promise<void> {
     await repeat(add)
@@ -55,7 +55,7 @@ describe.runIf(hasTools)('the guide', () => {
     await expect(own.run(add)).rejects.toThrow('coracle: etcdserver:')
     await copy('added-c.txt', c)
     await c.run(startLearner)
-    await repeat(promote)
+    await repeat(findVoter)
   }
 
   beforeAll(async () => {

@@ -103,6 +103,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const kv = kvCalls(internal)
   const queue = ownerQueue(context, kv)
   const calls = leaderCalls(context)
+  const cluster = clusterService(context, calls, counts.promotions)
   const memberData = removeMemberData(context)
   const quotaMonitor = monitorQuota(context)
   const watchSessions = new Set<WatchSession>()
@@ -111,9 +112,10 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     'etcdserverpb.KV': kvService(context),
     'etcdserverpb.Lease': leases.methods,
     'etcdserverpb.Watch': watchService(context, counts.events, watchSessions),
-    'etcdserverpb.Cluster': clusterService(context, calls, counts.promotions),
+    'etcdserverpb.Cluster': cluster.methods,
     'etcdserverpb.Maintenance': maintenanceService(context, counts.maintenance),
     'etcdserverpb.Auth': auth.methods,
+    'coracle.Cluster': cluster.ownMethods,
     'coracle.Migration': migrationService(context),
     'coracle.Inspection': inspection.methods,
     'v3lockpb.Lock': lockService(queue, kv),
@@ -136,6 +138,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     ['/metrics', metricsEndpoint(registry)],
   ])
   const close = async (): Promise<void> => {
+    cluster[Symbol.dispose]()
     memberData[Symbol.dispose]()
     quotaMonitor[Symbol.dispose]()
     inspection[Symbol.dispose]()

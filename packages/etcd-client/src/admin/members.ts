@@ -28,6 +28,11 @@ export interface ListMembersOptions extends CallOptions {
 export interface AddMemberOptions extends CallOptions {
   /** The member has no vote until it is promoted. Default: false. */
   readonly learner?: boolean | undefined
+  /**
+   * The member joins as a learner, and the cluster promotes it when it has caught up. Needs Coracle
+   * 0.4 on all members; etcd answers UNIMPLEMENTED. Default: false.
+   */
+  readonly autoPromote?: boolean | undefined
 }
 
 /** Each change returns the members after it. */
@@ -51,9 +56,12 @@ export function members(caller: Caller): Members {
     },
     async add(peerUrls, options = {}) {
       // A voter that was meant to be a learner can cost the cluster its majority.
-      checkNames('options', options, ['learner', ...CALL_OPTIONS])
+      checkNames('options', options, ['learner', 'autoPromote', ...CALL_OPTIONS])
       const request = { peerURLs: urlsOf(peerUrls), isLearner: flag('learner', options.learner) }
-      const response = await caller.call('etcdserverpb.Cluster/MemberAdd', request, options)
+      const method = flag('autoPromote', options.autoPromote)
+        ? 'coracle.Cluster/MemberAddWithPromotion'
+        : 'etcdserverpb.Cluster/MemberAdd'
+      const response = await caller.call(method, request, options)
       const added = memberOf(response.member as wire.Member)
       return withPrintableIds({ ...listOf(response), added })
     },

@@ -1302,4 +1302,8 @@ export interface Methods {
     request: MoveLeaderRequest
     response: MoveLeaderResponse
   }
+  readonly 'coracle.Cluster/MemberAddWithPromotion': {
+    request: MemberAddRequest
+    response: MemberAddResponse
+  }
 }

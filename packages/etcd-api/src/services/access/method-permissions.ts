@@ -121,6 +121,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     RoleGrantPermission: root,
     RoleRevokePermission: root,
   },
+  'coracle.Cluster': { MemberAddWithPromotion: root },
   'coracle.Migration': {
     Follow: root,
     State: root,

@@ -8,35 +8,45 @@ import type { LeaderCalls } from '../context/leader-calls.ts'
 import { type Method, unary } from '../context/method.ts'
 import type { Promotions } from '../metrics/promotion-metrics.ts'
 import * as errors from '../../protocol/errors.ts'
-import { type EtcdId, nodeIdOf } from '../../protocol/ids.ts'
-import { memberChanges } from './member-changes.ts'
+import { type EtcdId, memberIdOf, nodeIdOf } from '../../protocol/ids.ts'
+import { promoteLearners } from './auto-promotion.ts'
+import { type Admission, memberChanges } from './member-changes.ts'
 import { describeMembers, wireMember } from './members.ts'
+
+export interface ClusterService extends Disposable {
+  readonly methods: Record<string, Method>
+  /** Those of coracle.Cluster. */
+  readonly ownMethods: Record<string, Method>
+}
 
 export function clusterService(
   context: ServiceContext,
   calls: LeaderCalls,
   promotions: Promotions,
-): Record<string, Method> {
+): ClusterService {
   const changesFor = memberChanges(context)
   const members = (membership: Membership): wire.Member[] => listMembers(context, membership)
-  const promote = async (id: Int64, isWanted: () => boolean): Promise<Membership> =>
-    changesFor(isWanted).promote(toNodeId(toUnsigned(id)))
   // As in etcd, headers of this service have no revision.
   const header = (): wire.ResponseHeader => context.header(0)
-  return {
+  const add = async (
+    peerUrls: readonly string[],
+    admission: Admission,
+    isWanted: () => boolean,
+  ): Promise<wire.MemberAddResponse> => {
+    const { id, membership } = await changesFor(isWanted).add(peerUrls, admission)
+    const all = members(membership)
+    const member = all.find(({ ID }) => toUnsigned(ID) === memberIdOf(id)) ?? null
+    return { header: header(), member, members: all }
+  }
+  const promote = async (id: Int64, isWanted: () => boolean): Promise<Membership> =>
+    changesFor(isWanted).promote(toNodeId(toUnsigned(id)))
+  const promoting = promoteLearners(context, (id) =>
+    promotions.count(changesFor(() => true).promote(id)),
+  )
+  const methods = {
     MemberList: unary(memberList(context)),
-    MemberAdd: calls.method(
-      'etcdserverpb.Cluster/MemberAdd',
-      async ({ peerURLs, isLearner }, isWanted) => {
-        const { id, membership } = await changesFor(isWanted).add(peerURLs, isLearner)
-        const all = describeMembers(
-          membership,
-          context.options.stateMachine.members(),
-          context.options.peerUrls,
-        )
-        const added = all.filter((member) => member.nodeId === id).map(wireMember)
-        return { header: header(), member: added[0] ?? null, members: all.map(wireMember) }
-      },
+    MemberAdd: calls.method('etcdserverpb.Cluster/MemberAdd', ({ peerURLs, isLearner }, isWanted) =>
+      add(peerURLs, isLearner ? 'learner' : 'voter', isWanted),
     ),
     MemberRemove: calls.method('etcdserverpb.Cluster/MemberRemove', async ({ ID }, isWanted) => {
       const membership = await changesFor(isWanted).remove(toNodeId(toUnsigned(ID)))
@@ -54,6 +64,13 @@ export function clusterService(
       return { header: header(), members: members(membership) }
     }),
   }
+  const ownMethods = {
+    MemberAddWithPromotion: calls.method(
+      'coracle.Cluster/MemberAddWithPromotion',
+      ({ peerURLs }, isWanted) => add(peerURLs, 'learner until ready', isWanted),
+    ),
+  }
+  return { methods, ownMethods, [Symbol.dispose]: () => promoting[Symbol.dispose]() }
 }
 
 /** No member has the id 0. */

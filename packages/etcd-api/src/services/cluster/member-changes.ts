@@ -14,13 +14,17 @@ import type { ServiceContext } from '../context/context.ts'
 import { sleep } from '../call/sleep.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberId, nodeIdOf } from '../../protocol/ids.ts'
+import { isMarkedForPromotion, markForPromotion } from './auto-promotion.ts'
 import { type QuorumCheck, quorumCheck, NEW_MEMBER } from './quorum-check.ts'
+
+/** How a member is added. */
+export type Admission = 'voter' | 'learner' | 'learner until ready'
 
 /** Each method resolves with the committed membership and rejects with an EtcdError or RaftError. */
 export interface MemberChanges {
   add(
     peerUrls: readonly string[],
-    isLearner: boolean,
+    admission: Admission,
   ): Promise<{ readonly id: NodeId; readonly membership: Membership }>
   remove(id: NodeId): Promise<Membership>
   update(id: NodeId, peerUrls: readonly string[]): Promise<Membership>
@@ -58,8 +62,9 @@ class Changes implements MemberChanges {
 
   async add(
     peerUrls: readonly string[],
-    isLearner: boolean,
+    admission: Admission,
   ): Promise<{ readonly id: NodeId; readonly membership: Membership }> {
+    const isLearner = admission !== 'voter'
     const urls = checkUrls(peerUrls)
     let id = ''
     const membership = await this.#change(async (status) => {
@@ -68,7 +73,7 @@ class Changes implements MemberChanges {
       const { learners } = status.membership
       if (isLearner && learners.length >= this.#context.options.maxLearners)
         throw errors.tooManyLearners
-      id = this.#newId(urls, status.membership)
+      id = this.#newId(urls, status.membership, admission)
       const peer = { id, address: urls.join(',') }
       return { type: isLearner ? 'add-learner' : 'add-voter', peer }
     })
@@ -217,13 +222,16 @@ class Changes implements MemberChanges {
   }
 
   /** As in etcd, but with a random salt instead of the time. A member id is never used again. */
-  #newId(urls: readonly string[], { peers, removed }: Membership): NodeId {
+  #newId(urls: readonly string[], { peers, removed }: Membership, admission: Admission): NodeId {
     const { environment } = this.#context.options
+    const isMarked = admission === 'learner until ready'
     const taken = new Set([...peers, ...removed].map(({ id }) => id))
     for (;;) {
       const salt = Math.floor(environment.random() * Number.MAX_SAFE_INTEGER)
-      const id = memberId(urls, String(salt))
-      if (id !== 0n && !taken.has(nodeIdOf(id))) return nodeIdOf(id)
+      const drawn = memberId(urls, String(salt))
+      if (drawn === 0n) continue
+      const id = nodeIdOf(isMarked ? markForPromotion(drawn) : drawn)
+      if (!taken.has(id) && isMarkedForPromotion(id) === isMarked) return id
     }
   }
 }
