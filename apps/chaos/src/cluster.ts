@@ -16,6 +16,7 @@ import {
 import { freePorts } from '@coracle/tooling-test-support'
 import { type Backup, restore, save } from './backups.ts'
 import { connect, Member } from './member.ts'
+import { priorityFlag } from './priorities.ts'
 import type { Report } from './report.ts'
 
 export interface Cluster extends AsyncDisposable {
@@ -55,6 +56,7 @@ export async function withSingleMember<Result>(
 
 export interface ClusterOptions {
   readonly size: number
+  readonly hasPriorities: boolean
   /** The program of the first member, if it is of another version. */
   readonly otherProgram: string | null
   /** The program of an earlier release, which all members run until they are upgraded. */
@@ -62,7 +64,7 @@ export interface ClusterOptions {
 }
 
 export async function startCluster(
-  { size, otherProgram, earlierProgram }: ClusterOptions,
+  { size, hasPriorities, otherProgram, earlierProgram }: ClusterOptions,
   report: Report,
 ): Promise<Cluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-chaos-'))
@@ -79,7 +81,8 @@ export async function startCluster(
       const listenPort = listenPorts[i] as number
       // Every second member uses LevelDB.
       const flags = i % 2 === 1 ? ['--storage=level'] : []
-      const member = new Member({ cluster, plan, program, flags, listenPort, report })
+      const own = hasPriorities ? [...flags, priorityFlag(i)] : flags
+      const member = new Member({ cluster, plan, program, flags: own, listenPort, report })
       const bump = [`--bump-revision=${BUMP}`, '--mark-compacted']
       await restore({ program, file }, [...member.flags, ...flags, ...bump])
       // The other members connect to the port of the plan, which is that of a proxy.

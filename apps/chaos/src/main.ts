@@ -13,6 +13,7 @@ every call finishes and that disk space, descriptors and memory are given back. 
 
   --seed 7              replays the faults of another run, in the same order (default: random)
   --members 5           the size of the cluster, 3 or 5 (default: 3)
+  --priorities          gives the members different leader priorities, one of them 0
   --only replaced       injects only faults whose names contain this
   --other FILE          runs another version on the first member
   --upgrade-from FILE   starts all members on an earlier release, and upgrades one after the other`
@@ -63,6 +64,7 @@ function parse(): RunOptions | null {
       seed: { type: 'string', default: `${Math.floor(Math.random() * 1e6)}` },
       members: { type: 'string', default: '3' },
       only: { type: 'string', default: '' },
+      priorities: { type: 'boolean', default: false },
       other: { type: 'string' },
       'upgrade-from': { type: 'string' },
       help: { type: 'boolean', default: false },
@@ -74,6 +76,7 @@ function parse(): RunOptions | null {
     seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),
+    hasPriorities: values.priorities,
     otherProgram: other === undefined ? null : resolve(other),
     earlierProgram: earlier === undefined ? null : resolve(earlier),
     only: values.only,

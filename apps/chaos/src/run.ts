@@ -19,6 +19,7 @@ import { REGISTERS, useRegisters } from './load/registers.ts'
 import { newWatchChecker, type WatchChecker } from './load/watch-checker.ts'
 import { watchRegisters } from './load/watchers.ts'
 import { connect, type Member } from './member.ts'
+import { expectPreferredLeader } from './priorities.ts'
 import { randomFrom } from './random.ts'
 import { type Report, Violation } from './report.ts'
 import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'
@@ -48,6 +49,7 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
     await expectBurstsEverywhere(cluster, report)
     await restoreElsewhere(context)
     await expectGivenBack(cluster, levels, report)
+    if (options.hasPriorities) await expectPreferredLeader(cluster.members[0] as Member, report)
   } catch (error) {
     fail(report, error)
   }

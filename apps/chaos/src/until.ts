@@ -13,8 +13,9 @@ const TIMEOUT_MS = 60_000
 export async function until<Answer>(
   what: string,
   poll: () => Promise<Answer | null | false>,
+  timeoutMs: number = TIMEOUT_MS,
 ): Promise<Answer> {
-  const deadline = performance.now() + TIMEOUT_MS
+  const deadline = performance.now() + timeoutMs
   let why = 'the condition is false'
   for (;;) {
     try {
@@ -25,7 +26,7 @@ export async function until<Answer>(
       why = error instanceof Error ? error.message : String(error)
     }
     if (performance.now() > deadline)
-      throw new WaitTimeout(`timeout after ${TIMEOUT_MS / 1000} s, waiting until ${what}: ${why}`)
+      throw new WaitTimeout(`timeout after ${timeoutMs / 1000} s, waiting until ${what}: ${why}`)
     await setTimeout(100)
   }
 }

@@ -338,3 +338,15 @@ test('a log that throws ends nothing, and is reported once', async () => {
   expect((await node.propose(COMMAND)).result).toBe(1)
   expect(printed.mock.calls).toEqual([['coracle: log has thrown Error: disk full']])
 })
+
+test.each(founders)('%s leads if it has the highest leaderPriority', async (preferred) => {
+  const network = virtualNetwork()
+  const members = await Promise.all(
+    founders.map((address) => {
+      const leaderPriority = address === preferred ? 2 : 1
+      return start({ network, founders, address, leaderPriority, storage: memoryStorage() })
+    }),
+  )
+  const { node } = members[founders.indexOf(preferred)]!
+  await eventually(() => expect(node.status().role).toBe('leader'))
+})

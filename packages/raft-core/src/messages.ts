@@ -58,6 +58,12 @@ interface WithReceipts {
   readonly receipts?: Receipts
 }
 
+/** Sent by followers, so that the leader can hand over to a preferred one. */
+interface WithPriority {
+  /** The sender's `leaderPriority`, or 0 while it could not serve as the leader. Missing means 1. */
+  readonly priority?: number
+}
+
 interface Header<Type extends string> {
   readonly type: Type
   readonly from: NodeId
@@ -71,6 +77,8 @@ interface Header<Type extends string> {
  */
 export interface PreVote extends Header<'pre-vote'>, WithAddress {
   readonly lastLog: Position
+  /** The sender's `leaderPriority`. Missing in earlier versions, which rank candidates without it. */
+  readonly priority?: number
 }
 
 export interface PreVoteReply extends Header<'pre-vote-reply'> {
@@ -101,7 +109,7 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
   readonly round: number
 }
 
-export interface AppendEntriesReply extends Header<'append-entries-reply'> {
+export interface AppendEntriesReply extends Header<'append-entries-reply'>, WithPriority {
   readonly accepted: boolean
   /**
    * Accepted: the log matches the leader's up to this index. Rejected: the `prevLog.index` that did
@@ -129,7 +137,7 @@ export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipt
   readonly round: number
 }
 
-export interface HeartbeatReply extends Header<'heartbeat-reply'> {
+export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority {
   readonly round: number
   /**
    * For this many milliseconds after the heartbeat arrived, by its own clock, the sender grants no

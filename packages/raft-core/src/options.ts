@@ -90,7 +90,18 @@ export interface ProtocolOptions {
    * Default 1000.
    */
   readonly maxPromotionLag: number
+  /**
+   * How much this node is preferred as the leader, from 0 to 255. Unlike the other options, it is
+   * meant to differ between nodes. A leader hands over to a voter with a higher priority, after that
+   * has followed it for five election timeouts. A node of priority 0 campaigns last, and hands over
+   * after one. Default 1.
+   */
+  readonly leaderPriority?: number
 }
+
+export const DEFAULT_PRIORITY = 1
+/** A priority is one byte of a message. */
+const MAX_PRIORITY = 255
 
 /** Options of a node: the protocol's, and those of its run loop. */
 export interface NodeOptions extends ProtocolOptions {
@@ -175,6 +186,7 @@ const DEFAULTS: NodeOptions = {
   maxWindowBytes: 16 << 20,
   maxPendingReads: 65_536,
   maxPromotionLag: 1_000,
+  leaderPriority: DEFAULT_PRIORITY,
   requestTimeoutTicks: 70,
   maxPendingProposals: 100_000,
   maxPendingProposalBytes: 256 << 20,
@@ -200,6 +212,7 @@ const MAY_BE_ZERO: readonly Name[] = [
   'minBatchBytes',
   'maxWindowBytes',
   'maxPromotionLag',
+  'leaderPriority',
   'keepEntries',
   'keepBytes',
 ]
@@ -271,5 +284,7 @@ function check(name: Name, value: Value): void {
     const given = typeof value === 'number' ? value : typeof value
     if (!Number.isSafeInteger(value) || (value as number) < least)
       throw new RangeError(`${name} must be a whole number of at least ${least}, not ${given}`)
+    if (name === 'leaderPriority' && (value as number) > MAX_PRIORITY)
+      throw new RangeError(`leaderPriority must be at most ${MAX_PRIORITY}, not ${given}`)
   }
 }

@@ -285,9 +285,9 @@ describe('a message of an earlier version', () => {
   test('a heartbeat reply of version 1 grants no lease', () => {
     const reply = { type: 'heartbeat-reply', ...ENDS, term: 3, round: 7, promiseMs: 1000 } as const
     const encoded = encodeMessage(reply)
-    const earlier = encoded.slice(0, -8).with(0, 1)
+    const earlier = encoded.slice(0, -9).with(0, 1)
     expect(decodeMessage(earlier, ENDS)).toEqual({ ...reply, promiseMs: 0 })
-    expect(() => decodeMessage(encoded.slice(0, -8), ENDS)).toThrow(CodecError)
+    expect(() => decodeMessage(encoded.slice(0, -9), ENDS)).toThrow(CodecError)
   })
 
   test('offers no incremental snapshot before version 5', () => {
@@ -318,6 +318,21 @@ describe('a message of an earlier version', () => {
     expect([batch, offer].map(asVersion6)).toEqual([batch, heartbeat])
   })
 
+  test.each(['pre-vote', 'heartbeat-reply', 'append-entries-reply'] as const)(
+    'a %s has no priority before version 8',
+    (type) => {
+      fc.assert(
+        fc.property(messageOf(type), fc.constantFrom(0, 2, 255), (message, priority) => {
+          const today = { ...message, priority }
+          expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
+          const earlier = encodeMessage(message).slice(0, -1).with(0, 7)
+          expect(decodeMessage(earlier, message)).toEqual(message)
+        }),
+        { numRuns: 10, seed: 8 },
+      )
+    },
+  )
+
   test('has no receipts before version 6', () => {
     const node = fc.string({ minLength: 1 })
     const batches = fc.array(fc.record({ node, id: integer, accepted: fc.nat(), first: position }))
@@ -338,7 +353,7 @@ describe('a message of an earlier version', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
         fc.pre(NAMED.includes(message.type))
-        const addedBytes = CLUSTER_ID_BYTES + Number(!message.type.endsWith('-vote'))
+        const addedBytes = CLUSTER_ID_BYTES + Number(message.type !== 'request-vote')
         const earlier = encodeMessage(message).slice(0, -addedBytes).with(0, version)
         const { clusterId: _, ...rest } = { clusterId: 0, ...message }
         expect(decodeMessage(earlier, message)).toEqual(rest)
@@ -349,7 +364,9 @@ describe('a message of an earlier version', () => {
   test('of any other type is decoded as today', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
-        fc.pre(![...NAMED, 'heartbeat-reply', 'propose'].includes(message.type))
+        fc.pre(
+          ![...NAMED, 'heartbeat-reply', 'append-entries-reply', 'propose'].includes(message.type),
+        )
         expect(decodeMessage(encodeMessage(message).with(0, 1), message)).toEqual(message)
       }),
     )

@@ -33,6 +33,8 @@ export interface Plan {
   readonly laterVersions: number
   /** The share of the others that speak an earlier version. Missing: none. */
   readonly earlierVersions?: number
+  /** Each node draws its `leaderPriority` from these. Missing: all have the default. */
+  readonly priorities?: readonly number[]
   /** The share of nodes whose state machine is durable. */
   readonly durableStates: number
   /** The run ends with a permanent quorum loss, and the recovery of one survivor. */
@@ -94,7 +96,8 @@ export function electionMsOf({ safetyMs }: Pick<Plan, 'safetyMs'>): number {
  */
 export function drawPlan(random: Random): Plan {
   const plan = draw(random)
-  return { ...plan, ...drawOrigin(random.derive('origin')), troubles: plan.faults }
+  const priorities = random.derive('priorities').chance(0.3) ? { priorities: [0, 0, 1, 2, 3] } : {}
+  return { ...plan, ...priorities, ...drawOrigin(random.derive('origin')), troubles: plan.faults }
 }
 
 /** Where 32 bits end, and near the end of safe integers, with room for a recovery's step of the term. */

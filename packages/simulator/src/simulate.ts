@@ -20,6 +20,7 @@ import { Trace } from './observers/trace.ts'
 import { drawPlan, electionMsOf, type Plan } from './plan.ts'
 import { PROPERTIES } from './properties/index.ts'
 import { AppliedHistory } from './recovery/quorum-loss.ts'
+import { checkPreferredLeader } from './recovery/preferred-leader.ts'
 import { recover, type Service, servingMembers } from './recovery/recovery.ts'
 import { Clients } from './cluster/clients.ts'
 import { keyValueWorkload } from './workload/key-value.ts'
@@ -171,6 +172,10 @@ export async function simulate<Input, Output>(
     // Every open request must have reached its timeout, too.
     const end = clock.now + 3 * requestMs + 30 * electionMs
     await clock.run(() => violation !== null || clock.now >= end)
+    if (plan.priorities !== undefined && violation === null) {
+      const why = await checkPreferredLeader({ cluster, plan, observers, core: service.core })
+      if (why !== null) violated('preferred leader', why)
+    }
     const served = servingMembers(cluster, service.core)
     // Requests to permanently broken nodes end now, with an unknown outcome.
     for (const id of cluster.ids) if (!served.includes(id)) cluster.crash(id)

@@ -13,9 +13,11 @@ import type {
   Heartbeat,
   Message,
   MessageType,
+  PreVote,
   Propose,
   Receipt,
 } from '../messages.ts'
+import { DEFAULT_PRIORITY } from '../options.ts'
 import type { Entry, NodeId, Term } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
 import {
@@ -37,7 +39,7 @@ import {
 } from './records.ts'
 
 /** The version that is written. All versions from 1 on can be read. */
-export const MESSAGE_VERSION = 7
+export const MESSAGE_VERSION = 8
 
 /** The position of a type in this list is its byte on the wire: append new types at the end. */
 const MESSAGE_TYPES = [
@@ -152,9 +154,7 @@ function writeHead(writer: Writer, message: Message): void {
 function writeFields(writer: Writer, message: Message): void {
   switch (message.type) {
     case 'pre-vote':
-      writePosition(writer, message.lastLog)
-      writer.string(message.address)
-      return writeClusterId(writer, message)
+      return writePreVote(writer, message)
     case 'request-vote':
       writePosition(writer, message.lastLog)
       writer.boolean(message.transfer)
@@ -176,7 +176,8 @@ function writeFields(writer: Writer, message: Message): void {
       return writeTail(writer, message)
     case 'heartbeat-reply':
       writer.u64(message.round)
-      return writer.u64(message.promiseMs)
+      writer.u64(message.promiseMs)
+      return writePriority(writer, message)
     case 'install-snapshot':
       writeSnapshotMeta(writer, message.meta)
       writeClusterId(writer, message)
@@ -213,6 +214,8 @@ const INCREMENTAL_SINCE = 5
 const RECEIPTS_SINCE = 6
 /** The first version in which a batch may be sent again. */
 const COPIES_SINCE = 7
+/** The first version with priorities. */
+const PRIORITIES_SINCE = 8
 /** The size of an encoded receipt without the id of its node. */
 const RECEIPT_BYTES = 29
 
@@ -224,6 +227,17 @@ function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterI
 function readClusterId(reader: Reader, version: number): Pick<Heartbeat, 'clusterId'> {
   const clusterId = version < CLUSTERS_SINCE ? 0 : reader.u64()
   return clusterId === 0 ? {} : { clusterId }
+}
+
+type WithPriority = Pick<AppendEntriesReply, 'priority'>
+
+function writePriority(writer: Writer, { priority }: WithPriority): void {
+  writer.u8(priority ?? DEFAULT_PRIORITY)
+}
+
+function readPriority(reader: Reader, version: number): WithPriority {
+  const priority = version < PRIORITIES_SINCE ? DEFAULT_PRIORITY : reader.u8()
+  return priority === DEFAULT_PRIORITY ? {} : { priority }
 }
 
 type Tail = Pick<Heartbeat, 'clusterId' | 'receipts'>
@@ -270,12 +284,8 @@ interface Source extends Ends {
 function readFields(reader: Reader, type: MessageType, source: Source, term: Term): Message {
   const { from, to, version } = source
   switch (type) {
-    case 'pre-vote': {
-      const lastLog = readPosition(reader)
-      const address = reader.string()
-      const cluster = readClusterId(reader, version)
-      return { type, from, to, term, lastLog, address, ...cluster }
-    }
+    case 'pre-vote':
+      return readPreVote(reader, source, term)
     case 'request-vote': {
       const lastLog = readPosition(reader)
       const transfer = reader.boolean()
@@ -292,7 +302,18 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const accepted = reader.boolean()
       const index = reader.u64()
       const hint = readPosition(reader)
-      return { type, from, to, term, accepted, index, hint, round: reader.u64() }
+      const round = reader.u64()
+      return {
+        type,
+        from,
+        to,
+        term,
+        accepted,
+        index,
+        hint,
+        round,
+        ...readPriority(reader, version),
+      }
     }
     case 'commit':
       return { type, from, to, term, commitIndex: reader.u64() }
@@ -305,7 +326,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
     case 'heartbeat-reply': {
       const round = reader.u64()
       // Version 1 has no leases.
-      return { type, from, to, term, round, promiseMs: version < 2 ? 0 : reader.u64() }
+      const promiseMs = version < 2 ? 0 : reader.u64()
+      return { type, from, to, term, round, promiseMs, ...readPriority(reader, version) }
     }
     case 'install-snapshot': {
       const meta = readSnapshotMeta(reader)
@@ -338,6 +360,22 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       return { type, from, to, term, address: reader.string() }
   }
   return type satisfies never
+}
+
+function writePreVote(writer: Writer, message: PreVote): void {
+  writePosition(writer, message.lastLog)
+  writer.string(message.address)
+  writeClusterId(writer, message)
+  writer.boolean(message.priority !== undefined)
+  if (message.priority !== undefined) writer.u8(message.priority)
+}
+
+function readPreVote(reader: Reader, { from, to, version }: Source, term: Term): PreVote {
+  const lastLog = readPosition(reader)
+  const address = reader.string()
+  const cluster = readClusterId(reader, version)
+  const priority = version >= PRIORITIES_SINCE && reader.boolean() ? { priority: reader.u8() } : {}
+  return { type: 'pre-vote', from, to, term, lastLog, address, ...cluster, ...priority }
 }
 
 function writeAppendEntries(writer: Writer, message: AppendEntries): void {
@@ -397,6 +435,7 @@ function writeAppendEntriesReply(writer: Writer, message: AppendEntriesReply): v
   writer.u64(message.index)
   writePosition(writer, message.hint)
   writer.u64(message.round)
+  writePriority(writer, message)
 }
 
 function writePropose(writer: Writer, message: Propose): void {

@@ -71,10 +71,11 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
   read(options?: ReadOptions): Promise<LogIndex>
 
   /**
-   * Transfers leadership to `to`, or to the most up-to-date voter (thesis 3.10), and resolves when
-   * that node is leader. Other nodes than the leader reject with `NOT_LEADER`. Rejects with
-   * `UNAVAILABLE` if the transfer took longer than an election timeout, and then this node remains
-   * leader; or if another node than `to` became leader, or none within `requestTimeoutTicks`.
+   * Transfers leadership to `to`, or to the up-to-date voter with the highest `leaderPriority`
+   * (thesis 3.10), and resolves when that node is leader. Other nodes than the leader reject with
+   * `NOT_LEADER`. Rejects with `UNAVAILABLE` if the transfer took longer than an election timeout,
+   * and then this node remains leader; or if another node than `to` became leader, or none within
+   * `requestTimeoutTicks`.
    */
   transferLeadership(to?: NodeId, options?: Waiting): Promise<void>
 

@@ -13,7 +13,7 @@ import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
 import { faultOf } from './consistency.ts'
 import { Forwarding } from './forwarding.ts'
-import { handOver, successors } from './hand-over.ts'
+import { handOver } from './hand-over.ts'
 import { Inbox } from './inbox.ts'
 import { Lifetime } from './lifetime.ts'
 import { Operations } from './operations.ts'
@@ -173,7 +173,7 @@ export class RunLoop<Result> {
       ticking: this.#ticking,
       options: this.#options,
     }
-    if (mayHandOver && successors(access).length > 0)
+    if (mayHandOver && this.#raft.successors.length > 0)
       await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
     this.lifetime.end(null)
     await this.lifetime.settled()

@@ -7,7 +7,7 @@ import { ignore, send, sendWhenDurable } from './effects.ts'
 import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
-import type { RaftState } from './state.ts'
+import { type RaftState, statedPriority } from './state.ts'
 import { continueTransfer } from './transfer.ts'
 
 /** AppendEntries RPC (Fig. 2, §5.3): the request, the reply, and how the leader processes it. */
@@ -155,5 +155,6 @@ export function answer(
     index: outcome.index,
     hint: outcome.hint,
     round: outcome.round,
+    ...statedPriority(raft),
   })
 }

@@ -11,8 +11,7 @@ import {
   requestPreVote,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { isDiskStalled } from './stalled-leader.ts'
-import { membership, type RaftState } from './state.ts'
+import { isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
 
 /**
  * An election without the election timeout, when the transport reports that the leader's process has
@@ -20,7 +19,8 @@ import { membership, type RaftState } from './state.ts'
  * follower that is wrong is outvoted by those that still hear from the leader.
  *
  * All followers get the report at nearly the same moment, so no randomized timeout keeps them from
- * splitting the vote (§5.2). Their rank does: the more up-to-date log, or else the lower id.
+ * splitting the vote (§5.2). Their rank does: the more up-to-date log, then the higher priority,
+ * then the lower id.
  */
 
 /** A candidate waits at least one whole tick for a rival to win. */
@@ -84,7 +84,13 @@ export function noteRival(raft: RaftState, message: RequestVote): void {
     raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + SPLIT_VOTE_TICKS)
 }
 
-function outranks({ id, log }: RaftState, { from, lastLog }: PreVote | RequestVote): boolean {
+/** Both rivals must get the same result, so priorities count only if the message has one. */
+function outranks(raft: RaftState, message: PreVote | RequestVote): boolean {
+  const { log } = raft
+  const { from, lastLog } = message
   const isSameLog = lastLog.term === log.last.term && lastLog.index === log.lastIndex
-  return isSameLog ? id < from : !log.isUpToDate(lastLog)
+  if (!isSameLog) return !log.isUpToDate(lastLog)
+  const own = ownPriority(raft)
+  const other = 'priority' in message ? message.priority : own
+  return own === other ? raft.id < from : own > other
 }

@@ -1,4 +1,5 @@
 import type { AppendEntriesReply, HeartbeatReply } from '../messages.ts'
+import { DEFAULT_PRIORITY } from '../options.ts'
 import { ignore } from './effects.ts'
 import { createProgress, type Progress } from './progress.ts'
 import { acknowledgeRound } from './read-index.ts'
@@ -55,6 +56,7 @@ export function recordReply(
   peer.active = true
   peer.silentTicks = 0
   peer.answered = true
+  peer.priority = message.priority ?? DEFAULT_PRIORITY
   acknowledgeRound(raft, peer, message.round)
   return peer
 }

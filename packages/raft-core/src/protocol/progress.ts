@@ -1,3 +1,4 @@
+import { DEFAULT_PRIORITY, type ProtocolOptions } from '../options.ts'
 import type { LogIndex, Membership, NodeId } from '../types.ts'
 import { Inflight } from './inflight.ts'
 
@@ -49,6 +50,10 @@ export interface Progress {
   flowed: boolean
   /** `matchIndex` at the last heartbeat: if it has not advanced since, a message was lost. */
   matchAtHeartbeat: LogIndex
+  /** The priority that its last reply stated. */
+  priority: number
+  /** For how many ticks it has followed without a break: see priority.ts. */
+  steadyTicks: number
   /** Removed from the membership, and still replicated to for this many ticks; 0 for members. */
   leavingTicks: number
 }
@@ -96,6 +101,8 @@ export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: num
     appended: false,
     flowed: false,
     matchAtHeartbeat: 0,
+    priority: DEFAULT_PRIORITY,
+    steadyTicks: 0,
     leavingTicks: 0,
   }
 }
@@ -103,6 +110,16 @@ export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: num
 /** Whether it has replied recently: since the last quorum check or between the last two. */
 export function isRecentlyActive({ active, wasActive }: Progress): boolean {
   return active || wasActive
+}
+
+const MAX_MISSED_HEARTBEATS = 2
+
+/** Whether it has replied just now. */
+export function isResponsive(
+  { silentTicks }: Progress,
+  { heartbeatTicks }: ProtocolOptions,
+): boolean {
+  return silentTicks <= MAX_MISSED_HEARTBEATS * heartbeatTicks
 }
 
 export function becomeProbe(progress: Progress, nextIndex: LogIndex): void {

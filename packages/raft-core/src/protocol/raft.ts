@@ -30,7 +30,7 @@ import {
   hasCaughtUp,
   type MembershipOutcome,
 } from './membership-change.ts'
-import { becomeProbe, type PeerStatus, statusOf } from './progress.ts'
+import { becomeProbe, isResponsive, type PeerStatus, statusOf } from './progress.ts'
 import { propose, type ProposeOutcome } from './propose.ts'
 import { isOnlyVoter } from './quorum.ts'
 import { requestRead, startReadRound } from './read-index.ts'
@@ -43,7 +43,7 @@ import { advanceClock, cancelForcedTransfer } from './stalled-leader.ts'
 import { createState, membership, progressOf, type RaftInit, type RaftState } from './state.ts'
 import { type ProtocolMessage, step } from './step.ts'
 import { tick } from './tick.ts'
-import { startTransfer } from './transfer.ts'
+import { rankSuccessors, startTransfer } from './transfer.ts'
 
 export type { Effects, FetchWork, ReadOutcome } from './effects.ts'
 export type { MembershipOutcome } from './membership-change.ts'
@@ -366,6 +366,17 @@ export class Raft {
     const { peers, foreignMembers } = this.#raft
     const current = membership(this.#raft)
     return peers.map((peer) => statusOf(peer, current, { foreign: foreignMembers.has(peer.id) }))
+  }
+
+  /**
+   * The voters that have replied just now, the best successor first; none unless this node leads.
+   *
+   * @internal
+   */
+  get successors(): readonly NodeId[] {
+    return rankSuccessors(this.#raft)
+      .filter((peer) => isResponsive(peer, this.#raft.options))
+      .map((peer) => peer.id)
   }
 
   /** Members whose node belongs to another cluster. They reject the messages of this one. */

@@ -12,7 +12,7 @@ import {
   becomePreCandidate,
   restartElectionTimer,
 } from './roles.ts'
-import { membership, ownAddress, type RaftState } from './state.ts'
+import { membership, ownAddress, ownPriority, type RaftState } from './state.ts'
 
 /**
  * A voter of the membership in effect, or of the committed one: a node whose removal is in its log
@@ -46,6 +46,7 @@ export function requestPreVote(raft: RaftState, to: NodeId): void {
     lastLog: raft.log.last,
     address: ownAddress(raft),
     ...ownCluster(raft),
+    priority: ownPriority(raft),
   })
 }
 

@@ -7,7 +7,7 @@ import { startLeaseRound } from './lease.ts'
 import { appendToLog } from './log-changes.ts'
 import { trackPeers } from './peers.ts'
 import { failReads } from './read-index.ts'
-import type { RaftState } from './state.ts'
+import { ownPriority, type RaftState } from './state.ts'
 
 /** Adopts `term` if it is newer, and follows `leader`, null if unknown (Fig. 4). */
 export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | null): void {
@@ -71,7 +71,7 @@ export function becomeLeader(raft: RaftState): void {
 
 /**
  * Randomized in [T, 2T), so that followers that lose their leader at the same time rarely split the
- * vote (§5.2).
+ * vote (§5.2). With priority 0 it is in [2T, 3T), so that the others campaign first.
  */
 export function restartElectionTimer(raft: RaftState): void {
   raft.electionElapsed = 0
@@ -80,7 +80,8 @@ export function restartElectionTimer(raft: RaftState): void {
 
 export function drawElectionTimeout(raft: RaftState): void {
   const { electionTicks } = raft.options
-  raft.electionTimeout = electionTicks + Math.floor(raft.random() * electionTicks)
+  const shortest = ownPriority(raft) === 0 ? 2 * electionTicks : electionTicks
+  raft.electionTimeout = shortest + Math.floor(raft.random() * electionTicks)
 }
 
 function changeRole(raft: RaftState, role: Role, leader: NodeId | null): void {

@@ -50,11 +50,6 @@ export function isUnconfirmed(raft: RaftState): boolean {
   return false
 }
 
-/** Whether the write in progress has taken an election timeout or longer. */
-export function isDiskStalled({ effects, options }: RaftState): boolean {
-  return effects.writing !== null && effects.writing.ticks >= options.electionTicks
-}
-
 /** Advances the duration of the write in progress by one tick. */
 export function tickWrite({ effects }: RaftState): void {
   if (effects.writing !== null) effects.writing.ticks += 1

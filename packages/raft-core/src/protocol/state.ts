@@ -1,5 +1,5 @@
 import type { Stored } from '../contracts/storage.ts'
-import type { ProtocolOptions } from '../options.ts'
+import { DEFAULT_PRIORITY, type ProtocolOptions } from '../options.ts'
 import type { Role, Trace } from '../trace.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
 import { Log } from './log.ts'
@@ -77,6 +77,9 @@ export interface RaftState {
   confirmingRound: number
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
+
+  /** The voters that have recently taken leadership over, or tried to: see priority.ts. */
+  readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
   // Removal (thesis 4.2.3): see removal.ts.
   /** The log index of the committed membership that removed this node; null for a member. */
@@ -195,6 +198,7 @@ export function createState(init: RaftInit): RaftState {
     lease: { rounds: [], isDisabled: false },
     confirmingRound: 0,
     transfer: null,
+    takeOvers: new Map(),
     removedAt: null,
     removedSenders: new Map(),
     foreignMembers: new Set(),
@@ -214,6 +218,25 @@ export function membership(raft: RaftState): Membership {
  */
 export function ownAddress(raft: RaftState): string {
   return raft.address ?? raft.memberships.addressOf(raft.id) ?? ''
+}
+
+export function ownPriority({ options }: RaftState): number {
+  return options.leaderPriority ?? DEFAULT_PRIORITY
+}
+
+/** Whether the write in progress has taken an election timeout or longer. */
+export function isDiskStalled({ effects, options }: RaftState): boolean {
+  return effects.writing !== null && effects.writing.ticks >= options.electionTicks
+}
+
+/**
+ * The priority in a reply: see priority.ts. A node that could not serve as the leader now states 0, because the leader
+ * sees neither its state machine nor, in an idle cluster, its disk.
+ */
+export function statedPriority(raft: RaftState): { readonly priority?: number } {
+  const isBehind = raft.commitIndex - raft.appliedIndex > raft.options.maxPromotionLag
+  const priority = isBehind || isDiskStalled(raft) ? 0 : ownPriority(raft)
+  return priority === DEFAULT_PRIORITY ? {} : { priority }
 }
 
 /** The shortest election timeout, in milliseconds. */

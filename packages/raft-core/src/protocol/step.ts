@@ -12,6 +12,7 @@ import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
 import { handleRankedPreVote, noteRival } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
+import { noteOutdatedCandidate, noteTakeOver } from './priority.ts'
 import { handleReadIndex, handleReadIndexReply } from './read-index.ts'
 import { handleRemoved, isRemoved, rejectRemoved } from './removal.ts'
 import {
@@ -23,8 +24,7 @@ import {
   requestVotes,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { isDiskStalled } from './stalled-leader.ts'
-import type { RaftState } from './state.ts'
+import { isDiskStalled, type RaftState } from './state.ts'
 
 /** The messages that the protocol handles; the node handles forwarded proposals. */
 export type ProtocolMessage = Exclude<Message, { readonly type: 'propose' | 'propose-reply' }>
@@ -94,10 +94,13 @@ function handleStale(raft: RaftState, message: ProtocolMessage): void {
 function dispatch(raft: RaftState, message: ProtocolMessage): void {
   switch (message.type) {
     case 'pre-vote':
+      noteOutdatedCandidate(raft, message)
       return handleRankedPreVote(raft, message)
     case 'pre-vote-reply':
       return handlePreVoteReply(raft, message)
     case 'request-vote':
+      if (message.transfer) noteTakeOver(raft, message.from)
+      noteOutdatedCandidate(raft, message)
       noteRival(raft, message)
       return handleRequestVote(raft, message)
     case 'request-vote-reply':

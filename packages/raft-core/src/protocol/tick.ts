@@ -3,11 +3,12 @@ import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
 import { reportAddress } from './address-change.ts'
 import { tickLeaving } from './peers.ts'
+import { tickPriority, tickTakeOvers } from './priority.ts'
 import { quorumValue } from './quorum.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
-import { isDiskStalled, tickStalledDisk, tickWrite } from './stalled-leader.ts'
-import { membership, progressOf, type RaftState } from './state.ts'
+import { tickStalledDisk, tickWrite } from './stalled-leader.ts'
+import { isDiskStalled, membership, progressOf, type RaftState } from './state.ts'
 import { tickTransfer } from './transfer.ts'
 
 /** Advances the timers by one tick. */
@@ -15,6 +16,7 @@ export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
   tickWrite(raft)
   tickLeaderDown(raft)
+  tickTakeOvers(raft)
   if (raft.role === 'leader') tickLeader(raft)
   else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
   reportAddress(raft)
@@ -38,6 +40,7 @@ function tickLeader(raft: RaftState): void {
     if (raft.options.checkQuorum && !hasActiveQuorum(raft))
       return becomeFollower(raft, raft.term, null)
   }
+  tickPriority(raft)
   raft.heartbeatElapsed += 1
   const isHeartbeatDue = raft.heartbeatElapsed >= raft.options.heartbeatTicks
   if (isHeartbeatDue) {

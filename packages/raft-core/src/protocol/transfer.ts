@@ -1,11 +1,11 @@
 import type { NodeId } from '../types.ts'
 import { send } from './effects.ts'
 import { disableLease } from './lease.ts'
-import { isRecentlyActive } from './progress.ts'
+import { isRecentlyActive, isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
 
 /**
- * Leadership transfer to `to`, or to the most up-to-date voter (thesis 3.10): replicates the whole
+ * Leadership transfer to `to`, or to the best successor (thesis 3.10): replicates the whole
  * log to it, then sends TimeoutNow, and rejects proposals meanwhile. Returns the transferee, or
  * null if no voter can take over.
  */
@@ -15,7 +15,7 @@ export function startTransfer(
   { isForced = false }: { readonly isForced?: boolean } = {},
 ): NodeId | null {
   if (raft.role !== 'leader') return null
-  const transferee = to ?? mostUpToDateVoter(raft)
+  const transferee = to ?? rankSuccessors(raft).find(isRecentlyActive)?.id ?? null
   if (
     transferee === null ||
     transferee === raft.id ||
@@ -44,10 +44,20 @@ export function tickTransfer(raft: RaftState): void {
   if (raft.transfer.elapsed >= raft.options.electionTicks) raft.transfer = null
 }
 
-function mostUpToDateVoter(raft: RaftState): NodeId | null {
-  const voters = raft.peers.filter(
-    (peer) => isRecentlyActive(peer) && membership(raft).voters.includes(peer.id),
-  )
-  if (voters.length === 0) return null
-  return voters.reduce((best, peer) => (peer.matchIndex > best.matchIndex ? peer : best)).id
+/** The other voters, the best successor first: by priority, and then the most up-to-date. */
+export function rankSuccessors(raft: RaftState): readonly Progress[] {
+  return raft.peers
+    .filter((peer) => membership(raft).voters.includes(peer.id))
+    .sort(
+      (a, b) =>
+        priorityAsSuccessor(raft, b) - priorityAsSuccessor(raft, a) ||
+        b.matchIndex - a.matchIndex ||
+        a.silentTicks - b.silentTicks,
+    )
+}
+
+/** Proposals wait during a transfer, so a priority counts only for a peer that can take over at once. */
+export function priorityAsSuccessor({ log, options }: RaftState, peer: Progress): number {
+  const isClose = peer.matchIndex + options.maxPromotionLag >= log.lastIndex
+  return peer.state === 'replicate' && isClose && isResponsive(peer, options) ? peer.priority : 0
 }

@@ -108,6 +108,7 @@ export class Cluster implements WorldView {
     if (isEarlierVersion) this.injected('node of an earlier version')
     const isDurable = own.derive('durable').chance(plan.durableStates)
     if (isDurable) this.injected('durable state machine')
+    const priorities = isEarlierVersion ? undefined : plan.priorities
     const host = new Host({
       ...parts,
       id,
@@ -117,7 +118,7 @@ export class Cluster implements WorldView {
       network: this.network,
       founders,
       contacts: this.ids.map((other) => ({ id: other, address: other })),
-      options: plan.options,
+      options: { ...plan.options, leaderPriority: own.derive('priority').pick(priorities ?? [1]) },
       origin: plan.origin ?? ORIGIN,
       files: new VirtualFiles({ ...hardware, random: own.derive('files') }),
       drift: 1 + (own.next() * 2 - 1) * plan.drift,

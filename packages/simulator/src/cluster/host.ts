@@ -120,6 +120,14 @@ export class Host {
     return this.#running?.machine.inner ?? null
   }
 
+  get leaderPriority(): number {
+    return this.#parts.options.leaderPriority ?? 1
+  }
+
+  get isEarlierVersion(): boolean {
+    return this.#parts.isEarlierVersion
+  }
+
   get drift(): number {
     return this.#parts.drift
   }

@@ -23,10 +23,14 @@ export function unknownMessage(random: Random): Uint8Array {
 }
 
 /**
- * A message as a node of an earlier version sends or reads it. No such version knows the copies of a
- * batch. In odd terms the node plays one that has no receipts either.
+ * A message as a node of an earlier version sends or reads it. No such version knows priorities, or
+ * the copies of a batch. In odd terms the node plays one that has no receipts either.
  */
 export function asEarlierVersion(message: Message): Message {
+  if ('priority' in message) {
+    const { priority: _, ...earlier } = message
+    return earlier
+  }
   if (message.type === 'propose') {
     const { copy: _, ...earlier } = message
     return earlier

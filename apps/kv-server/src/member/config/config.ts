@@ -50,6 +50,7 @@ export interface ServerConfig extends Beginning, Security {
   readonly initialCorruptCheck: boolean
   readonly heartbeatMs: number
   readonly electionMs: number
+  readonly leaderPriority: number
   readonly preVote: boolean
   /** Whether most of the first election timeout counts as elapsed when the member starts. */
   readonly electsEarly: boolean
@@ -131,6 +132,7 @@ export function resolveConfig(
     heartbeatMs: settings['heartbeat-interval'],
     electionMs: settings['election-timeout'],
     preVote: settings['pre-vote'],
+    leaderPriority: settings['leader-priority'],
     electsEarly: settings['pre-vote'] && settings['initial-election-tick-advance'],
     snapshotEntries: settings['snapshot-count'],
     keepEntries: settings['snapshot-catchup-entries'],

@@ -20,6 +20,7 @@ export interface ClusterSettings {
   readonly 'corrupt-check-time': number
   readonly 'heartbeat-interval': number
   readonly 'election-timeout': number
+  readonly 'leader-priority': number
   readonly 'pre-vote': boolean
   readonly 'initial-election-tick-advance': boolean
   readonly 'peer-transport': 'tcp' | 'grpc'
@@ -67,6 +68,12 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
     1_000,
     { least: 5, most: 50_000, isStrict: true },
     'a follower without heartbeats for this time starts an election',
+  ),
+  'leader-priority': whole(
+    'number',
+    1,
+    { least: 0, most: 255, isStrict: true },
+    'leadership moves to the voter with the highest; with 0 a member does not stay leader',
   ),
   'pre-vote': onOff(true, 'pre-vote: a member that rejoins does not depose the leader'),
   'initial-election-tick-advance': onOff(

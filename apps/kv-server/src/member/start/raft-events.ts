@@ -37,13 +37,16 @@ export function logEvents(log: Log): Trace {
       case 'leader-stalled':
         log.warn({ term: event.term, why: event.why }, 'leader stalled for an election timeout')
         return
+      case 'message-sent':
+        if (event.message === 'timeout-now')
+          log.info({ term: event.term, 'transferee-id': event.to }, 'transferring leadership')
+        return
       case 'vote-granted':
       case 'vote-refused':
       case 'entries-appended':
       case 'entries-truncated':
       case 'entries-committed':
       case 'entries-applied':
-      case 'message-sent':
       case 'message-received':
       case 'message-ignored':
       case 'node-failed':

@@ -134,6 +134,7 @@ function nodeOptions(config: ServerConfig) {
     maxCommandBytes: config.maxRequestBytes,
     // Followers that lag more get their entries from the page cache.
     maxWindowBytes: 2 << 20,
+    leaderPriority: config.leaderPriority,
     preVote,
     snapshotEntries,
     keepEntries,
@@ -259,6 +260,8 @@ class Member implements Server {
   async #dispose(): Promise<void> {
     this.#disposed.abort()
     await this.#transferLeadership()
+    // Leadership must not return while requests drain. A node that has stopped refuses, and cannot lead.
+    await this.node.reconfigure({ leaderPriority: 0 }).catch(() => {})
     await this.#api[Symbol.asyncDispose]()
     await this.node[Symbol.asyncDispose]()
   }

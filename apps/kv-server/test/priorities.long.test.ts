@@ -1,0 +1,27 @@
+/** `--leader-priority` on real processes. */
+import { until } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { SHORT_TIMEOUTS, startCluster } from './members.ts'
+
+test('leadership avoids the arbiter, and returns to the preferred member without a failed write', async () => {
+  const priorities = [0, 1, 2]
+  await using cluster = await startCluster({
+    flags: SHORT_TIMEOUTS,
+    options: (place) => ({ flags: [`--leader-priority=${priorities[place]}`] }),
+  })
+  const [arbiter, second, preferred] = cluster.members
+  await until('the preferred member leads', async () => (await cluster.leader()) === preferred)
+  await preferred!.stop()
+  expect(await cluster.leader()).toBe(second)
+
+  preferred!.start({ flags: ['--leader-priority=2'] })
+  await preferred!.ready()
+  let writes = 0
+  for (let isBack = false; !isBack; writes += 3) {
+    await Promise.all(cluster.members.map(({ client }) => client.put('count', '')))
+    const { leader, memberId } = await preferred!.client.status()
+    isBack = leader === memberId
+  }
+  expect((await arbiter!.client.get('count'))?.version).toBe(writes)
+  expect(second!.log.map(({ msg }) => msg)).toContain('transferring leadership')
+})

@@ -1,0 +1,252 @@
+import { describe, expect, test } from 'vitest'
+import { resolveOptions } from '../src/options.ts'
+import type { NodeId } from '../src/types.ts'
+import { Cluster, to } from './support/cluster.ts'
+import { preVote, text } from './support/messages.ts'
+import type { ServerOptions } from './support/server.ts'
+import { World } from './support/world.ts'
+
+/** The default election timeout, in ticks. */
+const T = 10
+
+type Priorities = Readonly<Record<NodeId, number>>
+
+function ledByA(priorities: Priorities, options: ServerOptions = {}): Cluster {
+  const cluster = new Cluster(Object.keys(priorities), (id) => ({
+    ...options,
+    leaderPriority: priorities[id]!,
+  }))
+  cluster.campaign('a')
+  cluster.stabilize()
+  return cluster
+}
+
+/** The leader of the newest term. */
+function leaderOf({ servers }: Cluster): NodeId | undefined {
+  const leaders = [...servers.values()].filter(({ raft }) => raft.role === 'leader')
+  return leaders.toSorted((a, b) => b.raft.term - a.raft.term)[0]?.id
+}
+
+function ticksUntil(cluster: Cluster, isDone: () => boolean): number {
+  for (let ticks = 1; ticks <= 1_000 * T; ticks++) {
+    cluster.tick()
+    if (isDone()) return ticks
+  }
+  return Infinity
+}
+
+function ticksUntilLeader(cluster: Cluster, id: NodeId): number {
+  return ticksUntil(cluster, () => leaderOf(cluster) === id)
+}
+
+function countTimeoutsNow({ servers }: Cluster): number {
+  return [...servers.values()]
+    .flatMap(({ events }) => events)
+    .filter((event) => event.type === 'message-sent' && event.message === 'timeout-now').length
+}
+
+describe('a leader hands over', () => {
+  test('to the highest priority after five election timeouts, and that one stays', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 3, d: 2, e: 0 })
+    expect(ticksUntilLeader(cluster, 'c')).toBe(5 * T)
+    cluster.tick(50 * T)
+    expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['c', 1])
+  })
+
+  test('after one election timeout if its priority is 0', () => {
+    expect(ticksUntilLeader(ledByA({ a: 0, b: 1, c: 0 }), 'b')).toBe(T)
+  })
+
+  test('when a priority changes while appends replace the heartbeats', () => {
+    const cluster = ledByA({ a: 1, b: 1, c: 1 })
+    const writeAndTick = (): void => {
+      cluster.propose('a', 'x')
+      cluster.stabilize()
+      cluster.tick()
+    }
+    for (let tick = 0; tick < 5 * T; tick++) writeAndTick()
+    cluster.at('b').input((raft) => raft.reconfigure(resolveOptions({ leaderPriority: 2 })))
+    writeAndTick()
+    expect(leaderOf(cluster)).toBe('b')
+  })
+
+  test('without a failed or repeated proposal on any node', async () => {
+    await using world = await World.of(['a', 'b', 'c'])
+    await world.restart('b', { leaderPriority: 2 })
+    const proposals: Promise<unknown>[] = []
+    for (let tick = 0; tick < 6 * T; tick++) {
+      for (const { node } of world.members.values())
+        proposals.push(node.propose(text(`${node.id}${tick}`)))
+      await world.tick()
+    }
+    await Promise.all(proposals)
+    const { node, machine } = world.at('b')
+    expect([node.status().role, machine.state.length]).toEqual(['leader', proposals.length])
+  })
+})
+
+describe('a leader stays', () => {
+  test.each([0, 1, 7])('if all have priority %i', (priority) => {
+    const cluster = ledByA({ a: priority, b: priority, c: priority })
+    cluster.tick(20 * T)
+    expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['a', 0])
+  })
+
+  test('while the preferred node comes and goes', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    for (let round = 0; round < 5; round++) {
+      cluster.tick(3 * T)
+      cluster.isolate('b')
+      cluster.tick(T + 1)
+      cluster.heal()
+    }
+    expect(countTimeoutsNow(cluster)).toBe(0)
+    expect(ticksUntilLeader(cluster, 'b')).toBeLessThanOrEqual(6 * T)
+  })
+
+  test('while the preferred node has not applied its log', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
+    cluster.at('b').slowMachine = true
+    cluster.propose('a', 'x', 'y', 'z')
+    cluster.tick(10 * T)
+    expect(countTimeoutsNow(cluster)).toBe(0)
+    cluster.at('b').apply()
+    expect(ticksUntilLeader(cluster, 'b')).toBe(2)
+  })
+
+  test('and takes proposals while the disk of the preferred node hangs', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    cluster.at('b').slowDisk = true
+    for (let tick = 0; tick < 10 * T; tick++) {
+      cluster.propose('a', 'x')
+      cluster.tick()
+    }
+    expect(leaderOf(cluster)).toBe('a')
+  })
+
+  test('while the log of the preferred node is far behind', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
+    cluster.tick(5 * T - 1)
+    cluster.at('b').slowDisk = true
+    cluster.propose('a', 'x', 'y', 'z')
+    cluster.tick(2)
+    expect(cluster.at('a').raft.transferring).toBe(false)
+  })
+
+  test('until it has applied a change of the membership', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    const leader = cluster.at('a')
+    leader.slowMachine = true
+    const peer = { id: 'd', address: 'd' }
+    leader.input((raft) => raft.changeMembership([{ type: 'add-learner', peer }], null))
+    cluster.tick(10 * T)
+    expect(countTimeoutsNow(cluster)).toBe(0)
+    leader.apply()
+    expect(ticksUntilLeader(cluster, 'b')).toBe(1)
+  })
+
+  test('if the preferred node is a learner', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    cluster
+      .at('a')
+      .input((raft) => raft.changeMembership([{ type: 'demote-voter', id: 'b' }], null))
+    cluster.tick(10 * T)
+    expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['a', 0])
+  })
+})
+
+describe('each take-over doubles the probation of a node', () => {
+  function crashAndReturn(cluster: Cluster): number {
+    cluster.crash('a')
+    cluster.restart('a')
+    for (const id of ['b', 'c']) cluster.at(id).input((raft) => raft.peerDown('a'))
+    cluster.stabilize()
+    return ticksUntilLeader(cluster, 'a') / T
+  }
+
+  test('that crashes whenever it leads, up to a limit, until a quiet time has passed', () => {
+    const cluster = ledByA({ a: 2, b: 1, c: 1 })
+    const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
+    expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
+    cluster.tick(600 * T)
+    expect(crashAndReturn(cluster)).toBe(5)
+  })
+
+  test('also under another leader', () => {
+    const cluster = ledByA({ a: 1, b: 1, c: 2 })
+    ticksUntilLeader(cluster, 'c')
+    cluster.elect('b')
+    expect(ticksUntilLeader(cluster, 'c')).toBe(10 * T)
+  })
+})
+
+describe('a node of priority 0', () => {
+  test('campaigns after all others', () => {
+    const cluster = ledByA({ a: 1, b: 0, c: 1 })
+    cluster.crash('a')
+    ticksUntil(cluster, () => leaderOf(cluster) !== 'a')
+    expect(leaderOf(cluster)).toBe('c')
+    expect(cluster.at('b').events.map(({ type }) => type)).not.toContain('election-started')
+  })
+
+  test('that alone has the newest log is elected without delay, and hands over', () => {
+    const cluster = ledByA({ a: 2, b: 1, c: 0 }, { random: () => 0 })
+    cluster.propose('a', 'x')
+    cluster.deliver(to('c'))
+    cluster.drop()
+    cluster.crash('a')
+    expect(ticksUntilLeader(cluster, 'c')).toBe(T + 1)
+    expect(ticksUntilLeader(cluster, 'b')).toBe(T)
+    expect(cluster.at('b').state).toEqual(['x'])
+  })
+
+  test('ignores an outdated candidate while it has a leader', () => {
+    const cluster = ledByA({ a: 1, b: 1, c: 0 })
+    const { raft } = cluster.at('c')
+    cluster.at('c').receive(preVote({ from: 'b', to: 'c', term: raft.term, last: [1, 1] }))
+    cluster.at('c').tick(2 * T - 1)
+    expect(raft.role).toBe('follower')
+  })
+
+  test('is the last choice of a transfer, and a node that is down is none', () => {
+    const cluster = ledByA({ a: 3, b: 0, c: 2, d: 1, e: 1 })
+    cluster.crash('c')
+    cluster.tick(4)
+    expect(cluster.at('a').raft.successors).toEqual(['d', 'e', 'b'])
+    expect(cluster.at('a').input((raft) => raft.transferLeadership(null))).toBe('d')
+  })
+})
+
+describe('when the leader is down', () => {
+  function report(cluster: Cluster): void {
+    cluster.crash('a')
+    for (const id of ['b', 'c']) cluster.at(id).input((raft) => raft.peerDown('a'))
+    cluster.collect()
+  }
+
+  test('the higher priority wins between equal logs', () => {
+    const cluster = ledByA({ a: 2, b: 0, c: 1 })
+    report(cluster)
+    cluster.stabilize()
+    expect(leaderOf(cluster)).toBe('c')
+  })
+
+  test('the lower id wins against a version without priorities', () => {
+    const cluster = ledByA({ a: 1, b: 1, c: 2 })
+    report(cluster)
+    for (let hop = 0; hop < 10; hop++) {
+      cluster.network = cluster.network.map((message) => {
+        const { priority: _, ...earlier } = { priority: 0, ...message }
+        return earlier
+      })
+      cluster.deliver()
+    }
+    expect(leaderOf(cluster)).toBe('b')
+  })
+})
+
+test.each([-1, 256, 1.5, '2'])('the priority %j is refused', (leaderPriority) => {
+  expect(() => resolveOptions({ leaderPriority: leaderPriority as number })).toThrow(
+    /^leaderPriority must be/,
+  )
+})

@@ -1,0 +1,61 @@
+import type { NodeId, NodeStatus } from '@coracle/raft-core'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { Audience } from '../observers/observer.ts'
+import { electionMsOf, type Plan } from '../plan.ts'
+import { servingMembers } from './recovery.ts'
+
+/** Twice the longest probation of a successor, in election timeouts. */
+const SETTLING_TIMEOUTS = 640
+/** Several times the shortest probation. */
+const STAYING_TIMEOUTS = 20
+
+interface Parts {
+  readonly cluster: Cluster
+  readonly plan: Plan
+  readonly observers: Audience
+  readonly core: readonly NodeId[]
+}
+
+/**
+ * When the faults have ended, leadership must reach the healthy voter with the highest priority, and
+ * must not wander on. Resolves with what is wrong, or null.
+ */
+export async function checkPreferredLeader(parts: Parts): Promise<string | null> {
+  const { cluster, plan, observers, core } = parts
+  const { clock } = cluster
+  const priorityOf = (id: NodeId): number => cluster.host(id).leaderPriority
+  const isSettled = (): boolean => {
+    const serving = servingMembers(cluster, core)
+    const leader = findLeader(cluster, serving)
+    if (leader === undefined) return false
+    if (cluster.host(leader.id).isEarlierVersion) return true
+    const voters = serving.filter((id) => leader.membership.voters.includes(id))
+    return voters.every((id) => priorityOf(id) <= priorityOf(leader.id))
+  }
+  const after = (timeouts: number): number =>
+    clock.now + timeouts * electionMsOf(plan) * (1 + plan.drift)
+
+  for (const deadline = after(SETTLING_TIMEOUTS); !isSettled();) {
+    if (clock.now >= deadline) return 'a healthy voter has a higher priority than the leader'
+    const next = after(1)
+    await clock.run(() => clock.now >= next)
+  }
+  let fault: string | null = null
+  const stalled = new Set<NodeId>()
+  observers.add({
+    happened({ id }, { type }) {
+      if (type === 'leader-stalled') stalled.add(id)
+    },
+    sent(_, { type, from, to }) {
+      if (type === 'timeout-now' && priorityOf(to) <= priorityOf(from) && !stalled.has(from))
+        fault ??= `${from} hands leadership to ${to}, which has no higher priority`
+    },
+  })
+  const end = after(STAYING_TIMEOUTS)
+  await clock.run(() => fault !== null || clock.now >= end)
+  return fault
+}
+
+function findLeader(cluster: Cluster, ids: readonly NodeId[]): NodeStatus | undefined {
+  return ids.flatMap((id) => cluster.statusOf(id) ?? []).find(({ role }) => role === 'leader')
+}
