@@ -36,8 +36,8 @@ export async function* benchObjects(progress: (what: string) => void): AsyncGene
   yield* measureObjects(clusters.all)
 }
 
-/** The pause and the failed puts when the leader is killed. */
-export const benchFailover: Bench = async (progress) => measureFailover(findProducts(progress))
+/** The pause and the failed puts when the leader is killed. Needs Go. */
+export const benchFailover: Bench = (progress) => measureFailover(findProducts(progress))
 
 /** Watchers, leases and much data. */
 export const benchCapacity: Bench = async function* benchCapacity(progress) {
