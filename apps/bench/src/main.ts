@@ -1,5 +1,6 @@
 import { benchBackup } from './backup.ts'
 import { benchClient } from './client.ts'
+import { benchAudit } from './etcd/audit.ts'
 import {
   benchCapacity,
   benchCleaning,
@@ -33,6 +34,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   scale: benchScale,
   cleaning: benchCleaning,
   backup: benchBackup,
+  audit: benchAudit,
   ...TABLES_BENCHES,
 }
 

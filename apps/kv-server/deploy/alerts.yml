@@ -88,3 +88,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Some revisions of {{ $labels.job }} were compacted before they were backed up.'
+
+      - alert: CoracleAuditLogBehind
+        # Under load some lines always wait, but the amount then also falls.
+        expr: coracle_audit_pending_bytes{job=~"coracle.*"} > 0 and resets(coracle_audit_pending_bytes[5m]) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not get its audit log written.'
+
+      - alert: CoracleAuditLogLoses
+        expr: increase(coracle_audit_records_lost_total{job=~"coracle.*"}[15m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has lost lines of its audit log.'

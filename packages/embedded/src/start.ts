@@ -26,7 +26,7 @@ import { Forwarding } from './forwarding.ts'
 export interface EmbeddedOptions
   extends
     Omit<ClusterOptions, 'storage' | 'environment' | 'location'>,
-    Pick<EtcdServerOptions, 'auth'> {
+    Pick<EtcdServerOptions, 'auth' | 'audit' | 'slowRequests'> {
   /** The data directory. An empty one makes a new member. */
   readonly location: string
   /**
@@ -91,6 +91,8 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
     autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
     limits = {},
     auth = {},
+    audit,
+    slowRequests,
     backup,
     ...member
   } = options
@@ -116,6 +118,8 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
         maxRequestBytes,
       },
       auth,
+      audit,
+      slowRequests,
       ...(autoCompaction === null ? {} : { autoCompaction }),
       parts: {
         name: member.address,

@@ -42,6 +42,13 @@ export type { EtcdAuthOptions } from './services/options/auth.ts'
 export type { EtcdLimits } from './services/options/limits.ts'
 export type { EtcdNode } from './services/options/node.ts'
 export type { EtcdServicesOptions } from './services/options/options.ts'
+export type {
+  AuditLog,
+  CallRecord,
+  RequestLogOptions,
+  SlowRequestLog,
+} from './services/options/request-logs.ts'
+export { toConsoleMetadata } from './server/gateway/http-call.ts'
 export { etcdMetrics } from './services/metrics/etcd-metrics.ts'
 export type { EtcdMetrics } from './services/options/metrics.ts'
 export { clusterId, type EtcdId, memberId, memberIdOf, nodeIdOf } from './protocol/ids.ts'

@@ -26,6 +26,7 @@ export {
   toSafeInteger,
   toUnsigned,
 } from './int64.ts'
+export { escaped, formatKey, hexEscaped } from './key-text.ts'
 export type { EnumSchema, FieldSchema, FileSchema, MethodSchema } from './schema-types.ts'
 export {
   type Codec,

@@ -4,12 +4,13 @@ import {
   enumOf,
   type FieldSchema,
   fieldsOf,
+  hexEscaped,
   type Int64,
   toBigInt,
   toUnsigned,
 } from '@coracle/etcd-protocol'
 import type { KeyValue, ResponseHeader } from '@coracle/etcd-protocol/wire'
-import { goQuoted, hexEscaped } from '../base/text/escapes.ts'
+import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
 
 export type Format = 'simple' | 'json' | 'fields' | 'table'

@@ -1,5 +1,6 @@
 /** Serves the page and its operations, in a member or in `coracle console`. */
 import { setMaxListeners } from 'node:events'
+import { toConsoleMetadata } from '@coracle/etcd-api'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts'
 import { Backups } from './backups.ts'
@@ -97,8 +98,8 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
   }
 }
 
-function toCallOptions({ headers }: Request, response: Response): Caller['options'] {
-  const token = headers['x-etcd-token']
+function toCallOptions(request: Request, response: Response): Caller['options'] {
+  const token = request.headers['x-etcd-token']
   const gone = new AbortController()
   // An operation makes many calls at a time.
   setMaxListeners(0, gone.signal)
@@ -106,7 +107,7 @@ function toCallOptions({ headers }: Request, response: Response): Caller['option
   else response.once('close', () => gone.abort())
   return {
     signal: gone.signal,
-    metadata: typeof token === 'string' ? { token } : {},
+    metadata: { ...toConsoleMetadata(request), ...(typeof token === 'string' ? { token } : {}) },
     waitForReady: false,
   }
 }

@@ -39,10 +39,14 @@ tests:
         values: 4x30 60+60x30
       - series: coracle_backup_gap_timestamp_seconds{job="coracle"}
         values: 0x30 1860x30
+      - series: coracle_audit_pending_bytes{job="coracle"}
+        values: 900-9x30 900+900x30
+      - series: coracle_audit_records_lost_total{job="coracle"}
+        values: 0x55 1x5
     promql_expr_test:
       - expr: ALERTS
         eval_time: 30m
         exp_samples: []
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 60m
-        exp_samples: [{ labels: '{}', value: 13 }]
+        exp_samples: [{ labels: '{}', value: 15 }]

@@ -41,11 +41,13 @@ eventually 'a removed member stops' is ActiveState inactive
 systemctl start coracle
 eventually 'it stays stopped at the next start' is ActiveState inactive
 
-: >/run/coracle.env
+echo ETCD_AUDIT_LOG_PATH=/var/log/coracle/audit.log >/run/coracle.env
 find /var/lib/coracle/ -mindepth 1 -delete
 coracle snapshot restore /run/backup.db --data-dir /var/lib/coracle >/run/last 2>&1
 systemctl start coracle
 eventually 'it serves what root has restored' holds greeting hello
+coracle del greeting >/run/last
+eventually 'it keeps an audit log' grep DeleteRange /var/log/coracle/audit.log
 
 mkdir -m 777 /var/lib/etcd
 echo ETCD_DATA_DIR=/var/lib/etcd >/run/coracle.env

@@ -9,6 +9,7 @@ import { type RaftNode, startNode, type StartOptions, systemEnvironment } from '
 import { checkArray, checkObject, checkString } from '@coracle/raft-core/checks'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { resolveLimits } from '../services/options/limits.ts'
+import type { RequestLogOptions } from '../services/options/request-logs.ts'
 import { nodeIdOf } from '../protocol/ids.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 
@@ -26,7 +27,13 @@ type ServerParts = Omit<EtcdServerOptions, 'node' | 'stateMachine' | 'metrics'>
 /** What users may say of the server of an embedded member. */
 export interface EmbeddedOptions extends Pick<
   EtcdServerOptions,
-  'environment' | 'limits' | 'auth' | 'corsOrigins' | 'hostWhitelist' | 'jsonGateway'
+  | 'environment'
+  | 'limits'
+  | 'auth'
+  | 'corsOrigins'
+  | 'hostWhitelist'
+  | 'jsonGateway'
+  | keyof RequestLogOptions
 > {
   /** Addresses for other clients: `127.0.0.1:0` for any free port. Default: none. */
   readonly listen?: readonly string[]

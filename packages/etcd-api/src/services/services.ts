@@ -3,7 +3,6 @@ import type { LocalMember } from '@coracle/etcd-client/carrier'
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
 import type { Closable, NodeId } from '@coracle/raft-core'
-import type { Authorizer } from './access/authorization.ts'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './context/context.ts'
 import type { ForwardedAnswer } from './options/forwarding.ts'
@@ -26,6 +25,7 @@ import { inspectionService } from './inspection/inspection-service.ts'
 import { kvService } from './kv/kv-service.ts'
 import { localMember } from './kv/local-member.ts'
 import { leaseService } from './lease/lease-service.ts'
+import { type RequestLogs, requestLogs } from './logs/request-logs.ts'
 import { raiseAlarm } from './context/alarms.ts'
 import { autoCompactor } from './maintenance/auto-compaction.ts'
 import { maintenanceService } from './maintenance/maintenance-service.ts'
@@ -73,7 +73,7 @@ export function createEtcdServices(options: EtcdServicesOptions): EtcdServices &
 
 /** What only a server of this package needs of the services. */
 export interface MemberServices extends EtcdServices, Closable {
-  readonly checkCaller: Authorizer['checkCaller']
+  readonly checkCaller: RequestLogs['checkCaller']
   readonly localMember: LocalMember
   endInitialSync(): void
 }
@@ -93,7 +93,8 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const counts = serverMetrics(registry, context)
   const leases = leaseService(context)
   const stopCounting = leaseMetrics(registry, options.stateMachine, leases)
-  const stopMeasuring = workMetrics(registry, context.options)
+  const logs = requestLogs(context, registry)
+  const stopMeasuring = workMetrics(registry, context.options, logs.noteWork)
   const auth = authService(context)
   const { autoCompaction } = options
   const compactor = autoCompaction === undefined ? null : autoCompactor(context, autoCompaction)
@@ -125,11 +126,11 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     'grpc.health.v1.Health': healthService(),
   }
   for (const schema of METHODS) {
-    const method = methods[schema.service]?.[schema.method]
+    const method = logs.observePermits(schema, methods[schema.service]?.[schema.method])
     const path = `/${schema.service}/${schema.method}`
     const rpc = measured(toRpc(schema, method, context))
     internal.set(path, rpc)
-    rpcs.set(path, timed(counted.count(inspection.record(rpc))))
+    rpcs.set(path, timed(counted.count(inspection.record(logs.observe(rpc)))))
   }
   const endpoints = new Map<string, Endpoint>([
     ...healthEndpoints(context, healthMetrics(registry)),
@@ -147,6 +148,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     compactor?.[Symbol.dispose]()
     leases[Symbol.dispose]()
     await Promise.all([auth[Symbol.asyncDispose](), context[Symbol.asyncDispose]()])
+    logs[Symbol.dispose]()
   }
   return {
     rpcs,
@@ -155,7 +157,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     answerForwarded: (path, request) => calls.answer(path, request),
     raiseAlarm: (type, about) => raiseAlarm(context, type, about),
     endStreams: () => context.streams.endAll(),
-    checkCaller: (call) => context.authorizer.checkCaller(call),
+    checkCaller: logs.checkCaller,
     localMember: localMember(context),
     endInitialSync: () => context.initialSync.end(),
     close,

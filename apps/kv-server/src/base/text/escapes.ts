@@ -1,10 +1,6 @@
 /** Arbitrary bytes as text. */
-import { isUtf8 } from 'node:buffer'
 import type { Bytes } from '@coracle/etcd-client'
-
-/** In Latin-1: what may be one character of UTF-8, or any byte that may need an escape. */
-const UNIT =
-  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|["\\]/g
+import { escaped, hexEscaped } from '@coracle/etcd-protocol'
 
 /** Captures what follows the backslash. */
 const ESCAPE = /\\(x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-3][0-7]{2}|.?)/s
@@ -19,11 +15,6 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\r': 'r',
   '"': '"',
   '\\': '\\',
-}
-
-/** Every byte as `\xNN`. */
-export function hexEscaped(bytes: Bytes): string {
-  return Buffer.from(bytes).toString('hex').replaceAll(/../g, '\\x$&')
 }
 
 /** For a terminal: without control characters, except for line feeds and tabs. */
@@ -61,14 +52,4 @@ function parseEscape(escape: string): string | null {
   if (escape.startsWith('x')) return String.fromCharCode(point)
   const isCharacter = point <= 0x10_ffff && (point < 0xd800 || point > 0xdfff)
   return isCharacter ? Buffer.from(String.fromCodePoint(point)).toString('latin1') : null
-}
-
-/** `escape` sees quotes, backslashes and all but printable ASCII. What is not UTF-8 becomes `\xNN`. */
-export function escaped(bytes: Bytes, escape: (character: string) => string): string {
-  return Buffer.from(bytes)
-    .toString('latin1')
-    .replaceAll(UNIT, (match) => {
-      const unit = Buffer.from(match, 'latin1')
-      return isUtf8(unit) ? escape(unit.toString()) : hexEscaped(unit)
-    })
 }

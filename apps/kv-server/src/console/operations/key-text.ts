@@ -1,15 +1,9 @@
 /** Keys as the page shows them and takes them: text from which every byte can be told. */
 import type { Key } from '@coracle/console/api'
-import { escaped, hexEscaped } from '../../base/text/escapes.ts'
+
+export { formatKey } from '@coracle/etcd-protocol'
 
 const SLASH = 0x2f
-
-export function formatKey(key: Uint8Array): Key {
-  return escaped(key, (character) => {
-    if (character === '\\') return '\\\\'
-    return /[\p{C}\p{Z}]/u.test(character) ? hexEscaped(character) : character
-  })
-}
 
 /** A backslash that starts no escape stands for itself. */
 export function parseKey(text: Key): Buffer {

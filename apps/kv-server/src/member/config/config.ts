@@ -61,6 +61,10 @@ export interface ServerConfig extends Beginning, Security {
   readonly autoCompaction: AutoCompaction | null
   readonly authToken: AuthToken
   readonly servesConsole: boolean
+  /** The thresholds of the log of slow requests. */
+  readonly slowRequests: { readonly requestMs: number; readonly applyMs: number }
+  /** `stdout`, or the path of a file. Null: no audit log. */
+  readonly auditLogPath: string | null
   /** What only the client API reads, as it takes it. */
   readonly api: ApiOptions
   readonly peerTransport: 'tcp' | 'grpc'
@@ -141,6 +145,11 @@ export function resolveConfig(
     authToken: parseAuthToken(settings['auth-token']),
     // Who has turned off the gateway wants no access to keys over HTTP.
     servesConsole: settings['enable-console'] && settings['enable-grpc-gateway'],
+    slowRequests: {
+      requestMs: Math.ceil(settings['warning-unary-request-duration']),
+      applyMs: Math.ceil(settings['warning-apply-duration']),
+    },
+    auditLogPath: resolveAuditLogPath(settings),
     api: toApiOptions(settings),
     peerTransport: settings['peer-transport'],
     storage: settings.storage,
@@ -156,6 +165,16 @@ export function resolveConfig(
 /** Default: `<name>.coracle`. */
 export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']
+}
+
+function resolveAuditLogPath(settings: Settings): string | null {
+  const path = settings['audit-log-path']
+  // Otherwise `stderr` would be taken for the name of a file.
+  if (['stderr', 'default', '-', ...settings['log-outputs']].includes(path))
+    throw new UsageError(
+      `--audit-log-path must be stdout or a file, and none of --log-outputs, not '${path}'`,
+    )
+  return path === '' ? null : path
 }
 
 const HOUR_MS = 3_600_000

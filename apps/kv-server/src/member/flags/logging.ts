@@ -1,6 +1,6 @@
-/** Flags of the log. */
+/** Flags of the logs. */
 import { LOG_LEVELS, type LogLevel } from '../../base/log/levels.ts'
-import { type Flag, type FlagsFor, list, oneOf } from './kinds.ts'
+import { duration, type Flag, type FlagsFor, list, oneOf, text } from './kinds.ts'
 
 export interface LogSettings {
   readonly 'log-level': LogLevel
@@ -8,6 +8,11 @@ export interface LogSettings {
   readonly 'log-format': 'json' | 'console' | ''
   /** `default` and `stderr`, `stdout`, or paths of files. */
   readonly 'log-outputs': readonly string[]
+  /** In milliseconds. */
+  readonly 'warning-unary-request-duration': number
+  readonly 'warning-apply-duration': number
+  /** `stdout`, or the path of a file. Empty: no audit log. */
+  readonly 'audit-log-path': string
 }
 
 export const LOG_FLAGS: FlagsFor<LogSettings> = {
@@ -24,6 +29,19 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
     ...list('outputs', 'stderr (the default), stdout, or paths of files'),
     default: 'default',
   },
+  'warning-unary-request-duration': threshold('300ms', 'requests that take longer are logged'),
+  'warning-apply-duration': threshold('100ms', 'work of the store that takes longer is logged'),
+  'audit-log-path': text(
+    'path',
+    '',
+    'file, or stdout, for a JSON line per write, login and refusal',
+  ),
+}
+
+/** Earlier versions ignored these flags, so no value keeps a member from starting. */
+function threshold(initial: string, help: string): Flag<number> {
+  const flag = duration(initial, help, { least: '1ms' })
+  return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
 }
 
 /** As in etcd: case does not matter, and an empty value is the default. */

@@ -21,7 +21,6 @@ const ALWAYS_COMPARED = 'use --corrupt-check-time to detect data corruption'
 const LEASES = 'every member tracks remaining TTLs, so leases survive a leader change'
 const PEER_IO = 'peer connections have built-in keepalive'
 const NO_TRACING = 'tracing is not supported; see /metrics'
-const NO_SLOW_LOG = 'slow requests are not logged; /metrics has latency histograms'
 const ONE_VERSION = 'downgrades are not supported'
 const NO_V2 = 'the v2 API is not supported'
 const LOG_ROTATION = 'use logrotate to rotate log files'
@@ -67,8 +66,6 @@ export const WITHOUT_MEANING: Readonly<Record<string, Foreign>> = {
   'distributed-tracing-service-name': value(NO_TRACING),
   'distributed-tracing-instance-id': value(NO_TRACING),
   'distributed-tracing-sampling-rate': value(NO_TRACING),
-  'warning-apply-duration': value(NO_SLOW_LOG),
-  'warning-unary-request-duration': value(NO_SLOW_LOG),
   'downgrade-check-time': value(ONE_VERSION),
   'next-cluster-version-compatible': alone(ONE_VERSION),
   'enable-lease-checkpoint': alone(LEASES),

@@ -18,7 +18,7 @@ import type { Security } from '../tls/security.ts'
 
 export interface ClientApiParts extends Pick<
   EtcdServerOptions,
-  'node' | 'stateMachine' | 'isDiskFull' | 'isCatchingUp'
+  'node' | 'stateMachine' | 'isDiskFull' | 'isCatchingUp' | 'audit'
 > {
   readonly metrics: EtcdMetrics
   readonly log: Log
@@ -38,7 +38,7 @@ export async function serveClients(
   parts: ClientApiParts,
 ): Promise<RunningEtcdServer> {
   const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
-  const { isCatchingUp } = parts
+  const { isCatchingUp, audit } = parts
   const { api } = config
   const server: ReturnType<typeof etcdServer> = etcdServer({
     ...api,
@@ -68,6 +68,8 @@ export async function serveClients(
     ...(isDiskFull === undefined ? {} : { isDiskFull }),
     ...(isCatchingUp === undefined ? {} : { isCatchingUp }),
     ...(admit === undefined ? {} : { admit }),
+    audit,
+    slowRequests: { ...config.slowRequests, warn: (fields, message) => log.warn(fields, message) },
     electionTimeoutMs: config.electionMs,
     tickMs: config.heartbeatMs,
     limits: { ...api.limits, requestTimeoutMs: requestTimeoutMs(config) },

@@ -2,6 +2,7 @@
 import { RaftError, recoverCluster } from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
+import { openAuditLog } from '../audit/audit-lines.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
@@ -111,6 +112,7 @@ async function runUntil(
   flags: ServerConfig,
   { log, tell, manager }: Audience,
 ): Promise<void> {
+  await using audit = await openAuditLog(flags, log)
   const claimed = await claimDirectory(flags, log)
   using security = await openSecurity(flags, log)
   const { config, identity } =
@@ -144,6 +146,7 @@ async function runUntil(
       ...own,
       security,
       log,
+      audit,
       peers,
       admit,
       address,

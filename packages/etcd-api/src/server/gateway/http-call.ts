@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
 import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
 import type { Call, Receiver } from '../../services/call/call.ts'
+import { CONSOLE_REMOTE } from '../../services/logs/call-record.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 import { errorBody, errorLine, toHttpStatus } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
@@ -58,6 +59,15 @@ export function readMetadata({ headers }: HttpRequest, name: string): string | u
 export function formatPeer({ socket }: HttpRequest): string {
   const { remoteAddress = 'unknown', remotePort = 0 }: Partial<Socket> = socket ?? {}
   return `${remoteAddress}:${remotePort}`
+}
+
+/**
+ * The metadata with which the calls that a console makes for this request are logged under its address.
+ *
+ * @internal
+ */
+export function toConsoleMetadata(request: HttpRequest): Record<string, string> {
+  return { [CONSOLE_REMOTE]: formatPeer(request) }
 }
 
 /** The call as the services see it. As in etcd, client certificates do not authenticate gateway calls. */

@@ -20,7 +20,7 @@ export interface JsonCodecOptions {
   /** The limit of a transaction's lists, which are the only long ones in any request. */
   readonly maxTxnOps: number
   /** Null while users are not enabled. Otherwise it rejects with an EtcdError unless the caller is one. */
-  readonly checkCaller: (call: Call) => Promise<void> | null
+  readonly checkCaller: (call: Call, schema: MethodSchema) => Promise<void> | null
 }
 
 export interface JsonCodec {
@@ -67,9 +67,10 @@ const VALUES_PER_TXN_OP = 50
 
 /** An empty text is an empty request. */
 export function jsonCodec(
-  { requestType, responseType }: MethodSchema,
+  schema: MethodSchema,
   { traffic, maxMessageBytes, maxTxnOps, checkCaller }: JsonCodecOptions,
 ): JsonCodec {
+  const { requestType, responseType } = schema
   const maxValues = Math.max(MIN_VALUES, VALUES_PER_TXN_OP * maxTxnOps)
   const limits = { maxDepth: MAX_DEPTH, maxValues }
   const tooLarge = (bytes: number): EtcdError => messageTooLarge(bytes, maxMessageBytes)
@@ -81,7 +82,7 @@ export function jsonCodec(
     limits,
     maxTextBytes: textBytesFor(maxMessageBytes),
     tooLarge,
-    admit: (length, call) => (length > ANONYMOUS_LENGTH ? checkCaller(call) : null),
+    admit: (length, call) => (length > ANONYMOUS_LENGTH ? checkCaller(call, schema) : null),
     decode(text) {
       traffic.received += text.length
       const request = decode(text.trim() === '' ? {} : parseJson(text, limits))

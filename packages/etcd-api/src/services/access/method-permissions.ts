@@ -173,7 +173,7 @@ function readTxn(
   return isReadOnly(asked) || access.user() === 'USER_EMPTY' ? access.txn(asked) : null
 }
 
-function txnWrites({ success, failure }: wire.TxnRequest): boolean {
+export function txnWrites({ success, failure }: wire.TxnRequest): boolean {
   return [success, failure].some((list) => list.some(({ request_range }) => !request_range))
 }
 

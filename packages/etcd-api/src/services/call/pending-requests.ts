@@ -39,7 +39,11 @@ export interface RequestCounts {
   timedOut: number
 }
 
+/** Gets the time for which a call has waited, before the call goes on. */
+export type WaitObserver = (call: Cancellable, ms: number) => void
+
 export interface PendingRequests extends Disposable {
+  onWaited: WaitObserver | null
   /** Sends a request and resolves with the result. Rejects with an {@link EtcdError} in all cases. */
   run<Answer>(request: ClusterRequest<Answer>): Promise<Answer>
 }
@@ -71,6 +75,7 @@ export function zeroCounts(): RequestCounts {
 const CHECKS_PER_TIMEOUT = 20
 
 class Pending implements PendingRequests {
+  onWaited: WaitObserver | null = null
   readonly #leadership: Leadership
   readonly #limits: EtcdLimits
   readonly #environment: Environment
@@ -152,6 +157,7 @@ class Pending implements PendingRequests {
     if (last !== request) this.#waiting[slot] = last
     last.slot = slot
     request.slot = -1
+    this.onWaited?.(request.call, this.#environment.now() - request.since)
     return true
   }
 

@@ -18,6 +18,7 @@ import {
   type PendingRequests,
   pendingRequests,
   type RequestCounts,
+  type WaitObserver,
 } from '../call/pending-requests.ts'
 import type { EtcdNode } from '../options/node.ts'
 import type { ResolvedOptions } from '../options/options.ts'
@@ -58,6 +59,8 @@ export interface ServiceContext extends AsyncDisposable {
    * a function that tells whether the client still waits, to be checked before each step.
    */
   wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer>
+  /** Sets the one observer of all these waits. */
+  followWaits(observer: WaitObserver): void
 }
 
 export function serviceContext(options: ResolvedOptions): ServiceContext {
@@ -161,6 +164,10 @@ class Context implements ServiceContext {
 
   wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer> {
     return this.#pending.run({ call, bytes: 0, send, toError: errors.proposalError })
+  }
+
+  followWaits(observer: WaitObserver): void {
+    this.#pending.onWaited = observer
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -3,6 +3,7 @@ import { type Environment, systemEnvironment } from '@coracle/raft-core'
 import { Registry } from 'prom-client'
 import type { EtcdMetrics } from '../options/metrics.ts'
 import { applyTimes } from './apply-metrics.ts'
+import { LongSpans } from './long-spans.ts'
 import { measuredStateMachine } from './measured-state-machine.ts'
 import { measuredStorage } from './measured-storage.ts'
 import { measuredTransport } from './measured-transport.ts'
@@ -17,14 +18,16 @@ export function etcdMetrics(options: { readonly environment?: Environment } = {}
   const now = (): number => environment.now()
   const counts = raftCounts(now, applyTimes(registry))
   const times = storageTimes(registry)
+  const appends = new LongSpans()
   const traffic = peerTraffic(registry, now)
   raftEventMetrics(registry, counts)
   processMetrics(registry)
   return {
     registry,
     trace: counts.trace,
-    measureStorage: (storage) => measuredStorage(storage, times, now),
+    measureStorage: (storage) => measuredStorage(storage, { ...times, appends }, now),
     measureStateMachine: (machine) => measuredStateMachine(machine, times, now),
     measureTransport: (transport) => measuredTransport(transport, traffic, now),
+    findLongestAppendMs: (since) => appends.findLongestMs(since, now()),
   }
 }

@@ -1,5 +1,6 @@
 /** Wraps a storage to measure its writes. */
 import type { Storage } from '@coracle/raft-core'
+import type { LongSpans } from './long-spans.ts'
 
 /** Receives the duration of each successful write, in seconds. */
 export interface StorageTimes {
@@ -7,15 +8,22 @@ export interface StorageTimes {
   snapshotWritten(seconds: number): void
 }
 
-export function measuredStorage(storage: Storage, times: StorageTimes, now: () => number): Storage {
+export function measuredStorage(
+  storage: Storage,
+  times: StorageTimes & { readonly appends: LongSpans },
+  now: () => number,
+): Storage {
   return {
     load: () => storage.load(),
     append(batch) {
       const startedAt = now()
+      times.appends.begin(startedAt)
       const measure = (): void => {
+        const endedAt = now()
+        times.appends.end(endedAt)
         let bytes = 0
         for (const { data } of batch.entries) bytes += data.byteLength
-        times.appended((now() - startedAt) / 1_000, bytes)
+        times.appended((endedAt - startedAt) / 1_000, bytes)
       }
       const writing = storage.append(batch)
       if (writing !== undefined) return writing.then(measure)

@@ -41,10 +41,11 @@ class Outcomes {
   readonly failed: FastHistogram = new FastHistogram(BOUNDS)
 }
 
-/** Measures until the returned function is called. */
+/** Measures until the returned function is called. `onWork` gets each duration, too. */
 export function workMetrics(
   registry: Registry,
   { stateMachine, environment, auth }: ResolvedOptions,
+  onWork: (work: KvWork, ms: number) => void,
 ): () => void {
   const applied = new Map<string, Outcomes>()
   const ranges = new Outcomes()
@@ -83,10 +84,9 @@ export function workMetrics(
   return stateMachine.followWork((work) => {
     const startedAt = environment.now()
     return (succeeded) => {
-      const outcomes = findOutcomes(work)
-      outcomes?.[succeeded ? 'succeeded' : 'failed'].observe(
-        (environment.now() - startedAt) / 1_000,
-      )
+      const ms = environment.now() - startedAt
+      findOutcomes(work)?.[succeeded ? 'succeeded' : 'failed'].observe(ms / 1_000)
+      onWork(work, ms)
       if (work.type === 'compact' && succeeded)
         compactedAt = Math.floor(auth.environment.timeOfDay() / 1_000)
     }

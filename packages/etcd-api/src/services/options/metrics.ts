@@ -26,4 +26,10 @@ export interface EtcdMetrics {
   measureStateMachine<Result>(machine: DurableStateMachine<Result>): DurableStateMachine<Result>
   /** Wraps a transport to measure bytes and round trips per peer. */
   measureTransport(transport: Transport): Transport
+  /**
+   * The longest write of the log that has ended after `since` on the environment's clock, or still runs.
+   *
+   * @internal
+   */
+  findLongestAppendMs?(since: number): number
 }

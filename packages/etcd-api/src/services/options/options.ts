@@ -9,9 +9,10 @@ import type { Forward } from './forwarding.ts'
 import { type EtcdLimits, resolveLimits } from './limits.ts'
 import type { EtcdMetrics } from './metrics.ts'
 import type { EtcdNode } from './node.ts'
+import { checkRequestLogs, type RequestLogOptions } from './request-logs.ts'
 import { checkWholeNumber } from './whole-number.ts'
 
-export interface EtcdServicesOptions {
+export interface EtcdServicesOptions extends RequestLogOptions {
   readonly node: EtcdNode
   /** The state machine that `node` applies entries to. */
   readonly stateMachine: KvStateMachine
@@ -150,6 +151,7 @@ function checkTypes(options: EtcdServicesOptions): void {
   checkOptional(options, { forward: 'function', defragment: 'function' })
   checkOptional(options, { isDiskFull: 'function', isCatchingUp: 'function' })
   for (const name of ['limits', 'auth', 'metrics'] as const) checkObject(name, options[name] ?? {})
+  checkRequestLogs(options)
   if (autoCompaction !== undefined) checkAutoCompaction(autoCompaction)
   if (environment) checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
 }

@@ -1,0 +1,150 @@
+/**
+ * The audit log as JSON lines. No call waits for it: while the destination is full or slow, lines wait
+ * in a bounded queue. Beyond that they are lost, and a line in their place says how many.
+ */
+import { setTimeout } from 'node:timers/promises'
+import type { AuditLog, CallRecord } from '@coracle/etcd-api'
+import { explain } from '../../base/log/explain.ts'
+import type { Log } from '../../base/log/log.ts'
+import { OperatorError } from '../../base/operator-error.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { type Destination, openDestination } from './destination.ts'
+
+/** About 80,000 puts. */
+const MAX_PENDING_BYTES = 16 << 20
+/** Lines gather for this long after each write, so that a busy member makes few system calls. */
+const GATHER_MS = 100
+/** A full pipe usually has room again at once. The pause doubles up to this. */
+const MAX_RETRY_MS = 1_000
+/** A shutdown waits this long for the destination. */
+const CLOSE_MS = 5_000
+const NEWLINE = 0x0a
+const NO_ROOM = new Error('the queue of the audit log is full')
+
+export interface AuditLinesOptions {
+  /** The name of this member. */
+  readonly member: string
+  readonly log: Pick<Log, 'error' | 'info'>
+  /** Default: real time. */
+  readonly clock?: { readonly timeOfDay: () => number; sleep(ms: number): Promise<void> }
+}
+
+const SYSTEM_CLOCK = { timeOfDay: Date.now, sleep: (ms: number) => setTimeout(ms) }
+
+/** Undefined if the member has no audit log. Rejects if its file is not writable. */
+export async function openAuditLog(
+  { auditLogPath, name }: Pick<ServerConfig, 'auditLogPath' | 'name'>,
+  log: AuditLinesOptions['log'],
+): Promise<AuditLines | undefined> {
+  if (auditLogPath === null) return undefined
+  try {
+    return new AuditLines(await openDestination(auditLogPath), { member: name, log })
+  } catch (error) {
+    throw new OperatorError(`--audit-log-path: ${explain(error)}`)
+  }
+}
+
+export class AuditLines implements AuditLog, AsyncDisposable {
+  /** Of the queue and of the batch that is being written. A character counts as one byte. */
+  pendingBytes = 0
+  readonly #destination: Destination
+  readonly #log: AuditLinesOptions['log']
+  readonly #member: string
+  readonly #clock: NonNullable<AuditLinesOptions['clock']>
+  #queue: string[] = []
+  /** Lines that were lost after the last one in the queue. */
+  #lost = 0
+  /** Lines that were neither written nor reported as lost in the audit log. */
+  #unwritten = 0
+  #writing: Promise<void> | null = null
+  #isClosed = false
+  /** How the lines of one millisecond begin. */
+  #head = { time: Number.NaN, text: '' }
+
+  constructor(destination: Destination, { member, log, clock = SYSTEM_CLOCK }: AuditLinesOptions) {
+    this.#destination = destination
+    this.#log = log
+    this.#member = JSON.stringify(member)
+    this.#clock = clock
+  }
+
+  /** Throws if the line is lost. */
+  write(record: CallRecord): void {
+    this.#unwritten += 1
+    if (this.#lost > 0 || this.pendingBytes >= MAX_PENDING_BYTES) {
+      if (this.#lost === 0) this.#log.error({}, 'the audit log is too far behind, and loses lines')
+      this.#lost += 1
+      throw NO_ROOM
+    }
+    this.#enqueue(record)
+    this.#writing ??= this.#writeAll()
+  }
+
+  /** Writes the lines that wait, or logs how many are lost. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.race([this.#writing, this.#untilGivingUp()])
+    this.#isClosed = true
+    if (this.#unwritten > 0)
+      this.#log.error({ lost: this.#unwritten }, 'stopping with lines that the audit log lacks')
+    // A write that hangs would also hold up the closing of its file.
+    else await this.#destination[Symbol.asyncDispose]()
+  }
+
+  async #untilGivingUp(): Promise<void> {
+    for (let ms = 0; ms < CLOSE_MS && this.#writing !== null; ms += GATHER_MS)
+      await this.#clock.sleep(GATHER_MS)
+  }
+
+  #enqueue(fields: object): void {
+    const time = this.#clock.timeOfDay()
+    if (time !== this.#head.time)
+      this.#head = {
+        time,
+        text: `{"ts":"${new Date(time).toISOString()}","member":${this.#member},`,
+      }
+    const line = `${this.#head.text}${JSON.stringify(fields).slice(1)}\n`
+    this.#queue.push(line)
+    this.pendingBytes += line.length
+  }
+
+  async #writeAll(): Promise<void> {
+    while (this.#queue.length > 0 || this.#lost > 0) {
+      const records = this.#queue.length + this.#lost
+      if (this.#lost > 0) this.#enqueue({ lost: this.#lost })
+      const batch = this.#queue.join('')
+      this.#queue = []
+      this.#lost = 0
+      if (!(await this.#writeWhole(Buffer.from(batch)))) return
+      this.pendingBytes -= batch.length
+      this.#unwritten -= records
+      await this.#clock.sleep(GATHER_MS)
+    }
+    this.#writing = null
+  }
+
+  /** Tries until it succeeds. Resolves with false if the log was closed first. */
+  async #writeWhole(batch: Buffer): Promise<boolean> {
+    let written = 0
+    let retryMs = 1
+    let hasFailed = false
+    while (written < batch.length) {
+      if (this.#isClosed) return false
+      try {
+        // A new file must not begin with the rest of a line.
+        if (await this.#destination.refresh())
+          written = batch.subarray(0, written).lastIndexOf(NEWLINE) + 1
+        written += await this.#destination.write(batch.subarray(written))
+        retryMs = 1
+      } catch (error) {
+        const isBusy = (error as NodeJS.ErrnoException).code === 'EAGAIN'
+        if (!isBusy && !hasFailed)
+          this.#log.error({ error: explain(error) }, 'cannot write the audit log; its lines wait')
+        hasFailed ||= !isBusy
+        await this.#clock.sleep(retryMs)
+        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)
+      }
+    }
+    if (hasFailed) this.#log.info({}, 'the audit log is written again')
+    return true
+  }
+}

@@ -1,0 +1,62 @@
+/** Where the audit log goes: a file, a named pipe, or standard output. */
+import { constants, write } from 'node:fs'
+import { type FileHandle, open, stat } from 'node:fs/promises'
+import { promisify } from 'node:util'
+
+export interface Destination extends AsyncDisposable {
+  /** Follows a rotation. Resolves with whether what was written so far is no longer there. */
+  refresh(): Promise<boolean>
+  /** Resolves with the number of bytes that were taken. Rejects with EAGAIN while a pipe is full. */
+  write(bytes: Uint8Array): Promise<number>
+}
+
+const NEWLINE = 0x0a
+/** A named pipe that is opened like this neither waits for a reader nor breaks when one leaves. */
+const FLAGS = constants.O_RDWR | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK
+
+/** Rejects if the file cannot be written. */
+export async function openDestination(path: string): Promise<Destination> {
+  if (path === 'stdout') return standardOutput()
+  let file = await openFile(path)
+  return {
+    async refresh() {
+      const named = await stat(path, { bigint: true }).catch(() => null)
+      if (named?.ino === file.ino && named.dev === file.dev)
+        return named.isFile() && named.size === 0n
+      const { handle } = file
+      file = await openFile(path)
+      await handle.close()
+      return true
+    },
+    write: async (bytes) => (await file.handle.write(bytes)).bytesWritten,
+    [Symbol.asyncDispose]: () => file.handle.close(),
+  }
+}
+
+async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint; ino: bigint }> {
+  const handle = await open(path, FLAGS, 0o600)
+  try {
+    const { dev, ino, size } = await handle.stat({ bigint: true })
+    if (size > 0n) await endLastLine(handle, Number(size))
+    return { handle, dev, ino }
+  } catch (error) {
+    await handle.close()
+    throw error
+  }
+}
+
+/** A process that has ended on a full disk may have left half a line. */
+async function endLastLine(handle: FileHandle, size: number): Promise<void> {
+  const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1)
+  if (buffer[0] !== NEWLINE) await handle.write('\n')
+}
+
+function standardOutput(): Destination {
+  // Node makes a pipe non-blocking when this stream is first used, so no write can hold up the exit.
+  const { fd } = process.stdout
+  return {
+    refresh: () => Promise.resolve(false),
+    write: async (bytes) => (await promisify(write)(fd, bytes)).bytesWritten,
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  }
+}

@@ -1,0 +1,33 @@
+/** Decides which calls go into the audit log, and counts its records. */
+import type { Registry } from 'prom-client'
+import type { ServiceContext } from '../context/context.ts'
+import { counter, gauge } from '../metrics/collect.ts'
+import type { AuditLog } from '../options/request-logs.ts'
+import { type EndedCall, FEW_ITEMS, isDenial, toRecord } from './call-record.ts'
+
+/** All that a transaction may have by default. A refused one gets few, since anybody can send it. */
+const MAX_ITEMS = 128
+
+/** Returns the function to call with each call that has ended. It never throws. */
+export function auditor(
+  log: AuditLog,
+  context: ServiceContext,
+  registry: Registry,
+): (ended: EndedCall) => void {
+  let records = 0
+  let lost = 0
+  const metric = (name: string, help: string) => ({ name: `coracle_audit_${name}`, help })
+  counter(registry, metric('records_total', 'Calls that were audited.'), () => records)
+  counter(registry, metric('records_lost_total', 'Records that the log refused.'), () => lost)
+  gauge(registry, metric('pending_bytes', 'Records not written yet.'), () => log.pendingBytes ?? 0)
+  return (ended) => {
+    const isDenied = isDenial(ended.result)
+    if (!isDenied && !ended.topic.isAudited(ended.request as never)) return
+    records += 1
+    try {
+      log.write(toRecord(ended, isDenied ? FEW_ITEMS : MAX_ITEMS, context))
+    } catch {
+      lost += 1
+    }
+  }
+}

@@ -1,0 +1,77 @@
+/** The record of a call that has ended. */
+import { verdictOf } from '@coracle/etcd-client/carrier'
+import { toSafeInteger } from '@coracle/etcd-protocol'
+import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
+import * as errors from '../../protocol/errors.ts'
+import { EtcdError } from '../../protocol/errors.ts'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import type { CallRecord } from '../options/request-logs.ts'
+import { type Topic, toText } from './subjects.ts'
+
+/**
+ * The metadata in which a member's console names the address of the browser. It counts only in a
+ * call from this process, so that no client can claim another address.
+ */
+export const CONSOLE_REMOTE = 'coracle-console-remote'
+
+/** Enough to tell what a request was, in a line that stays short. */
+export const FEW_ITEMS = 8
+
+export interface EndedCall {
+  readonly method: string
+  readonly topic: Topic
+  readonly request: object
+  readonly call: Call
+  /** As of the start of the call: a socket that has closed no longer has an address. */
+  readonly peer: string | undefined
+  /** The response, or an EtcdError. */
+  readonly result: object
+}
+
+const DENIALS: ReadonlySet<string> = new Set(
+  [
+    errors.permissionDenied,
+    errors.userEmpty,
+    errors.invalidAuthToken,
+    errors.authOldRevision,
+    errors.authFailed,
+    errors.noPasswordUser,
+  ].map(({ message }) => message),
+)
+
+export function isDenial(result: object): boolean {
+  return result instanceof EtcdError && DENIALS.has(result.message)
+}
+
+export function toRecord(
+  ended: EndedCall,
+  maxItems: number,
+  { authorizer, options }: Pick<ServiceContext, 'authorizer' | 'options'>,
+): CallRecord {
+  const { method, topic, request, call, peer, result } = ended
+  const error = result instanceof EtcdError ? result : null
+  const response: { header?: ResponseHeader } | null = error === null ? result : null
+  // Not `findIdentity`, which has forgotten who has just disabled authentication.
+  const user = authorizer.findCaller(call)?.identity.user
+  const browser = peer === undefined ? call.metadata(CONSOLE_REMOTE) : undefined
+  const { auth } = options.stateMachine
+  return {
+    method,
+    user: user && toText(user),
+    certificate: call.commonName && toText(call.commonName),
+    remote: peer ?? browser ?? 'in-process',
+    via: browser === undefined ? undefined : 'console',
+    subject: topic.describe(request as never, { response: response as never, maxItems, auth }),
+    outcome: error === null ? 'ok' : classify(error, ended),
+    error: error === null ? undefined : toText(error.message),
+    revision: toSafeInteger(response?.header?.revision) || undefined,
+  }
+}
+
+/** The client's table decides whether a write may have taken effect, so that both say the same. */
+function classify(error: EtcdError, { topic, request }: EndedCall): CallRecord['outcome'] {
+  if (isDenial(error)) return 'denied'
+  const isInDoubt = topic.isAudited(request as never) && verdictOf(error).outcome === 'unknown'
+  return isInDoubt ? 'unknown' : 'failed'
+}

@@ -1,0 +1,133 @@
+/**
+ * Shows the calls of clients to the audit log and to the log of slow requests. Calls between services
+ * and forwarded ones do not pass here, so only the member that the client has called logs, and once.
+ */
+import type { MethodSchema } from '@coracle/etcd-protocol'
+import type { KvWork } from '@coracle/kv-state-machine'
+import type { Registry } from 'prom-client'
+import { EtcdError, unexpected } from '../../protocol/errors.ts'
+import type { Authorizer, Permit } from '../access/authorization.ts'
+import type { Call } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import type { Method, Rpc } from '../context/method.ts'
+import { auditor } from './auditor.ts'
+import type { EndedCall } from './call-record.ts'
+import { canBeSlow, SlowRequests } from './slow-requests.ts'
+import { findTopic, NO_TOPIC } from './subjects.ts'
+
+export interface RequestLogs extends Disposable {
+  /** Wraps a unary method or a server stream. */
+  observe(rpc: Rpc): Rpc
+  /** Wraps a duplex method, whose requests are permitted one by one. */
+  observePermits(schema: MethodSchema, method: Method | undefined): Method | undefined
+  /** The authorizer's, for a request that is refused before it is decoded. */
+  readonly checkCaller: (call: Call, schema: MethodSchema) => ReturnType<Authorizer['checkCaller']>
+  readonly noteWork: (work: KvWork, ms: number) => void
+}
+
+type Audit = (ended: EndedCall) => void
+type UnaryRpc = Extract<Rpc, { kind: 'unary' }>
+type StreamRpc = Extract<Rpc, { kind: 'server-stream' }>
+
+/** A log that is off wraps nothing. */
+export function requestLogs(context: ServiceContext, registry: Registry): RequestLogs {
+  const { options, authorizer } = context
+  const audit = options.audit && auditor(options.audit, context, registry)
+  const slow = options.slowRequests && new SlowRequests(options.slowRequests, context, registry)
+  const now = (): number => options.environment.now()
+  return {
+    observe(rpc) {
+      if (rpc.kind === 'server-stream' && audit) return { ...rpc, call: auditStream(rpc, audit) }
+      const timed = canBeSlow(rpc.schema.method) ? slow : undefined
+      if (rpc.kind !== 'unary' || !(audit ?? timed)) return rpc
+      return { ...rpc, call: observeUnary(rpc, { audit, slow: timed, now }) }
+    },
+    observePermits(schema, method) {
+      if (method?.kind !== 'duplex' || !audit) return method
+      const handle: typeof method.handle = (call, permit) =>
+        method.handle(call, auditPermit(permit, { schema, call, audit }))
+      return { ...method, handle }
+    },
+    checkCaller(call, { method }) {
+      const asked = { method, topic: NO_TOPIC, request: {}, call, peer: call.peer }
+      const checking = authorizer.checkCaller(call)
+      checking?.catch((error: unknown) => audit?.({ ...asked, result: unexpected(error) }))
+      return checking
+    },
+    noteWork: (work, ms) => slow?.noteWork(work, ms),
+    [Symbol.dispose]: () => slow?.[Symbol.dispose](),
+  }
+}
+
+interface Observers {
+  readonly audit: Audit | undefined
+  readonly slow: SlowRequests | undefined
+  readonly now: () => number
+}
+
+function observeUnary(rpc: UnaryRpc, { audit, slow, now }: Observers): UnaryRpc['call'] {
+  const { method } = rpc.schema
+  const topic = findTopic(method)
+  return (request, call) => {
+    // A request that could not be decoded arrives as its refusal, and has asked for nothing.
+    if (request instanceof EtcdError) return rpc.call(request, call)
+    const { peer } = call
+    const startedAt = now()
+    const end = (result: object): void => {
+      audit?.({ method, topic, request, call, peer, result })
+      if (slow !== undefined && now() - startedAt > slow.requestMs)
+        slow.warnOfCall({ method, topic, request, call, peer, result }, startedAt)
+    }
+    let answer: object | Promise<object>
+    try {
+      answer = rpc.call(request, call)
+    } catch (error) {
+      end(unexpected(error))
+      throw error
+    }
+    if (answer instanceof Promise) answer.then(end, (error: unknown) => end(unexpected(error)))
+    else end(answer)
+    return answer
+  }
+}
+
+/** A stream is recorded when its first message leaves, and when it fails. */
+function auditStream(rpc: StreamRpc, audit: Audit): StreamRpc['call'] {
+  const { method } = rpc.schema
+  const topic = findTopic(method)
+  return async function* messages(request, call) {
+    if (request instanceof EtcdError) return yield* rpc.call(request, call)
+    const asked = { method, topic, request, call, peer: call.peer }
+    let isFirst = true
+    try {
+      for await (const message of rpc.call(request, call)) {
+        if (isFirst) audit({ ...asked, result: message })
+        isFirst = false
+        yield message
+      }
+    } catch (error) {
+      audit({ ...asked, result: unexpected(error) })
+      throw error
+    }
+  }
+}
+
+/** A duplex stream is recorded with its first request that is permitted, and with each that is not. */
+function auditPermit(
+  permit: Permit<never>,
+  { schema, call, audit }: { schema: MethodSchema; call: Call; audit: Audit },
+): Permit<never> {
+  const { method } = schema
+  const asked = { method, topic: findTopic(method), call, peer: call.peer }
+  let isFirst = true
+  return (request) => {
+    const decide = (refusal: EtcdError | null): EtcdError | null => {
+      if (refusal !== null || isFirst) audit({ ...asked, request, result: refusal ?? {} })
+      isFirst &&= refusal !== null
+      return refusal
+    }
+    const deciding = permit(request)
+    if (deciding === null) decide(null)
+    return deciding?.then(decide) ?? null
+  }
+}

@@ -1,0 +1,107 @@
+/** Warns of calls and of work of the store that take too long, and says where the time went. */
+import type { KvWork } from '@coracle/kv-state-machine'
+import type { Registry } from 'prom-client'
+import type { Cancellable } from '../call/call.ts'
+import type { ServiceContext } from '../context/context.ts'
+import { counter } from '../metrics/collect.ts'
+import { LongSpans } from '../metrics/long-spans.ts'
+import type { SlowRequestLog } from '../options/request-logs.ts'
+import { BoundedWarnings } from './bounded-warnings.ts'
+import { type EndedCall, FEW_ITEMS, toRecord } from './call-record.ts'
+import { toText } from './subjects.ts'
+
+const REQUEST_MS = 300
+const APPLY_MS = 100
+/** A timer with this interval shows by its delay that the process has stood still. */
+const BEAT_MS = 100
+/** Shorter waits explain no slow call, and noting them would cost every call something. */
+const NOTED_SHARE = 1 / 20
+
+/** The first two wait for another client. With the others, a console keeps asking a member that is down. */
+const WAITING = new Set(['Lock', 'Campaign', 'Report', 'Activity', 'Limits'])
+
+export function canBeSlow(method: string): boolean {
+  return !WAITING.has(method)
+}
+
+export class SlowRequests implements Disposable {
+  readonly requestMs: number
+  readonly #applyMs: number
+  readonly #context: ServiceContext
+  readonly #requests: BoundedWarnings
+  readonly #applies: BoundedWarnings
+  /** For how long each call has waited for the cluster. */
+  readonly #waitedMs = new WeakMap<Cancellable, number>()
+  readonly #beats = new LongSpans()
+  readonly #stop: () => void
+  #count = 0
+
+  constructor(log: SlowRequestLog, context: ServiceContext, registry: Registry) {
+    const { environment } = context.options
+    this.requestMs = log.requestMs ?? REQUEST_MS
+    this.#applyMs = log.applyMs ?? APPLY_MS
+    this.#context = context
+    this.#requests = new BoundedWarnings(log, 'request took too long')
+    this.#applies = new BoundedWarnings(log, 'apply request took too long')
+    const slow = { name: 'coracle_slow_requests_total', help: 'Calls that took too long.' }
+    counter(registry, slow, () => this.#count)
+    context.followWaits((call, ms) => this.#noteWait(call, ms))
+    this.#beats.begin(environment.now())
+    this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
+  }
+
+  /** For a call that has taken longer than `requestMs`. */
+  warnOfCall(ended: EndedCall, startedAt: number): void {
+    const { options, leadership, proposals, reads } = this.#context
+    const now = options.environment.now()
+    this.#count += 1
+    this.#requests.add(now, now - startedAt, () => ({
+      ...toRecord(ended, FEW_ITEMS, this.#context),
+      ms: this.#accountFor(ended.call, startedAt, now),
+      elections: leadership.recentChanges.filter(({ at }) => at > startedAt).length,
+      pending: proposals.pending + reads.pending,
+    }))
+  }
+
+  /** For all work of the store. */
+  noteWork(work: KvWork, ms: number): void {
+    if (ms <= this.#applyMs) return
+    this.#applies.add(this.#context.options.environment.now(), ms, () => ({
+      command: work.type,
+      key: 'request' in work && 'key' in work.request ? toText(work.request.key) : undefined,
+      ms: { total: Math.round(ms) },
+    }))
+  }
+
+  [Symbol.dispose](): void {
+    this.#stop()
+    this.#requests.advanceTo(Infinity)
+    this.#applies.advanceTo(Infinity)
+  }
+
+  #noteWait(call: Cancellable, ms: number): void {
+    if (ms > NOTED_SHARE * this.requestMs)
+      this.#waitedMs.set(call, ms + (this.#waitedMs.get(call) ?? 0))
+  }
+
+  #beat(now: number): void {
+    this.#beats.end(now)
+    this.#beats.begin(now)
+    this.#requests.advanceTo(now)
+    this.#applies.advanceTo(now)
+  }
+
+  /** `cluster` and `local` add up to `total`. `disk` and `stall` are possible causes of either. */
+  #accountFor(call: Cancellable, startedAt: number, now: number): Record<string, unknown> {
+    const total = Math.round(now - startedAt)
+    const cluster = Math.min(total, Math.round(this.#waitedMs.get(call) ?? 0))
+    const diskMs = this.#context.options.metrics?.findLongestAppendMs?.(startedAt)
+    return {
+      total,
+      cluster,
+      local: total - cluster,
+      disk: diskMs && Math.round(diskMs),
+      stall: Math.max(0, Math.round(this.#beats.findLongestMs(startedAt, now) - BEAT_MS)),
+    }
+  }
+}

@@ -1,0 +1,279 @@
+/**
+ * What the logs say of each method's request, and which requests are audited. A field reaches a log
+ * only if it is named here, which keeps values, passwords and tokens out.
+ */
+import { formatKey, type Int64, toSafeInteger, toUnsigned } from '@coracle/etcd-protocol'
+import * as wire from '@coracle/etcd-protocol/wire'
+import type { Auth } from '@coracle/kv-state-machine'
+import { txnWrites } from '../access/method-permissions.ts'
+
+export type Subject = Readonly<Record<string, unknown>>
+
+/** What a description may read besides the request. */
+export interface Circumstances<Response = never> {
+  /** Null if the call has failed. */
+  readonly response: Response | null
+  /** How many items of a list are named. */
+  readonly maxItems: number
+  readonly auth: Auth
+}
+
+type Describe = (request: never, circumstances: Circumstances) => Subject | undefined
+
+export interface Topic {
+  readonly describe: Describe
+  /** Whether the request is audited even if it is not refused. */
+  readonly isAudited: (request: never) => boolean
+}
+
+const MAX_TEXT_BYTES = 256
+const NEEDS_ESCAPE = /[^ -~]|\\/
+
+/** Bounded, and safe for a terminal. No key is written with `\.`, so the mark of a cut is unambiguous. */
+export function toText(text: Uint8Array | string): string {
+  const bytes = typeof text === 'string' ? Buffer.from(text.slice(0, MAX_TEXT_BYTES + 1)) : text
+  if (bytes.length > MAX_TEXT_BYTES) return `${formatKey(bytes.subarray(0, MAX_TEXT_BYTES))}\\...`
+  // Most keys need no escape, and this spares them a Buffer.
+  const plain = Reflect.apply(String.fromCharCode, null, bytes) as string
+  return NEEDS_ESCAPE.test(plain) ? formatKey(bytes) : plain
+}
+
+const nothing: Describe = () => undefined
+const read = (describe: Describe): Topic => ({ describe, isAudited: () => false })
+const audited = (describe: Describe): Topic => ({ describe, isAudited: () => true })
+
+/** By the name of the method. Both methods that are called `MoveLeader` have the same request. */
+const TOPICS: Readonly<Record<string, Topic>> = {
+  Range: read(ofRange),
+  RangeStream: read(ofInterval),
+  Put: audited(ofPut),
+  DeleteRange: audited(ofDelete),
+  Txn: { describe: ofTxn, isAudited: txnWrites },
+  Compact: audited(({ revision }: wire.CompactionRequest) => ({
+    revision: toSafeInteger(revision),
+  })),
+  Watch: read(({ create_request: asked }: Partial<wire.WatchRequest>) =>
+    asked ? ofInterval(asked) : undefined,
+  ),
+  LeaseGrant: audited(ofGrant),
+  LeaseRevoke: audited(ofLease),
+  LeaseKeepAlive: read(ofLease),
+  LeaseTimeToLive: read(ofLease),
+  MemberAdd: audited(ofNewMember),
+  MemberAddWithPromotion: audited((request: wire.MemberAddRequest, circumstances) => ({
+    ...ofNewMember(request, circumstances),
+    learner: true,
+  })),
+  MemberRemove: audited(ofMember),
+  MemberUpdate: audited(({ ID, peerURLs }: wire.MemberUpdateRequest, { maxItems }) => ({
+    member: toHex(ID),
+    urls: toUrls(peerURLs, maxItems),
+  })),
+  MemberPromote: audited(ofMember),
+  Alarm: {
+    describe: ({ action, memberID, alarm }: wire.AlarmRequest) => ({
+      action: findName(wire.AlarmRequest_AlarmAction, action),
+      alarm: findName(wire.AlarmType, alarm),
+      member: toHex(memberID),
+    }),
+    isAudited: ({ action }: wire.AlarmRequest) => action !== wire.AlarmRequest_AlarmAction.GET,
+  },
+  Defragment: audited(nothing),
+  // It changes nothing, but hands out all keys and all hashes of passwords.
+  Snapshot: audited(nothing),
+  MoveLeader: audited(({ targetID }: wire.MoveLeaderRequest) => ({ member: toHex(targetID) })),
+  Downgrade: audited(({ action, version }: wire.DowngradeRequest) => ({
+    action: findName(wire.DowngradeRequest_DowngradeAction, action),
+    version: toText(version),
+  })),
+  AuthEnable: audited(nothing),
+  AuthDisable: audited(nothing),
+  Authenticate: audited(ofLogin),
+  UserAdd: audited(ofUser),
+  UserGet: read(ofUser),
+  UserDelete: audited(ofUser),
+  UserChangePassword: audited(ofUser),
+  UserGrantRole: audited(({ user, role }: wire.AuthUserGrantRoleRequest) => ({
+    user: toText(user),
+    role: toText(role),
+  })),
+  UserRevokeRole: audited(({ name, role }: wire.AuthUserRevokeRoleRequest) => ({
+    user: toText(name),
+    role: toText(role),
+  })),
+  RoleAdd: audited(({ name }: wire.AuthRoleAddRequest) => ({ role: toText(name) })),
+  RoleGet: read(ofRole),
+  RoleDelete: audited(ofRole),
+  RoleGrantPermission: audited(({ name, perm }: wire.AuthRoleGrantPermissionRequest) => ({
+    role: toText(name),
+    ...(perm && { access: findName(wire.Permission_Type, perm.permType), ...ofInterval(perm) }),
+  })),
+  RoleRevokePermission: audited((request: wire.AuthRoleRevokePermissionRequest) => ({
+    ...ofRole(request),
+    ...ofInterval(request),
+  })),
+  Follow: audited(({ following }: wire.FollowRequest) => ({ following })),
+  Transition: audited(({ phase }: wire.TransitionRequest) => ({ phase: toText(phase) })),
+  Replay: audited(nothing),
+  Usage: read(ofPrefix),
+  Deletions: read(ofPrefix),
+  Versions: read(ofKey),
+  Lock: audited(ofQueue),
+  Unlock: audited(ofKey),
+  Campaign: audited(ofQueue),
+  Proclaim: audited(ofLeader),
+  Leader: read(ofName),
+  Observe: read(ofName),
+  Resign: audited(ofLeader),
+}
+
+/** For a request of which nothing is said. */
+export const NO_TOPIC: Topic = read(nothing)
+
+export function findTopic(method: string): Topic {
+  return TOPICS[method] ?? NO_TOPIC
+}
+
+function ofKey({ key }: { readonly key: Uint8Array }): Subject {
+  return { key: toText(key) }
+}
+
+function ofPrefix({ prefix }: wire.PrefixRequest): Subject {
+  return { prefix: toText(prefix) }
+}
+
+function ofInterval({ key, range_end }: Pick<wire.RangeRequest, 'key' | 'range_end'>): Subject {
+  return { key: toText(key), end: range_end.length === 0 ? undefined : toText(range_end) }
+}
+
+function ofRange(
+  request: wire.RangeRequest,
+  { response }: Circumstances<Partial<wire.RangeResponse>>,
+): Subject {
+  return {
+    ...ofInterval(request),
+    limit: toSafeInteger(request.limit) || undefined,
+    count: response ? toSafeInteger(response.count) : undefined,
+  }
+}
+
+function ofPut({ key, value, lease }: wire.PutRequest): Subject {
+  return { key: toText(key), bytes: value.length, lease: toHex(lease) }
+}
+
+function ofDelete(
+  request: wire.DeleteRangeRequest,
+  { response }: Circumstances<Partial<wire.DeleteRangeResponse>>,
+): Subject {
+  return { ...ofInterval(request), deleted: response ? toSafeInteger(response.deleted) : undefined }
+}
+
+type TxnAnswer = Partial<wire.TxnResponse> | null
+
+/** The writes that have run, or the reads if the transaction has no writes. */
+function ofTxn(
+  request: wire.TxnRequest,
+  { response, maxItems }: Circumstances<TxnAnswer>,
+): Subject {
+  const hasWrites = txnWrites(request)
+  const operations: Subject[] = []
+  let omitted = 0
+  visitOperations(request, response, (operation) => {
+    if (hasWrites && operation.request_range) return
+    if (operations.length < maxItems) operations.push(ofOperation(operation))
+    else omitted += 1
+  })
+  const succeeded = response ? response.succeeded === true : undefined
+  return { succeeded, operations, omitted: omitted || undefined }
+}
+
+/** Without a response, either branch may have run. */
+function visitOperations(
+  { success, failure }: wire.TxnRequest,
+  response: TxnAnswer,
+  visit: (operation: wire.RequestOp) => void,
+): void {
+  const branches = response ? [response.succeeded ? success : failure] : [success, failure]
+  for (const branch of branches)
+    branch.forEach((operation, at) => {
+      const { request_txn: nested } = operation
+      if (nested) visitOperations(nested, response?.responses?.[at]?.response_txn ?? null, visit)
+      else visit(operation)
+    })
+}
+
+function ofOperation({
+  request_put,
+  request_delete_range,
+  request_range,
+}: wire.RequestOp): Subject {
+  if (request_put) return { type: 'put', ...ofPut(request_put) }
+  if (request_delete_range) return { type: 'delete', ...ofInterval(request_delete_range) }
+  return request_range ? { type: 'get', ...ofInterval(request_range) } : {}
+}
+
+function ofLease({ ID }: { readonly ID: Int64 }): Subject {
+  return { lease: toHex(ID) }
+}
+
+function ofGrant(
+  request: wire.LeaseGrantRequest,
+  { response }: Circumstances<wire.LeaseGrantResponse>,
+): Subject {
+  const { ID, TTL } = response ?? request
+  return { lease: toHex(ID), ttl: toSafeInteger(TTL) }
+}
+
+function ofMember({ ID }: { readonly ID: Int64 }): Subject {
+  return { member: toHex(ID) }
+}
+
+function ofNewMember(
+  { peerURLs, isLearner }: wire.MemberAddRequest,
+  { response, maxItems }: Circumstances<wire.MemberAddResponse>,
+): Subject {
+  const member = toHex(response?.member?.ID ?? 0)
+  return { member, urls: toUrls(peerURLs, maxItems), learner: isLearner }
+}
+
+/** A name that is no user's is left out: it is often a password that was typed into the wrong field. */
+function ofLogin(request: wire.AuthenticateRequest, { auth }: Circumstances): Subject | undefined {
+  return auth.user(request.name) === null ? undefined : ofUser(request)
+}
+
+function ofUser({ name }: { readonly name: string }): Subject {
+  return { user: toText(name) }
+}
+
+function ofRole({ role }: { readonly role: string }): Subject {
+  return { role: toText(role) }
+}
+
+function ofName({ name }: wire.LeaderRequest): Subject {
+  return { name: toText(name) }
+}
+
+function ofQueue({ name, lease }: wire.LockRequest): Subject {
+  return { name: toText(name), lease: toHex(lease) }
+}
+
+function ofLeader({ leader }: wire.ResignRequest): Subject | undefined {
+  return leader ? ofKey(leader) : undefined
+}
+
+/** Without the user and the password that a URL may have. */
+function toUrls(urls: readonly string[], maxItems: number): string[] {
+  return urls.slice(0, maxItems).map((url) => {
+    const scheme = /^\w+:\/\//.exec(url)?.[0] ?? ''
+    return toText(scheme + url.slice(Math.max(scheme.length, url.lastIndexOf('@') + 1)))
+  })
+}
+
+/** As etcdctl prints an id; undefined for 0, which stands for none. */
+function toHex(id: Int64): string | undefined {
+  return toSafeInteger(id) === 0 ? undefined : toUnsigned(id).toString(16)
+}
+
+function findName(names: Readonly<Record<string, number>>, value: number): string | undefined {
+  return Object.keys(names).find((name) => names[name] === value)
+}
