@@ -1,5 +1,5 @@
 import { METHODS } from '@coracle/etcd-protocol'
-import { expect, test } from 'vitest'
+import { assert, expect, test } from 'vitest'
 import type { Call } from '../src/services/call/call.ts'
 import type { Rpc } from '../src/services/context/method.ts'
 import { Activity } from '../src/services/inspection/activity.ts'
@@ -38,6 +38,23 @@ test('an interval has counts, failures and percentiles, and the slowest request 
     micros: 300_000,
     age_ms: 5_000,
   })
+})
+
+test('the calls of a service in the process count under its rows, and those of the own console do not', async () => {
+  const activity = new Activity({ ...stagedTime(), random: () => 0 }, ({ peer }) => peer ?? 'own')
+  const schema = METHODS.find(({ method }) => method === 'Txn')!
+  const rpc = activity.record({ kind: 'unary', schema, call: () => ({}) })
+  assert(rpc.kind === 'unary')
+  const toPut = (key: string, lease: number) => ({
+    request_put: { key: Buffer.from(key), value: new Uint8Array(0), lease },
+  })
+  const request = { success: [toPut('db/.sessions/1', 7), toPut('db/users/ada', 0)], failure: [] }
+  for (const [peer, mark] of [[], [undefined, '1'], ['host', '1']])
+    await rpc.call(request, { peer, metadata: () => mark } as unknown as Call)
+  expect(activity.report().loads).toMatchObject([
+    { client: 'own', prefix: Buffer.from('db/users/'), writes: 1 },
+    { client: 'host', prefix: Buffer.from('db/users/'), writes: 1 },
+  ])
 })
 
 test('a sample estimates the load, which is forgotten after minutes, and the rates after an hour', async () => {

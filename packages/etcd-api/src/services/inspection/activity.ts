@@ -65,13 +65,13 @@ export class Activity implements Disposable {
     this.#stop = environment.every(INTERVAL_MS, () => this.#endInterval())
   }
 
-  /** Wraps a method to record its calls. Those from this process, such as the console's, are left out. */
+  /** Wraps a method to record its calls. Those of this member's own console are left out. */
   record(rpc: Rpc): Rpc {
     const { method } = rpc.schema
     const toFootprint = FOOTPRINTS[method]
     if (rpc.kind !== 'unary' || toFootprint === undefined) return rpc
     const recorded = (request: object, call: Call): object | Promise<object> => {
-      if (call.peer === undefined || request instanceof EtcdError) return rpc.call(request, call)
+      if (isOfOwnConsole(call) || request instanceof EtcdError) return rpc.call(request, call)
       const footprint = toFootprint(request as never)
       const loadWeight = this.#count(footprint)
       // Small puts are slow or fail together, so a sample tells enough. Any other request can be slow alone.
@@ -179,6 +179,11 @@ export class Activity implements Disposable {
   #newMinute(): Minute {
     return { startedAt: this.#environment.now(), loads: new LoadTable(), slow: [] }
   }
+}
+
+/** Only a caller in this process is believed, or any client could hide its load. */
+function isOfOwnConsole(call: Call): boolean {
+  return call.peer === undefined && call.metadata('coracle-console') !== undefined
 }
 
 function slowest(requests: Slow[]): readonly Slow[] {

@@ -1,4 +1,5 @@
 /** What a request of the KV service touches, and who sent it. */
+import { toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
@@ -7,6 +8,7 @@ export interface Footprint {
   readonly key: Uint8Array
   readonly isWrite: boolean
   readonly writtenBytes: number
+  readonly hasLease?: boolean
 }
 
 const NOTHING: Footprint = { key: new Uint8Array(0), isWrite: false, writtenBytes: 0 }
@@ -33,15 +35,19 @@ function ofRange({ key }: wire.RangeRequest): Footprint {
   return { key, isWrite: false, writtenBytes: 0 }
 }
 
-function ofPut({ key, value }: wire.PutRequest): Footprint {
-  return { key, isWrite: true, writtenBytes: key.length + value.length }
+function ofPut({ key, value, lease }: wire.PutRequest): Footprint {
+  const hasLease = toSafeInteger(lease) !== 0
+  return { key, isWrite: true, writtenBytes: key.length + value.length, hasLease }
 }
 
 function ofDelete({ key }: wire.DeleteRangeRequest): Footprint {
   return { key, isWrite: true, writtenBytes: 0 }
 }
 
-/** A transaction counts once, under the key of its first write. */
+/**
+ * A transaction counts once, under the key of its first write. One with a lease gives way to others, since it
+ * is mostly bookkeeping, like the key of the process with which every commit of `@coracle/tables` begins.
+ */
 function ofTxn({ success, failure }: wire.TxnRequest): Footprint {
   const ofSuccess = ofBranch(success)
   if (ofSuccess.isWrite) return ofSuccess
@@ -51,7 +57,8 @@ function ofTxn({ success, failure }: wire.TxnRequest): Footprint {
 
 function ofBranch(operations: readonly wire.RequestOp[]): Footprint {
   const all = operations.map(ofOperation)
-  const { key, isWrite } = all.find((each) => each.isWrite) ?? all[0] ?? NOTHING
+  const writes = all.filter((each) => each.isWrite)
+  const { key, isWrite } = writes.find((each) => !each.hasLease) ?? writes[0] ?? all[0] ?? NOTHING
   return { key, isWrite, writtenBytes: all.reduce((sum, each) => sum + each.writtenBytes, 0) }
 }
 
