@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { type Database, type Key, queue, table, typed } from '../src/index.ts'
+import { fetchContents, fetchJobs, fetchRows, Reader } from '../src/inspect.ts'
 import { useServer } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
@@ -113,12 +114,29 @@ async function check(): Promise<void> {
   await Promise.all(
     sample.map(([key, value, hasLease]) => server.etcd.put(key, value, hasLease ? { lease } : {})),
   )
+  await checkInspection()
   await using db = server.open(TABLES)
   expect(await db.transaction(() => 'ran again', { idempotencyKey: 'call 1' })).toEqual(['result'])
   await checkRows(db)
   await checkIndexes(db)
   await checkJobs(db, () => server.etcd.leases.revoke(lease.id))
   await checkFilling()
+}
+
+async function checkInspection(): Promise<void> {
+  const reader = new Reader(server.etcd, 'db/')
+  expect(await fetchContents(reader)).toMatchObject({
+    tables: [
+      { name: 'rows', rows: ROWS.length, obstacle: null },
+      { name: 'tags', indexes: [{ name: 'byName', filledRows: expect.any(Number) }] },
+      { name: 'users', indexes: [{ entries: 3 }, { entries: 3 }], obstacle: null },
+    ],
+    queues: [{ name: 'jobs', waiting: 3, running: 1, dead: 1 }],
+  })
+  const { rows } = await fetchRows(reader, { table: 'rows', values: [] })
+  expect(rows.map(({ key, text }) => ({ key, value: JSON.parse(text) }))).toEqual(ROWS)
+  const { jobs } = await fetchJobs(reader, { queue: 'jobs', state: 'running' })
+  expect(jobs).toMatchObject([{ job: { payload: { fate: 'claimed' } } }])
 }
 
 async function checkRows(db: Db): Promise<void> {

@@ -15,6 +15,7 @@ export class Layout {
   readonly locks: string
   /** What slow transactions have read, and ask other processes not to write. */
   readonly reservations: string
+  readonly deletionMarkers: string
 
   constructor(prefix: string) {
     this.prefix = prefix
@@ -23,6 +24,7 @@ export class Layout {
     this.sessions = `${prefix}.sessions/`
     this.locks = `${prefix}.locks/`
     this.reservations = `${prefix}.reservations/`
+    this.deletionMarkers = `${prefix}.deleted/`
   }
 
   /** The name is that of a table or queue, `table.index`, `queue.claims` or `queue.dead`. */
@@ -38,7 +40,7 @@ export class Layout {
 
   /** Every commit that deletes from the space of this key also rewrites the marker, or deletes it. */
   deletionMarker(key: string): string {
-    return `${this.prefix}.deleted/${this.findSpace(key).slice(this.prefix.length, -1)}`
+    return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)
   }
 
   /** The key of the last row that was put into an index that is being filled. */

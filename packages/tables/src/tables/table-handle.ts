@@ -67,6 +67,11 @@ export class TableHandle implements TableReader, TableWriter {
       )
   }
 
+  /** For a tool that writes a row as text, and has no schema. Static, so that a body does not see it. */
+  static expose(handle: TableHandle, key: Key): { context: Context; stored: string } {
+    return { context: handle.#context, stored: handle.#locate(key) }
+  }
+
   get(key: Key): Promise<unknown> {
     return this.#context.read(async (draft) => {
       const stored = this.#locate(key)

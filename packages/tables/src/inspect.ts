@@ -1,0 +1,11 @@
+/**
+ * A database as the console sees it: by what is stored, without the code of the service.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+export { fetchContents, isDatabase } from './inspection/contents.ts'
+export { changeJobs, ConflictError, writeRow } from './inspection/edits.ts'
+export { fetchDeadIds, fetchJobs, fetchOldest, type FoundJob } from './inspection/jobs.ts'
+export { Reader } from './inspection/reader.ts'
+export { fetchRows, type StoredRow } from './inspection/rows.ts'

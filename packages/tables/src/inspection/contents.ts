@@ -1,0 +1,220 @@
+/**
+ * Which tables and queues a database has.
+ *
+ * The catalog lists only indexes. So the names are taken from the keys, and a queue is told from a table by
+ * the lists beside it, or else by its first key and value.
+ */
+import { toKeyText, toText } from '../format/bytes.ts'
+import {
+  type Catalog,
+  EXPIRY,
+  findIndex,
+  findIndexesOf,
+  formatIndexName,
+  parseCatalog,
+  type StoredIndex,
+} from '../format/catalog.ts'
+import { formatField, type StoredField } from '../format/fields.ts'
+import { isPlainObject } from '../format/json.ts'
+import { decodeKey, prefixRange, successor } from '../format/keys.ts'
+import type { Layout } from '../format/layout.ts'
+import { KEYS_AND_GROUPS, QueueLayout } from '../queues/jobs.ts'
+import { type ByteRange, maybeParse, type Reader, toRest } from './reader.ts'
+
+export interface Contents {
+  readonly tables: readonly TableSummary[]
+  readonly queues: readonly QueueSummary[]
+  /** False if the database has more than is listed. */
+  readonly isComplete: boolean
+  /** Why nothing in it can be changed safely; null if it can. */
+  readonly obstacle: string | null
+}
+
+export interface TableSummary {
+  readonly name: string
+  /** With those that have expired and are not deleted yet. */
+  readonly rows: number
+  /** Of the first row's key. */
+  readonly keyParts: number
+  readonly indexes: readonly IndexSummary[]
+  /** Why its rows cannot be changed safely; null if they can. */
+  readonly obstacle: string | null
+}
+
+export interface IndexSummary {
+  readonly name: string
+  readonly fields: readonly { name: string; isEach: boolean; isLowerCase: boolean }[]
+  readonly isUnique: boolean
+  readonly isExpiry: boolean
+  readonly entries: number
+  /** How many rows its filling has passed; null once it is ready. */
+  readonly filledRows: number | null
+}
+
+export interface QueueSummary {
+  readonly name: string
+  /** With those that are due later. */
+  readonly waiting: number
+  readonly running: number
+  readonly dead: number
+}
+
+/** By the name of a table, an index, a queue or one of its lists. */
+type Spaces = ReadonlyMap<string, { readonly firstKey: string; readonly count: number }>
+
+const MAX_SPACES = 500
+const SPACE = /^([a-z][\w-]*(?:\.[\w-]+)?)\//i
+const QUEUE_LIST = /\.(?:claims|dead|front|groups|keys|line)$/
+const INDEX_OPTIONS = ['table', 'name', 'on', 'unique', 'ready']
+const FIELD_OPTIONS = ['path', 'each', 'lowerCase', 'time']
+const UNMARKED =
+  'nothing shows that a database begins at this prefix, and one that begins elsewhere may have indexes'
+
+/** A database without indexes or deletions leaves no such sign once its processes have been idle for minutes. */
+export async function isDatabase(reader: Reader): Promise<boolean> {
+  const { catalog, sessions, deletionMarkers } = reader.layout
+  for (const keys of [catalog, prefixRange(sessions), prefixRange(deletionMarkers)])
+    if ((await reader.peek(keys)).count > 0) return true
+  return false
+}
+
+/** With `only`, of the table or queue with that name. Rejects as `parseCatalog` throws. */
+export async function fetchContents(reader: Reader, only?: string): Promise<Contents> {
+  const { prefix } = reader.layout
+  const catalog = await fetchCatalog(reader)
+  const { spaces, isComplete } = await fetchSpaces(
+    reader,
+    // Names begin with a letter.
+    only === undefined
+      ? { from: `${prefix}A`, to: `${prefix}{` }
+      : { from: `${prefix}${only}.`, to: toEnd(reader.layout, only) },
+  )
+  const indexed = catalog.indexes
+    .map(({ table }) => table)
+    .filter((name) => name === (only ?? name))
+  const names = new Set([...spaces.keys(), ...indexed].map((space) => space.replace(/\..*/, '')))
+  const obstacle = (await isDatabase(reader)) ? findUnknown(catalog) : UNMARKED
+  const tables: TableSummary[] = []
+  const queues: QueueSummary[] = []
+  for (const name of [...names].sort()) {
+    if (await isQueue(reader, catalog, spaces, name)) queues.push(summarizeQueue(spaces, name))
+    else {
+      const table = await summarizeTable(reader, catalog, spaces, name)
+      tables.push({ ...table, obstacle: obstacle ?? table.obstacle })
+    }
+  }
+  return { tables, queues, isComplete, obstacle }
+}
+
+export async function fetchCatalog(reader: Reader): Promise<Catalog> {
+  const { catalog } = reader.layout
+  return parseCatalog(catalog, (await reader.get(catalog))?.text)
+}
+
+/** What a later release has put into the catalog, and this one could not maintain; null if there is nothing. */
+export function findUnknown({ features, indexes }: Catalog): string | null {
+  const options = indexes.flatMap((index) => [
+    ...listOthers(index, INDEX_OPTIONS),
+    ...index.on.flatMap((on) => (typeof on === 'string' ? [] : listOthers(on, FIELD_OPTIONS))),
+  ])
+  const [unknown] = [...features.filter((each) => each !== KEYS_AND_GROUPS), ...options]
+  if (unknown === undefined) return null
+  return `the catalog uses "${unknown}", which only a later release can maintain`
+}
+
+/** A skip scan: each space is found, counted and passed. */
+async function fetchSpaces(
+  reader: Reader,
+  whole: ByteRange,
+): Promise<{ spaces: Spaces; isComplete: boolean }> {
+  const { layout } = reader
+  const spaces = new Map<string, { firstKey: string; count: number }>()
+  for (let step = 0, rest = whole; step < MAX_SPACES; step++) {
+    const { key } = await reader.peek(rest)
+    if (key === undefined) return { spaces, isComplete: true }
+    const firstKey = toKeyText(key)
+    const name = SPACE.exec(firstKey.slice(layout.prefix.length))?.[1]
+    if (name === undefined) rest = toRest(whole, { after: key })
+    else {
+      rest = { ...whole, from: toEnd(layout, name) }
+      const { count } = await reader.peek({ from: key, to: rest.from })
+      spaces.set(name, { firstKey, count })
+    }
+  }
+  return { spaces, isComplete: false }
+}
+
+async function isQueue(
+  reader: Reader,
+  catalog: Catalog,
+  spaces: Spaces,
+  name: string,
+): Promise<boolean> {
+  if (findIndexesOf(catalog, name).length > 0) return false
+  if (listBeside(spaces, name).some((space) => QUEUE_LIST.test(space))) return true
+  const key = spaces.get(name)?.firstKey
+  if (key === undefined || !new QueueLayout(reader.layout, name).findPlace(key)) return false
+  const pair = await reader.get(key)
+  const job = pair && maybeParse(toText(pair.value))
+  return isPlainObject(job) && 'attempts' in job && 'payload' in job && 'id' in job
+}
+
+function summarizeQueue(spaces: Spaces, name: string): QueueSummary {
+  const count = (space: string): number => spaces.get(space)?.count ?? 0
+  const running = Math.min(count(`${name}.claims`), count(name))
+  return { name, waiting: count(name) - running, running, dead: count(`${name}.dead`) }
+}
+
+async function summarizeTable(
+  reader: Reader,
+  catalog: Catalog,
+  spaces: Spaces,
+  name: string,
+): Promise<TableSummary> {
+  const { firstKey = '', count = 0 } = spaces.get(name) ?? {}
+  const key = decodeKey(firstKey.slice(reader.layout.space(name).length))
+  const indexes = findIndexesOf(catalog, name).map(async (index) => ({
+    name: index.name,
+    fields: index.on.map(summarizeField),
+    isUnique: index.unique,
+    isExpiry: index.name === EXPIRY,
+    entries: spaces.get(formatIndexName(index))?.count ?? 0,
+    filledRows: index.ready ? null : await countFilled(reader, index),
+  }))
+  const unlisted = listBeside(spaces, name).find((space) => !findIndex(catalog, space))
+  return {
+    name,
+    rows: count,
+    keyParts: [key].flat().length,
+    indexes: await Promise.all(indexes),
+    obstacle: unlisted
+      ? `the index ${unlisted} has entries, but the catalog does not say what it is on`
+      : null,
+  }
+}
+
+function summarizeField(field: StoredField): IndexSummary['fields'][number] {
+  const { each = false, lowerCase = false } = typeof field === 'string' ? {} : field
+  return { name: formatField(field), isEach: each, isLowerCase: lowerCase }
+}
+
+async function countFilled(reader: Reader, index: StoredIndex): Promise<number> {
+  const { layout } = reader
+  const last = await reader.get(layout.fillCursor(formatIndexName(index)))
+  if (last === undefined) return 0
+  return reader.count({ from: layout.space(index.table), to: successor(layout.prefix + last.text) })
+}
+
+/** The indexes of a table, or the lists of a queue. */
+function listBeside(spaces: Spaces, name: string): string[] {
+  return [...spaces.keys()].filter((space) => space.startsWith(`${name}.`))
+}
+
+/** The first key after a space, whatever bytes it holds: `0` follows the slash. */
+function toEnd({ prefix }: Layout, space: string): string {
+  return `${prefix}${space}0`
+}
+
+function listOthers(options: object, known: readonly string[]): string[] {
+  return Object.keys(options).filter((name) => !known.includes(name))
+}

@@ -1,0 +1,104 @@
+/**
+ * Changes by a tool that has no declarations. They are ordinary transactions, which take the indexes from the
+ * catalog as those of old code do. Only the schemas are not stored, and so are not checked.
+ */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { TablesError } from '../base/errors.ts'
+import { type OpenDatabase, database } from '../database.ts'
+import { toText } from '../format/bytes.ts'
+import { findExpiryField } from '../format/catalog.ts'
+import type { Key } from '../format/keys.ts'
+import type { Definitions } from '../options.ts'
+import { type Job, queue } from '../queues/definition.ts'
+import type { QueueHandle } from '../queues/queue-handle.ts'
+import { table } from '../tables/definition.ts'
+import { checkExpiry } from '../tables/expiry.ts'
+import { TableHandle } from '../tables/table-handle.ts'
+import { formatValue, readCatalog } from '../tables/values.ts'
+import { fetchContents, findUnknown } from './contents.ts'
+import { maybeParse, Reader } from './reader.ts'
+
+export interface RowEdit {
+  readonly table: string
+  readonly key: Key
+  /** JSON in UTF-8, or null to delete the row. */
+  readonly value: Uint8Array | null
+  /** At which the row was shown; 0 for a new one. */
+  readonly modRevision: number
+}
+
+export type JobChange =
+  | { readonly verb: 'retry' | 'discard'; readonly id: string }
+  | ({ readonly verb: 'cancel' } & Pick<Job, 'id' | 'dueAt' | 'group'>)
+
+/** The row is not as it was shown. Nothing was written. */
+export class ConflictError extends Error {
+  override readonly name = 'ConflictError'
+}
+
+const TIMEOUT_MS = 10_000
+
+/**
+ * Rejects as a transaction does, with a {@link ConflictError}, and with INCOMPATIBLE if an index could not be
+ * kept right. The text is stored without its white space, so a number keeps digits that parsing would round.
+ */
+export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit): Promise<void> {
+  const { table: name, key, value, modRevision } = edit
+  const [summary] = (await fetchContents(new Reader(etcd, prefix), name)).tables
+  if (summary === undefined) throw new RangeError(`the database has no table ${name}`)
+  refuse(summary.obstacle)
+  await using db = open(etcd, prefix, { [name]: table() })
+  await db.transaction(async (handles) => {
+    const { context, stored } = TableHandle.expose(handles[name] as unknown as TableHandle, key)
+    const { draft, store } = context
+    const [catalog] = await Promise.all([readCatalog(draft), draft.get(stored)])
+    refuse(findUnknown(catalog))
+    if (draft.attempt.snapshot.peek(stored)?.modRevision !== modRevision)
+      throw new ConflictError(
+        modRevision === 0
+          ? 'a row with this key exists already'
+          : 'the row has changed since you read it',
+      )
+    if (value === null) return context.write(stored, undefined)
+    const text = toText(value)
+    const row = maybeParse(text)
+    if (row === undefined) throw new TypeError('the row is not JSON')
+    // This throws for what no service could have put.
+    formatValue(store, 'row', row)
+    checkExpiry('row', findExpiryField(catalog.indexes, name), row)
+    return context.write(stored, compact(text))
+  })
+}
+
+/** Each change is a transaction. Resolves with how many found their job as it was; rejects as `writeRow` does. */
+export async function changeJobs(
+  etcd: EtcdClient,
+  prefix: string,
+  name: string,
+  changes: readonly JobChange[],
+): Promise<number> {
+  const { queues, obstacle } = await fetchContents(new Reader(etcd, prefix), name)
+  refuse(obstacle)
+  if (queues.length === 0) return 0
+  await using db = open(etcd, prefix, { [name]: queue() })
+  const results = changes.map((change) =>
+    db.transaction((handles) => {
+      const jobs = handles[name] as unknown as QueueHandle
+      return change.verb === 'cancel' ? jobs.cancel(change) : jobs[change.verb](change.id)
+    }),
+  )
+  return (await Promise.all(results)).filter(Boolean).length
+}
+
+function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDatabase {
+  // Without indexes or workers, only an outage is reported, and the call then rejects with the same cause.
+  return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
+}
+
+function refuse(obstacle: string | null): void {
+  if (obstacle !== null) throw new TablesError('INCOMPATIBLE', obstacle)
+}
+
+function compact(json: string): string {
+  return json.replaceAll(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1')
+}

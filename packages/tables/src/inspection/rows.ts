@@ -1,0 +1,139 @@
+/** A page of a table, in the order of its keys or of an index. */
+import type { Pair } from '@coracle/etcd-client'
+import { toKeyText, toText } from '../format/bytes.ts'
+import { findExpiryField, findIndex, type StoredIndex } from '../format/catalog.ts'
+import { type StoredField, toIndexed, toTime } from '../format/fields.ts'
+import { isPlainObject } from '../format/json.ts'
+import {
+  decodeKey,
+  encodeBeginning,
+  encodeKey,
+  encodeParts,
+  type Key,
+  prefixRange,
+  type Range,
+  type Scalar,
+  SEPARATOR,
+  tupleRange,
+} from '../format/keys.ts'
+import { findOldEntries, parseOwner } from '../tables/entries.ts'
+import { fetchCatalog } from './contents.ts'
+import { maybeParse, PAGE_ROWS, type Paging, type Reader, toRest } from './reader.ts'
+
+export interface RowQuery extends Paging {
+  readonly table: string
+  readonly index?: string | undefined
+  /** The first parts of a key or the first fields of the index, as a person has typed them. */
+  readonly values: readonly string[]
+}
+
+export interface RowPage {
+  readonly rows: readonly StoredRow[]
+  /** Of all pages. */
+  readonly count: number
+  /** Nothing has the last value, so it was taken as the beginning of a string. */
+  readonly isByBeginning: boolean
+  readonly next: Uint8Array | null
+}
+
+export interface StoredRow {
+  readonly stored: Uint8Array
+  /** Undefined if the stored key is not that of a row. */
+  readonly key: Key | undefined
+  readonly text: string
+  readonly isJson: boolean
+  /** Why the service does not get it. A stale one is not the row that the entry of the index was made for. */
+  readonly flaw: 'damaged' | 'expired' | 'stale' | null
+}
+
+/** Throws a RangeError if the table has no such index. */
+export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPage> {
+  const { layout } = reader
+  const catalog = await fetchCatalog(reader)
+  const name = query.index === undefined ? query.table : `${query.table}.${query.index}`
+  const index = findIndex(catalog, name)
+  if (query.index !== undefined && index === undefined)
+    throw new RangeError(`the database has no index ${name}`)
+  const { range, isByBeginning } = await select(reader, layout.space(name), query.values, index?.on)
+  const { pairs: found, count: left } = await reader.range(toRest(range, query), {
+    limit: PAGE_ROWS,
+    keysOnly: index === undefined,
+    order: query.reverse ? 'descending' : 'ascending',
+  })
+  const space = layout.space(query.table)
+  const keys = found.map((pair) => (index ? locateOwner(space, pair) : pair.key))
+  const expiry = findExpiryField(catalog.indexes, query.table)
+  const rows = (await reader.getSome(keys)).map((pair, at): StoredRow => {
+    const stored = keys[at] as Uint8Array
+    const key = decodeRowKey(space, stored)
+    const text = pair === undefined ? '' : toText(pair.value)
+    const value = maybeParse(text)
+    const row = { stored, key, text, isJson: value !== undefined }
+    if (index && !isEntryOf(reader, index, found[at] as Pair, row)) return { ...row, flaw: 'stale' }
+    if (key === undefined || !row.isJson) return { ...row, flaw: 'damaged' }
+    return { ...row, flaw: findExpiry(value, expiry) <= reader.date ? 'expired' : null }
+  })
+  const count = query.after === undefined ? left : await reader.count(range)
+  const next = rows.length < left ? (found[rows.length - 1] as Pair).key : null
+  return { rows, count, isByBeginning, next }
+}
+
+/** No schema tells whether `42` means a number or a string, so each value is read in the way that finds something. */
+async function select(
+  reader: Reader,
+  space: string,
+  values: readonly string[],
+  fields: readonly StoredField[] = [],
+): Promise<{ range: Range; isByBeginning: boolean }> {
+  let range = prefixRange(space)
+  let start = space
+  for (const [at, typed] of values.entries()) {
+    const readings = listReadings(typed).map((value) => toIndexed(fields[at], value))
+    const ranges = readings.map((value) => tupleRange(start + encodeParts([value])))
+    const counts = await Promise.all(ranges.map((each) => reader.count(each)))
+    const found = ranges.find((_, each) => counts[each] !== 0)
+    if (found === undefined && at === values.length - 1) {
+      const beginning = readings.find((value) => typeof value === 'string') as string
+      return { range: prefixRange(start + encodeBeginning(beginning)), isByBeginning: true }
+    }
+    range = found ?? (ranges[0] as Range)
+    start = range.from + SEPARATOR
+  }
+  return { range, isByBeginning: false }
+}
+
+function listReadings(typed: string): Scalar[] {
+  const value = maybeParse(typed)
+  const isScalar = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)
+  return isScalar ? [value as Scalar, typed] : [typed]
+}
+
+/** A damaged entry stands for itself. */
+function locateOwner(space: string, entry: Pair): Uint8Array {
+  try {
+    return Buffer.from(space + encodeKey(parseOwner('', entry.text)))
+  } catch {
+    return entry.key
+  }
+}
+
+function decodeRowKey(space: string, stored: Uint8Array): Key | undefined {
+  const text = toKeyText(stored)
+  const isIntact = text.startsWith(space) && Buffer.from(text).equals(stored)
+  return isIntact ? decodeKey(text.slice(space.length)) : undefined
+}
+
+function isEntryOf(
+  { layout }: Reader,
+  index: StoredIndex,
+  entry: Pair,
+  { key, text }: Pick<StoredRow, 'key' | 'text'>,
+): boolean {
+  return (
+    key !== undefined && findOldEntries(layout, index, key, text).includes(toKeyText(entry.key))
+  )
+}
+
+function findExpiry(row: unknown, field: string | undefined): number {
+  return (field !== undefined && isPlainObject(row) ? toTime(row[field]) : undefined) ?? Infinity
+}
