@@ -529,6 +529,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
       '@coracle/tooling-browser':
         specifier: workspace:*
         version: link:../../tooling/browser

@@ -3,7 +3,9 @@
  * build, so this is no public interface.
  */
 import type { RequestName, RequestOf } from './requests.ts'
+import type { Contents, Jobs, Rows } from './tables-api.ts'
 
+export type * from './tables-api.ts'
 export type { RequestName, RequestOf }
 
 /** A key as text, without loss: `\xNN` for bytes that are not printable UTF-8, and `\\` for a backslash. */
@@ -33,6 +35,16 @@ interface Responses {
   deletions: readonly Deletion[]
   previewRestore: Preview
   restore: null
+
+  databases: { prefixes: readonly Key[]; isComplete: boolean }
+  enclosingDatabase: Key | null
+  contents: Contents
+  rows: Rows
+  putRow: null
+  jobs: Jobs
+  changeDeadJob: null
+  changeDeadJobs: { next: Key | null }
+  cancelJob: null
 
   leases: { total: number; leases: readonly Lease[]; next: number | null }
   lease: Lease | null

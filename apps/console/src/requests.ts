@@ -24,6 +24,12 @@ const key = text(MAX_KEY_LENGTH)
 const name = text(MAX_NAME_LENGTH)
 const range = z.optional(object({ from: z.optional(key), to: z.optional(key) }))
 const nothing = object({})
+const flag = z.boolean('must be true or false')
+const NAME = 'must be the name of a table, an index or a queue'
+const word = name.check(z.regex(/^[\w-]+$/, NAME))
+const database = key.check(z.endsWith('/', 'must end with a slash'))
+const after = z.optional(key)
+const deadVerb = z.enum(['retry', 'discard'], 'must be retry or discard')
 
 export const REQUESTS = {
   signIn: object({ user: name, password: name }),
@@ -55,12 +61,45 @@ export const REQUESTS = {
   /** Puts back the keys of `revision` that do not exist now. */
   restore: object({ prefix: key, revision: whole }),
 
+  /** Searches the prefix for databases of tables. */
+  databases: object({ prefix: key }),
+  /** The database that a key or a prefix lies in. */
+  enclosingDatabase: object({ key }),
+  contents: object({ database }),
+  /** `values` are the first parts of a key or the first fields of the index, as they were typed. */
+  rows: object({
+    database,
+    table: word,
+    index: z.optional(word),
+    values: z.array(name, 'must be a list'),
+    reverse: flag,
+    after,
+  }),
+  /** `key` is JSON, and a `value` of null deletes. `modRevision` is as for `put`. */
+  putRow: object({ database, table: word, key, value: z.nullable(base64), modRevision: whole }),
+  jobs: object({
+    database,
+    queue: word,
+    state: z.enum(['waiting', 'running', 'dead'], 'must be the state of a job'),
+    after,
+  }),
+  changeDeadJob: object({ database, queue: word, verb: deadVerb, id: name }),
+  /** Changes the next of those that were dead at `revision`. */
+  changeDeadJobs: object({ database, queue: word, verb: deadVerb, revision: whole, after }),
+  cancelJob: object({
+    database,
+    queue: word,
+    id: name,
+    dueAt: z.number('must be a number'),
+    group: z.optional(key),
+  }),
+
   leases: object({ offset: whole }),
   lease: object({ id }),
   locks: nothing,
 
   /** etcd has no sizes: it is `unsupported` unless all values may be read. */
-  usage: object({ prefix: key, mayReadValues: z.boolean('must be true or false') }),
+  usage: object({ prefix: key, mayReadValues: flag }),
   activity: nothing,
   /** What is written below each child of a prefix, as far as the statistics tell prefixes apart. */
   writers: object({ prefix: key }),

@@ -108,7 +108,7 @@ async function expectCheap(run: () => Promise<void>): Promise<void> {
 }
 
 describe('the console', () => {
-  const [key, prefix, revision, id] = ['k', 'k', 1, 'a'] as const
+  const [key, prefix, database, revision, id] = ['k', 'k', 'k/', 1, 'a'] as const
   const VALID: { readonly [Name in RequestName]: RequestOf<Name> } = {
     signIn: { user: 'root', password: 'root' },
     grants: { user: 'root' },
@@ -127,6 +127,15 @@ describe('the console', () => {
     deletions: { prefix },
     previewRestore: { prefix, revision },
     restore: { prefix, revision },
+    databases: { prefix },
+    enclosingDatabase: { key },
+    contents: { database },
+    rows: { database, table: key, index: key, values: [key], reverse: false, after: key },
+    putRow: { database, table: key, key: '1', value: '', modRevision: 0 },
+    jobs: { database, queue: key, state: 'dead', after: key },
+    changeDeadJob: { database, queue: key, verb: 'retry', id },
+    changeDeadJobs: { database, queue: key, verb: 'retry', revision },
+    cancelJob: { database, queue: key, id, dueAt: 0, group: key },
     leases: { offset: 0 },
     lease: { id },
     locks: {},

@@ -2,11 +2,33 @@
 import { signal } from '@preact/signals'
 import type { KeyRange } from '../api.ts'
 
-export const VIEWS = ['cluster', 'keys', 'leases', 'locks', 'usage', 'activity'] as const
+export const VIEWS = [
+  'cluster',
+  'keys',
+  'tables',
+  'queues',
+  'leases',
+  'locks',
+  'usage',
+  'activity',
+] as const
 export type View = (typeof VIEWS)[number]
 type Parameters = Partial<
   Record<
-    'search' | 'from' | 'to' | 'prefix' | 'key' | 'tab' | 'revision' | 'id' | 'offset',
+    | 'search'
+    | 'from'
+    | 'to'
+    | 'prefix'
+    | 'key'
+    | 'tab'
+    | 'revision'
+    | 'id'
+    | 'offset'
+    | 'database'
+    | 'name'
+    | 'index'
+    | 'values'
+    | 'order',
     string | undefined
   >
 >

@@ -6,6 +6,7 @@ import { useQuery } from '../data/query.ts'
 import { request } from '../data/request.ts'
 import { Dialog } from '../parts/dialog.tsx'
 import { Loaded } from '../parts/states.tsx'
+import { DatabaseWarning } from './database-warning.tsx'
 import { Difference } from './difference.tsx'
 import { Value } from './value.tsx'
 
@@ -18,6 +19,7 @@ export function DeleteKeyDialog({ name, pair: { modRevision, value } }: { name: 
       action={() => request('delete', { key: name, modRevision })}
     >
       <p class="key">{name}</p>
+      <DatabaseWarning name={name} />
       <Value value={value} />
     </Dialog>
   )
@@ -40,6 +42,7 @@ export function PutBackDialog({
       action={() => request('put', put)}
     >
       <p class="key">{name}</p>
+      <DatabaseWarning name={name} />
       <Difference before={current?.value ?? ''} after={version.value} />
     </Dialog>
   )
@@ -56,6 +59,7 @@ export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
       action={count > 0 ? () => request('deletePrefix', { prefix, revision }) : null}
     >
       <p class="key">{prefix}</p>
+      <DatabaseWarning name={prefix} />
       <Loaded query={query}>
         {(preview) => (
           <>
@@ -82,6 +86,7 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
       action={count > 0 ? () => request('restore', { prefix, revision }) : null}
     >
       <p class="key">{prefix || 'All keys'}</p>
+      <DatabaseWarning name={prefix} />
       <label>
         As they were at revision
         <input

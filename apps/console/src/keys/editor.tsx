@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks'
 import type { Key, Pair } from '../api.ts'
-import { RequestError } from '../data/request-error.ts'
 import { request } from '../data/request.ts'
 import { keysHref } from '../data/route.ts'
 import { Dialog } from '../parts/dialog.tsx'
-import { Choice, Notice } from '../parts/layout.tsx'
-import { Difference } from './difference.tsx'
+import { Choice } from '../parts/layout.tsx'
+import { useConflict } from './conflict.tsx'
+import { DatabaseWarning } from './database-warning.tsx'
 import { fromBase64, fromHex, indented, isJson, textOf, toBase64, toHex } from './encodings.ts'
 
 interface Draft {
@@ -13,34 +13,22 @@ interface Draft {
   readonly text: string
 }
 
-/**
- * Edits `pair`, or creates a key that starts with `name`. After a conflict the draft stays, the other
- * change is shown, and saving again replaces exactly that change.
- */
+/** Edits `pair`, or creates a key that starts with `name`. */
 export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
   const [key, setKey] = useState(name)
   const [original] = useState(() => draftOf(fromBase64(pair?.value ?? ''), 'Text'))
   const [draft, setDraft] = useState(original)
-  /** Null if the key was deleted meanwhile. */
-  const [theirs, setTheirs] = useState<Pair | null>()
+  const { guarded, confirmation, conflict } = useConflict(name, pair)
   const bytes = draft.format === 'Hex' ? fromHex(draft.text) : new TextEncoder().encode(draft.text)
 
   const save = async (value: Uint8Array): Promise<void> => {
-    const modRevision = (theirs === undefined ? pair : theirs)?.modRevision ?? 0
-    try {
-      await request('put', { key, value: toBase64(value), modRevision })
-      location.hash = keysHref({ key })
-    } catch (error) {
-      if (pair && RequestError.of(error).reason === 'conflict')
-        setTheirs(await request('get', { key, revision: 0 }))
-      throw error
-    }
+    await guarded((modRevision) => request('put', { key, value: toBase64(value), modRevision }))
+    location.hash = keysHref({ key })
   }
   return (
     <Dialog
       title={pair ? 'Edit the value' : 'New key'}
-      confirm={theirs === undefined ? 'Save' : 'Save mine anyway'}
-      isDestructive={theirs !== undefined}
+      {...confirmation}
       action={bytes && (() => save(bytes))}
     >
       {pair ? (
@@ -58,10 +46,11 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
           />
         </label>
       )}
+      <DatabaseWarning name={key} />
       <textarea
         aria-label="New value"
         placeholder="Value"
-        rows={theirs ? 6 : 12}
+        rows={conflict ? 6 : 12}
         spellcheck={false}
         value={draft.text}
         onInput={(event) => setDraft({ ...draft, text: event.currentTarget.value })}
@@ -89,13 +78,7 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
           <span class="badge warning">No longer valid JSON</span>
         )}
       </div>
-      {theirs === null && <Notice tone="warning">The key was deleted meanwhile.</Notice>}
-      {theirs && pair && (
-        <>
-          <h3>Changed meanwhile, at revision {theirs.modRevision}</h3>
-          <Difference before={pair.value} after={theirs.value} />
-        </>
-      )}
+      {conflict}
     </Dialog>
   )
 }

@@ -4,6 +4,8 @@ const PATHS = {
   cluster:
     'M8 1.5a2 2 0 1 0 .01 0zM3.2 10.2a2 2 0 1 0 .01 0zM12.8 10.2a2 2 0 1 0 .01 0zM7 5.3l-2.8 5M9 5.3l2.8 5M5.2 12.2h5.6',
   keys: 'M5 8a3 3 0 1 0 .01 0zM7.2 8.8L13.5 2.5M11.5 4.5l2 2',
+  tables: 'M2 2.5h12v11H2zM2 6.2h12M2 9.8h12M6 6.2v7.3',
+  queues: 'M2 4h7M2 8h7M2 12h7M11.5 5.5L14 8l-2.5 2.5',
   leases: `${CIRCLE}M8 4.5V8l2.3 1.5`,
   locks: 'M3.5 7h9v7h-9zM5.5 7V4.5a2.5 2.5 0 0 1 5 0V7',
   usage: 'M2 2h12v12H2zM8.5 2v12M8.5 9H14',
@@ -17,6 +19,7 @@ const PATHS = {
   chevron: 'M6 4l4 4-4 4',
   download: 'M8 2v8M4.5 7L8 10.5 11.5 7M2.5 13.5h11',
   plus: 'M8 3v10M3 8h10',
+  close: 'M4 4l8 8M12 4l-8 8',
   theme: 'M13.5 9.5a6 6 0 1 1-7-7 5.5 5.5 0 0 0 7 7z',
   edit: 'M2.5 13.5l.7-3.2L11 2.5 13.5 5l-7.8 7.8z',
 }

@@ -14,6 +14,8 @@ import { openDialog } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { toggleTheme } from '../parts/theme.ts'
+import { QueuesView } from '../queues/queues-view.tsx'
+import { TablesView } from '../tables/tables-view.tsx'
 import { ActivityView } from '../usage/activity-view.tsx'
 import { UsageView } from '../usage/usage-view.tsx'
 import { SignIn } from './sign-in.tsx'
@@ -21,6 +23,8 @@ import { SignIn } from './sign-in.tsx'
 const PAGES = {
   cluster: { title: 'Cluster', Page: ClusterView },
   keys: { title: 'Keys', Page: KeysView },
+  tables: { title: 'Tables', Page: TablesView },
+  queues: { title: 'Queues', Page: QueuesView },
   leases: { title: 'Leases', Page: LeasesView },
   locks: { title: 'Locks', Page: LocksView },
   usage: { title: 'Usage', Page: UsageView },
@@ -31,10 +35,10 @@ const HEALTH = { ok: 'Healthy', warning: 'Degraded', critical: 'Critical' }
 
 export function App() {
   const cluster = useQuery('cluster', {}, { everyMs: 1_500, isCheap: true, timeoutMs: 15_000 })
-  const { view, key, prefix } = route.value
+  const { view, key, name, prefix } = route.value
   const { title, Page } = PAGES[view]
   useEffect(() => {
-    document.title = `${key ?? prefix ?? title} · Coracle`
+    document.title = `${key ?? name ?? prefix ?? title} · Coracle`
   })
   return (
     <>

@@ -3,7 +3,7 @@ import { randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { EtcdClientOptions } from '@coracle/etcd-client'
+import { etcdClient, type EtcdClientOptions } from '@coracle/etcd-client'
 import { findCommonName } from '@coracle/grpc-server'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
@@ -32,6 +32,9 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     })
     const routes = consoleRoutes({
       etcd,
+      // The token of the page's user takes the place of the command's login.
+      connect: (metadata) =>
+        etcdClient({ ...clientOptions, metadata, ...(metadata['token'] && { user: undefined }) }),
       clients,
       user: findUserName(clientOptions),
       maxRequestBytes: MAX_REQUEST_BYTES,

@@ -59,8 +59,9 @@ export async function readRequest<Name extends RequestName>(
   request: Request,
   maxValueBytes: number,
 ): Promise<RequestOf<Name>> {
+  const hasValue = name === 'put' || name === 'putRow'
   const maxBytes =
-    name === 'signIn' ? SIGN_IN_BYTES : KEYS_BYTES + (name === 'put' ? 2 * maxValueBytes : 0)
+    name === 'signIn' ? SIGN_IN_BYTES : KEYS_BYTES + (hasValue ? 2 * maxValueBytes : 0)
   const body =
     Number(request.headers['content-length']) > maxBytes ? null : await readBody(request, maxBytes)
   if (body === null)

@@ -1,18 +1,22 @@
 /** The console of a member, at `/console`. Its code is loaded by the first request, not by the start. */
-import type { EtcdClient } from '@coracle/etcd-client'
+import type { RunningEtcdServer } from '@coracle/etcd-api'
+import { clientOver } from '@coracle/etcd-client/carrier'
 import { type OnHttp, refuse } from './http.ts'
+import type { Connect } from './operations/tables/changes.ts'
 import type { Routes } from './routes.ts'
 
 const BASE = '/console/'
 
 export function memberConsole(
-  server: () => Promise<{ readonly client: EtcdClient }>,
+  server: () => Promise<Pick<RunningEtcdServer, 'client' | 'carrier'>>,
   maxRequestBytes: number,
 ): OnHttp {
   let routes: Promise<Routes> | undefined
   const load = async (): Promise<Routes> => {
     const { consoleRoutes } = await import('./routes.ts')
-    return consoleRoutes({ etcd: (await server()).client, maxRequestBytes })
+    const { client, carrier } = await server()
+    const connect: Connect = (metadata) => clientOver(carrier, { metadata })
+    return consoleRoutes({ etcd: client, connect, maxRequestBytes })
   }
   return (request, response) => {
     const { url = '' } = request

@@ -15,11 +15,15 @@ import { HISTORY_OPERATIONS } from './operations/history.ts'
 import { KEY_OPERATIONS } from './operations/keys.ts'
 import { LEASE_OPERATIONS } from './operations/leases.ts'
 import type { Caller, Handlers } from './operations/operation.ts'
+import { type Connect, tableChanges } from './operations/tables/changes.ts'
+import { databases, enclosingDatabase } from './operations/tables/databases.ts'
+import { TABLE_OPERATIONS } from './operations/tables/reads.ts'
 import { usage } from './operations/usage.ts'
 import { userOperations } from './operations/users.ts'
 
 interface Target {
   readonly etcd: EtcdClient
+  readonly connect: Connect
   /** The size of the largest put that is worth passing on. */
   readonly maxRequestBytes: number
   /** For a cluster that may be etcd. */
@@ -49,7 +53,7 @@ const HEADERS = {
   'Cache-Control': 'no-store',
 }
 
-export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target): Routes {
+export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }: Target): Routes {
   const backups = new Backups()
   const handlers: Handlers = {
     ...userOperations(user),
@@ -57,6 +61,10 @@ export function consoleRoutes({ etcd, maxRequestBytes, clients, user }: Target):
     ...KEY_OPERATIONS,
     ...HISTORY_OPERATIONS,
     ...LEASE_OPERATIONS,
+    ...TABLE_OPERATIONS,
+    ...tableChanges(connect),
+    databases,
+    enclosingDatabase,
     usage,
     activity,
     writers,

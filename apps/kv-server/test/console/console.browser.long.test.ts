@@ -5,67 +5,25 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { etcd as realEtcd, startCluster as startProcesses } from '@coracle/tooling-processes'
+import { database, table } from '@coracle/tables'
 import { startNginx } from '@coracle/tooling-targets'
 import { isInstalled, until } from '@coracle/tooling-test-support'
-import axe from 'axe-core'
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test as anyTest } from 'vitest'
+import type { Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { startCluster, type TestCluster } from '../members.ts'
-import { hasChromium, launchChromium } from '@coracle/tooling-browser'
 import { startLocalConsole } from './local-console.ts'
+import { confirm, expectAccessible, follow, press, sees, test, useBrowser } from './pages.ts'
 import { writeSample } from './sample.ts'
 
-// oxlint-disable-next-line vitest/no-disabled-tests -- the tests follow, and CI fails if they are left out
-const test = anyTest.runIf(hasChromium)
-
-let browser: Browser
+const { open, openToEdit } = useBrowser()
 let cluster: TestCluster
 beforeAll(async () => {
-  browser = await launchChromium()
   cluster = await startCluster({ flags: ['--bcrypt-cost=4'] })
 })
-afterAll(() => Promise.all([browser.close(), cluster[Symbol.asyncDispose]()]))
+afterAll(() => cluster[Symbol.asyncDispose]())
 
 const consoleOf = ({ address } = cluster.members[0]!): string => `http://${address}/console/`
 const connect = (): EtcdClient => etcdClient({ endpoints: cluster.members[0]!.address })
-
-/** The test fails if the page throws, breaks its security policy, or asks another host. */
-async function open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
-  const page = await browser.newPage({ reducedMotion: 'reduce', ...options })
-  const faults: string[] = []
-  page.on('pageerror', ({ message }) => faults.push(message))
-  page.on(
-    'console',
-    (message) => /Content Security|Trusted/.test(message.text()) && faults.push(message.text()),
-  )
-  page.on(
-    'request',
-    (request) => request.url().startsWith(new URL(url).origin) || faults.push(request.url()),
-  )
-  onTestFinished(async () => {
-    await page.close()
-    expect(faults).toEqual([])
-  })
-  await page.goto(url)
-  return page
-}
-
-async function openToEdit(url: string): Promise<Page> {
-  const page = await open(url)
-  await page.getByRole('switch').check()
-  return page
-}
-
-const sees = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
-const press = (page: Page, name: string) =>
-  page.getByRole('button', { name, exact: true }).last().click()
-const follow = (page: Page, name: string) =>
-  page.getByRole('link', { name, exact: true }).first().click()
-
-async function confirm(page: Page, name: string): Promise<void> {
-  await page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
-  await page.getByRole('dialog').waitFor({ state: 'detached' })
-}
 
 for (const target of ['a member', 'etcd'])
   describe.runIf(target !== 'etcd' || isInstalled('etcd'))(`the console of ${target}`, () => {
@@ -172,6 +130,19 @@ for (const target of ['a member', 'etcd'])
         '{"id":9007199254740993}',
         '',
       ])
+    })
+
+    test('finds a database, and adds a row with its entry', async () => {
+      const tables = { users: table({ indexes: { byName: { on: ['name'] } } }) }
+      await using db = database(etcd, { prefix: 'apps/crm/', tables })
+      await db.ready()
+      const page = await openToEdit(`${url}#/tables`)
+      await press(page, 'New row')
+      await page.getByRole('dialog').getByLabel('Key').fill('ada')
+      await page.getByLabel('Row as JSON').fill('{ "name": "Ada" }')
+      await confirm(page, 'Save')
+      await sees(page, '1–1 of 1')
+      expect((await db.read(({ users }) => users.byName.get('Ada')))?.key).toBe('ada')
     })
 
     test('shows what fills the database, and who holds a lock', async () => {
@@ -303,16 +274,6 @@ test.each([
     await using etcd = connect()
     await writeSample(etcd, 0.02)
     const page = await open(consoleOf(), { colorScheme, viewport: { width, height: 800 } })
-    await page.evaluate(axe.source)
-    const check = async (): Promise<void> => {
-      const { violations } = await page.evaluate<axe.AxeResults>(
-        "axe.run({ resultTypes: ['violations'] })",
-      )
-      expect
-        .soft(violations.map(({ id, nodes }) => `${page.url()} ${id}: ${nodes[0]?.html}`))
-        .toEqual([])
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
-    }
     for (const [view, text] of Object.entries({
       cluster: 'Reads',
       leases: 'Time to live',
@@ -325,11 +286,11 @@ test.each([
     })) {
       await page.goto(`${consoleOf()}#/${view}`)
       await sees(page, text)
-      await check()
+      await expectAccessible(page)
     }
     await page.getByRole('switch').check()
     await press(page, 'Edit')
-    await check()
+    await expectAccessible(page)
   },
 )
 

@@ -162,7 +162,10 @@ test('no operation tells or changes more than the roles of its user allow', asyn
   const { token } = await ask('signIn', { user: 'ann', password: 'ann' }, base)
   const key = { key: 'secret', value: '', revision, modRevision: revision }
   const prefix = { prefix: 's', from: 's', listed: 's', revision, mayReadValues: true }
-  const requests: Record<Exclude<Operation, 'signIn' | 'cluster'> | 'changes', object> = {
+  const table = { database: 'secret/', table: 't' }
+  const job = { database: 'secret/', queue: 'q', verb: 'retry', id: 'a', dueAt: 0, revision }
+  type ForAnyUser = 'signIn' | 'cluster' | 'enclosingDatabase'
+  const requests: Record<Exclude<Operation, ForAnyUser> | 'changes', object> = {
     get: key,
     put: key,
     delete: key,
@@ -175,6 +178,14 @@ test('no operation tells or changes more than the roles of its user allow', asyn
     deletePrefix: prefix,
     previewRestore: prefix,
     restore: prefix,
+    databases: prefix,
+    contents: table,
+    rows: { ...table, values: [], reverse: false },
+    putRow: { ...table, key: '"a"', value: null, modRevision: 0 },
+    jobs: { ...job, state: 'dead' },
+    changeDeadJob: job,
+    changeDeadJobs: job,
+    cancelJob: job,
     leases: { offset: 0 },
     lease: { id: lease.id.toString(16) },
     locks: {},

@@ -3,6 +3,7 @@ import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Environment } from '@coracle/raft-core'
 import type { Call } from '../call/call.ts'
 import type { Rpc } from '../context/method.ts'
+import { CONSOLE_REMOTE } from '../logs/call-record.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 import { type Footprint, FOOTPRINTS } from './footprint.ts'
 import { Latencies } from './latencies.ts'
@@ -183,7 +184,7 @@ export class Activity implements Disposable {
 
 /** Only a caller in this process is believed, or any client could hide its load. */
 function isOfOwnConsole(call: Call): boolean {
-  return call.peer === undefined && call.metadata('coracle-console') !== undefined
+  return call.peer === undefined && call.metadata(CONSOLE_REMOTE) !== undefined
 }
 
 function slowest(requests: Slow[]): readonly Slow[] {

@@ -1,0 +1,54 @@
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import type { Key, Pair } from '../api.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf } from '../data/route.ts'
+import { Value } from '../keys/value.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Empty, Loaded } from '../parts/states.tsx'
+import { POLLED } from './frame.tsx'
+
+interface DrawerProps {
+  title: string
+  stored: Key
+  /** What it means if the key does not exist. */
+  gone: string
+  actions?: (pair: Pair) => ComponentChildren
+  close: () => void
+}
+
+/** The whole of a row or a job, beside the list, which has only its beginning. */
+export function Drawer({ title, stored, gone, actions, close }: DrawerProps) {
+  const query = useQuery('get', { key: stored, revision: 0 }, POLLED)
+  const drawer = useRef<HTMLElement>(null)
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null
+    drawer.current?.focus()
+    return () => opener?.focus({ preventScroll: true })
+  }, [stored])
+  return (
+    <section
+      ref={drawer}
+      class="drawer stack"
+      aria-label="Details"
+      tabIndex={-1}
+      onKeyDown={({ key }) => key === 'Escape' && close()}
+    >
+      <header>
+        <h2 class="key">{title}</h2>
+        <button class="quiet small" aria-label="Close" onClick={close}>
+          <Icon name="close" />
+        </button>
+      </header>
+      <div class="row">
+        {query.data && actions?.(query.data)}
+        <a class="button" href={hrefOf('keys', { key: stored, tab: 'history' })}>
+          History
+        </a>
+      </div>
+      <Loaded query={query}>
+        {(pair) => (pair ? <Value value={pair.value} /> : <Empty icon="value" title={gone} />)}
+      </Loaded>
+    </section>
+  )
+}

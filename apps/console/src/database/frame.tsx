@@ -1,0 +1,158 @@
+/** What the views of tables and of queues share: the choice of a database, and of a name in it. */
+import type { ComponentChildren } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { Contents, Key } from '../api.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf, route } from '../data/route.ts'
+import { Icon } from '../parts/icon.tsx'
+import { Heading, Notice } from '../parts/layout.tsx'
+import { Empty, Grants, Loaded } from '../parts/states.tsx'
+
+export const POLLED = { everyMs: 2_000 }
+
+interface FrameProps<Item> {
+  view: 'tables' | 'queues'
+  title: string
+  about: string
+  list: (contents: Contents) => readonly Item[]
+  /** What stands beside its name. */
+  summarize: (item: Item) => ComponentChildren
+  /** Why the list may be empty. */
+  none: string
+  children: (item: Item, database: Key, contents: Contents) => ComponentChildren
+}
+
+/** It stays chosen on the way from one view to the other. */
+let latest: Key | undefined
+
+export function Frame<Item extends { name: string }>(props: FrameProps<Item>) {
+  const { view, title, about } = props
+  const { prefix = '', tab } = route.value
+  const search = useQuery('databases', { prefix })
+  const found = search.data?.prefixes ?? []
+  const named = route.value.database ?? (prefix === '' ? latest : undefined)
+  const database = tab === 'open' ? undefined : (named ?? found[0])
+  useEffect(() => {
+    latest = database
+  }, [database])
+  const choose = (chosen: Key): void =>
+    location.assign(hrefOf(view, chosen === '' ? { tab: 'open' } : { database: chosen }))
+  return (
+    <>
+      <Heading title={title} about={about}>
+        {(database !== undefined || found.length > 0) && (
+          <label class="row muted">
+            Database
+            <select
+              class="mono"
+              value={database ?? ''}
+              onChange={(event) => choose(event.currentTarget.value)}
+            >
+              {[...new Set([...found, database ?? []].flat())].map((each) => (
+                <option value={each}>{each}</option>
+              ))}
+              <option value="">Another prefix…</option>
+            </select>
+          </label>
+        )}
+      </Heading>
+      {database === undefined ? (
+        <Loaded
+          query={search}
+          denied={<Grants hrefOfPrefix={(each) => hrefOf(view, { prefix: each })} />}
+        >
+          {({ isComplete }) => (
+            <Empty
+              icon={view}
+              title={found.length > 0 ? 'Open a database' : 'No database was found'}
+            >
+              <p>
+                {isComplete
+                  ? 'A database without indexes is found only while it is in use.'
+                  : 'There are too many prefixes to search them all.'}{' '}
+                Enter the <code>prefix</code> that the service gives to <code>database()</code>.
+              </p>
+              <PrefixForm choose={choose} />
+            </Empty>
+          )}
+        </Loaded>
+      ) : (
+        <Database {...props} database={database} />
+      )}
+    </>
+  )
+}
+
+function PrefixForm({ choose }: { choose: (prefix: Key) => void }) {
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    const { value } = (event.target as HTMLFormElement).elements[0] as HTMLInputElement
+    choose(value.endsWith('/') ? value : `${value}/`)
+  }
+  return (
+    <form class="row" onSubmit={submit}>
+      <input
+        class="mono"
+        aria-label="Prefix"
+        placeholder="shop/"
+        required
+        spellcheck={false}
+        autocapitalize="off"
+      />
+      <button>Open</button>
+    </form>
+  )
+}
+
+function Database<Item extends { name: string }>(props: FrameProps<Item> & { database: Key }) {
+  const { view, title, database } = props
+  const query = useQuery('contents', { database }, POLLED)
+  return (
+    <Loaded query={query} denied={<Grants hrefOfPrefix={(prefix) => hrefOf(view, { prefix })} />}>
+      {(contents) => {
+        const items = props.list(contents)
+        const { name = items[0]?.name } = route.value
+        const chosen = items.find((item) => item.name === name)
+        const missing = (
+          <Empty icon={view} title={name ? `Nothing is stored as ${name}` : `No ${view}`}>
+            {props.none}
+          </Empty>
+        )
+        if (items.length === 0) return missing
+        return (
+          <>
+            {!contents.isComplete && (
+              <Notice tone="warning">This prefix has more than can be listed.</Notice>
+            )}
+            <div class="database">
+              <nav class="card names" aria-label={title}>
+                {items.map((item) => (
+                  <a
+                    href={hrefOf(view, { database, name: item.name })}
+                    aria-current={item === chosen}
+                  >
+                    <Icon name={view} />
+                    <span class="name">{item.name}</span>
+                    {props.summarize(item)}
+                  </a>
+                ))}
+              </nav>
+              <div class="stack" key={database + name}>
+                {chosen ? props.children(chosen, database, contents) : missing}
+              </div>
+            </div>
+          </>
+        )
+      }}
+    </Loaded>
+  )
+}
+
+export function Obstacle({ reason }: { reason: string | null }) {
+  if (reason === null) return null
+  return (
+    <Notice tone="warning">
+      <strong>Nothing can be changed here,</strong> because {reason}.
+    </Notice>
+  )
+}

@@ -1,0 +1,66 @@
+/** Paging by cursors. The server knows only the way forward, so the page remembers the way back. */
+import { useRef, useState } from 'preact/hooks'
+import type { RequestOf, ResponseOf } from '../api.ts'
+import { number } from '../data/format.ts'
+import type { Query } from '../data/keep-current.ts'
+import { useQuery } from '../data/query.ts'
+import { POLLED } from './frame.tsx'
+
+/** The pages after the first, up to the present one. `offset` is how many items came before it. */
+type Trail = readonly { readonly after: string; readonly offset: number }[]
+
+interface Pages<Data> {
+  readonly query: Query<Data>
+  readonly trail: Trail
+  readonly go: (trail: Trail) => void
+}
+
+/** A page stays until the next has come, so that the buttons keep their place and their focus. */
+export function usePages<Name extends 'rows' | 'jobs'>(
+  name: Name,
+  body: RequestOf<Name>,
+): Pages<ResponseOf<Name>> {
+  const id = JSON.stringify(body)
+  const [wanted, setWanted] = useState<{ id: string; trail: Trail }>({ id, trail: [] })
+  const trail = wanted.id === id ? wanted.trail : []
+  const query = useQuery(name, { ...body, after: trail.at(-1)?.after }, POLLED)
+  const shown = useRef({ id, trail, query })
+  if (query.data || query.error || shown.current.id !== id) shown.current = { id, trail, query }
+  return { ...shown.current, go: (next) => setWanted({ id, trail: next }) }
+}
+
+interface PagerProps {
+  pages: Pages<{ readonly next: string | null }>
+  shown: number
+  count: number
+}
+
+export function Pager({ pages: { query, trail, go }, shown, count }: PagerProps) {
+  const offset = trail.at(-1)?.offset ?? 0
+  const after = query.data?.next ?? null
+  if (shown === 0 && offset === 0) return null
+  return (
+    <footer class="pager row spread">
+      <span class="muted">
+        {shown > 0 && `${number(offset + 1)}–${number(offset + shown)} of ${number(count)}`}
+      </span>
+      {(offset > 0 || after !== null) && (
+        <div class="row">
+          <button class="small" disabled={offset === 0} onClick={() => go([])}>
+            First
+          </button>
+          <button class="small" disabled={offset === 0} onClick={() => go(trail.slice(0, -1))}>
+            Previous
+          </button>
+          <button
+            class="small"
+            disabled={after === null}
+            onClick={() => after && go([...trail, { after, offset: offset + shown }])}
+          >
+            Next
+          </button>
+        </div>
+      )}
+    </footer>
+  )
+}

@@ -1,0 +1,43 @@
+import { useState } from 'preact/hooks'
+import type { Key, Pair } from '../api.ts'
+import { RequestError } from '../data/request-error.ts'
+import { request } from '../data/request.ts'
+import { Notice } from '../parts/layout.tsx'
+import { Difference } from './difference.tsx'
+
+/**
+ * For an editor of `pair`, or of a new key. After a conflict the draft stays, the other change is shown, and
+ * saving again replaces exactly that change.
+ */
+export function useConflict(key: Key, pair: Pair | undefined) {
+  /** Null if the key was deleted meanwhile. */
+  const [theirs, setTheirs] = useState<Pair | null>()
+  const hasConflict = theirs !== undefined
+  const guarded = async (write: (modRevision: number) => Promise<unknown>): Promise<void> => {
+    try {
+      await write((hasConflict ? theirs : pair)?.modRevision ?? 0)
+    } catch (error) {
+      if (pair && RequestError.of(error).reason === 'conflict')
+        setTheirs(await request('get', { key, revision: 0 }))
+      throw error
+    }
+  }
+  return {
+    guarded,
+    confirmation: {
+      confirm: hasConflict ? 'Save mine anyway' : 'Save',
+      isDestructive: hasConflict,
+    },
+    conflict: pair && hasConflict && <Theirs before={pair} theirs={theirs} />,
+  }
+}
+
+function Theirs({ before, theirs }: { before: Pair; theirs: Pair | null }) {
+  if (theirs === null) return <Notice tone="warning">The key was deleted meanwhile.</Notice>
+  return (
+    <>
+      <h3>Changed meanwhile, at revision {theirs.modRevision}</h3>
+      <Difference before={before.value} after={theirs.value} />
+    </>
+  )
+}

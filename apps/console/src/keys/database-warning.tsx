@@ -1,0 +1,27 @@
+import type { Key } from '../api.ts'
+import { useQuery } from '../data/query.ts'
+import { hrefOf } from '../data/route.ts'
+import { openDialog } from '../parts/dialog.tsx'
+import { Notice } from '../parts/layout.tsx'
+
+/** For a dialog that writes the key or prefix as it is. */
+export function DatabaseWarning({ name }: { name: Key }) {
+  const { data: database } = useQuery('enclosingDatabase', { key: name.replace(/[^/]*$/, '') })
+  if (!database) return null
+  const link = (view: 'tables' | 'queues', title: string) => (
+    <a href={hrefOf(view, { database })} onClick={() => (openDialog.value = null)}>
+      {title}
+    </a>
+  )
+  return (
+    <Notice tone="warning">
+      <p>
+        <strong>
+          <span class="key">{database}</span> is a database of tables.
+        </strong>{' '}
+        A change here goes past its indexes and queues: a row may no longer be found, or a unique
+        value be taken twice. Use {link('tables', 'Tables')} or {link('queues', 'Queues')} instead.
+      </p>
+    </Notice>
+  )
+}

@@ -1,0 +1,71 @@
+/** Retrying and discarding jobs. */
+import { useEffect, useMemo } from 'preact/hooks'
+import type { Job, RequestOf } from '../api.ts'
+import { counted } from '../data/format.ts'
+import { request } from '../data/request.ts'
+import { Fields } from '../database/json.tsx'
+import { Dialog } from '../parts/dialog.tsx'
+
+export type Target = Pick<RequestOf<'jobs'>, 'database' | 'queue'>
+type DeadVerb = RequestOf<'changeDeadJob'>['verb']
+
+const RETRY = { confirm: 'Retry', effect: 'is due at once, and has all its attempts again' }
+const DISCARD = { confirm: 'Discard', effect: 'is deleted, and no worker will run it' }
+
+export function JobDialog({
+  target,
+  job,
+  verb,
+}: {
+  target: Target
+  job: Job
+  verb: DeadVerb | 'cancel'
+}) {
+  const { confirm, effect } = verb === 'retry' ? RETRY : DISCARD
+  const id = job.id ?? ''
+  const action = (): Promise<null> =>
+    verb === 'cancel'
+      ? request('cancelJob', { ...target, id, dueAt: job.due?.at ?? 0, group: job.group })
+      : request('changeDeadJob', { ...target, id, verb })
+  return (
+    <Dialog
+      title={`${confirm} this job?`}
+      confirm={confirm}
+      isDestructive={verb !== 'retry'}
+      action={action}
+    >
+      <p class="key">{id}</p>
+      <p class="listing">
+        <Fields cells={job.payload} />
+      </p>
+      <p class="muted">The job {effect}.</p>
+    </Dialog>
+  )
+}
+
+export function AllDeadDialog({
+  count,
+  ...change
+}: RequestOf<'changeDeadJobs'> & { count: number }) {
+  const { confirm, effect } = change.verb === 'retry' ? RETRY : DISCARD
+  const closed = useMemo(() => new AbortController(), [])
+  useEffect(() => () => closed.abort(), [])
+  const action = async (): Promise<void> => {
+    let after: string | undefined
+    do after = (await request('changeDeadJobs', { ...change, after })).next ?? undefined
+    while (after !== undefined && !closed.signal.aborted)
+  }
+  return (
+    <Dialog
+      title={`${confirm} all dead jobs of ${change.queue}?`}
+      confirm={`${confirm} ${counted(count, 'job')}`}
+      isDestructive={change.verb !== 'retry'}
+      action={action}
+    >
+      <p>Each job {effect}. Those that die from now on are left as they are.</p>
+      <p class="muted">
+        This goes in steps. If you close the dialog or a step fails, the earlier ones stay done.
+      </p>
+    </Dialog>
+  )
+}

@@ -1,0 +1,96 @@
+/** Writing and deleting a row. The page never parses a row to print it again, so all that is not edited stays. */
+import { useState } from 'preact/hooks'
+import type { Key, Pair, Table } from '../api.ts'
+import { request } from '../data/request.ts'
+import { useConflict } from '../keys/conflict.tsx'
+import { fromBase64, indented, toBase64 } from '../keys/encodings.ts'
+import { Value } from '../keys/value.tsx'
+import { Dialog } from '../parts/dialog.tsx'
+
+interface RowProps {
+  database: Key
+  table: Table
+  row: { key: string; stored: Key; pair: Pair }
+}
+
+/** Edits the row, or creates one. */
+export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Partial<RowProps>) {
+  const [key, setKey] = useState(row?.key ?? '')
+  const [text, setText] = useState(() => (row ? toDraft(row.pair) : '{\n  \n}'))
+  const { guarded, confirmation, conflict } = useConflict(row?.stored ?? '', row?.pair)
+  const fault = findFault(text)
+  const save = (): Promise<void> => {
+    const value = toBase64(new TextEncoder().encode(text))
+    const json = findFault(key) === null ? key : JSON.stringify(key)
+    return guarded((modRevision) =>
+      request('putRow', { database, table: table.name, key: json, value, modRevision }),
+    )
+  }
+  return (
+    <Dialog
+      title={`${row ? 'Edit a row of' : 'New row in'} ${table.name}`}
+      {...confirmation}
+      action={fault === null ? save : null}
+    >
+      {row ? (
+        <p class="key">{key}</p>
+      ) : (
+        <label>
+          Key
+          <input
+            class="mono"
+            required
+            placeholder={'ada, 42, "42" or ["acme", 42]'}
+            spellcheck={false}
+            autocapitalize="off"
+            value={key}
+            onInput={(event) => setKey(event.currentTarget.value)}
+          />
+        </label>
+      )}
+      <textarea
+        aria-label="Row as JSON"
+        rows={conflict ? 6 : 16}
+        spellcheck={false}
+        value={text}
+        onInput={(event) => setText(event.currentTarget.value)}
+      />
+      {fault !== null && <p class="fault">{fault}</p>}
+      <p class="muted">
+        The indexes are kept right. <strong>The schema is not checked</strong>, because only the
+        service has it.
+      </p>
+      {conflict}
+    </Dialog>
+  )
+}
+
+export function DeleteRowDialog({ database, table, row: { key, pair } }: RowProps) {
+  const deletion = { database, table: table.name, key, value: null, modRevision: pair.modRevision }
+  return (
+    <Dialog
+      title={`Delete this row of ${table.name}?`}
+      confirm="Delete"
+      isDestructive
+      action={() => request('putRow', deletion)}
+    >
+      <p class="key">{key}</p>
+      <Value value={pair.value} />
+    </Dialog>
+  )
+}
+
+function toDraft({ value }: Pair): string {
+  const text = new TextDecoder().decode(fromBase64(value))
+  return findFault(text) === null ? indented(text) : text
+}
+
+/** Why the text is not JSON; null if it is. */
+function findFault(text: string): string | null {
+  try {
+    JSON.parse(text)
+    return null
+  } catch (error) {
+    return (error as Error).message
+  }
+}

@@ -1,0 +1,48 @@
+import type { Index, Key, Table as TableSummary } from '../api.ts'
+import { number } from '../data/format.ts'
+import { hrefOf } from '../data/route.ts'
+import { Meter, Table } from '../parts/layout.tsx'
+import { Empty } from '../parts/states.tsx'
+
+export function Indexes({ database, table }: { database: Key; table: TableSummary }) {
+  if (table.indexes.length === 0)
+    return (
+      <Empty icon="tables" title="No indexes">
+        The rows of this table are found by their keys.
+      </Empty>
+    )
+  return (
+    <Table texts={['Index', 'On', 'State']} numbers={['Entries']}>
+      {table.indexes.map((index) => (
+        <tr>
+          <td class="unbroken">
+            <a href={hrefOf('tables', { database, name: table.name, index: index.name })}>
+              {index.isExpiry ? 'Expiry' : index.name}
+            </a>{' '}
+            {index.isUnique && <span class="badge accent">unique</span>}
+          </td>
+          <td class="grows key">{index.fields.map(formatField).join(', ')}</td>
+          <td class="unbroken">
+            <State filledRows={index.filledRows} rows={table.rows} />
+          </td>
+          <td class="number">{number(index.entries)}</td>
+        </tr>
+      ))}
+    </Table>
+  )
+}
+
+function State({ filledRows, rows }: { filledRows: number | null; rows: number }) {
+  if (filledRows === null) return <span class="badge ok">Ready</span>
+  return (
+    <>
+      <span class="badge warning">Filling</span> {number(filledRows)} of {number(rows)} rows
+      <Meter share={filledRows / rows} tone="warning" />
+      <small>If it stands still, see the log of the service.</small>{' '}
+    </>
+  )
+}
+
+function formatField({ name, isEach, isLowerCase }: Index['fields'][number]): string {
+  return `${isEach ? 'each of ' : ''}${name}${isLowerCase ? ' in lower case' : ''}`
+}

@@ -1,0 +1,80 @@
+/** Changing rows and jobs, by transactions of `@coracle/tables`. */
+import type { EtcdClient } from '@coracle/etcd-client'
+import { type Key as RowKey, TablesError } from '@coracle/tables'
+import { changeJobs, ConflictError, fetchDeadIds, writeRow } from '@coracle/tables/inspect'
+import { ConsoleError } from '../failure.ts'
+import { formatKey, parseKey } from '../key-text.ts'
+import type { Caller, Handlers } from '../operation.ts'
+import { openReader } from './databases.ts'
+import { parseCursor } from './reads.ts'
+
+/**
+ * Makes a client that sends the metadata, and so the user's token, with every call. A database makes calls of
+ * its own, which take no options from the console.
+ */
+export type Connect = (metadata: Readonly<Record<string, string>>) => EtcdClient
+
+export function tableChanges(
+  connect: Connect,
+): Handlers<'putRow' | 'changeDeadJob' | 'changeDeadJobs' | 'cancelJob'> {
+  async function change<Result>(
+    database: string,
+    { options }: Caller,
+    action: (etcd: EtcdClient, prefix: string) => Promise<Result>,
+  ): Promise<Result> {
+    await using etcd = connect(options.metadata ?? {})
+    return await action(etcd, parseKey(database).toString())
+  }
+  return {
+    async putRow({ database, key, value, ...edit }, caller) {
+      const bytes = value === null ? null : Buffer.from(value, 'base64')
+      await change(database, caller, (etcd, prefix) =>
+        writeRow(etcd, prefix, { ...edit, key: JSON.parse(key) as RowKey, value: bytes }),
+      ).catch(explain)
+      return null
+    },
+    async changeDeadJob({ database, queue, ...job }, caller) {
+      const changed = await change(database, caller, (etcd, prefix) =>
+        changeJobs(etcd, prefix, queue, [job]),
+      ).catch(explain)
+      return checkChanged(changed, 'The job has been retried or discarded meanwhile.')
+    },
+    async cancelJob({ database, queue, id, dueAt, group }, caller) {
+      const job = { verb: 'cancel', id, dueAt, ...(group !== undefined && { group }) } as const
+      const changed = await change(database, caller, (etcd, prefix) =>
+        changeJobs(etcd, prefix, queue, [job]),
+      ).catch(explain)
+      return checkChanged(changed, 'The job has been started or discarded meanwhile.')
+    },
+    async changeDeadJobs({ database, queue, verb, revision, after }, caller) {
+      const query = { queue, revision, after: parseCursor(after) }
+      const { ids, next } = await fetchDeadIds(openReader(database, caller), query)
+      const jobs = ids.map((id) => ({ verb, id }))
+      await change(database, caller, (etcd, prefix) => changeJobs(etcd, prefix, queue, jobs))
+      return { next: next && formatKey(next) }
+    },
+  }
+}
+
+function checkChanged(count: number, conflict: string): null {
+  if (count === 0) throw new ConsoleError('conflict', `${conflict} Nothing was written.`)
+  return null
+}
+
+/** Says what became of a single transaction. */
+function explain(error: unknown): never {
+  if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN')
+    throw new ConsoleError('unavailable', 'The cluster has not confirmed the change.')
+  const isRefusal = [ConflictError, TablesError, TypeError, RangeError].some(
+    (type) => error instanceof type,
+  )
+  if (!isRefusal) throw error
+  const sentence = (error as Error).message.replace(
+    /^(?:the|a) /,
+    (word) => word.charAt(0).toUpperCase() + word.slice(1),
+  )
+  throw new ConsoleError(
+    error instanceof ConflictError ? 'conflict' : 'invalid',
+    `${sentence}. Nothing was written.`,
+  )
+}

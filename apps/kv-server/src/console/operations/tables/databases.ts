@@ -1,0 +1,55 @@
+/** Finds the databases of tables among the keys. No list of them is stored. */
+import type { Key, RequestOf, ResponseOf } from '@coracle/console/api'
+import { isDatabase, Reader } from '@coracle/tables/inspect'
+import { children } from '../children.ts'
+import { toFailure } from '../failure.ts'
+import { parseKey } from '../key-text.ts'
+import type { Caller } from '../operation.ts'
+
+const MAX_DEPTH = 8
+const MAX_PREFIXES = 300
+const SEARCH_MS = 3_000
+
+/** Level by level, so that a large tree beside a database does not hide it. */
+export async function databases(
+  request: RequestOf<'databases'>,
+  caller: Caller,
+): Promise<ResponseOf<'databases'>> {
+  const deadline = performance.now() + SEARCH_MS
+  const candidates = new Set([request.prefix])
+  const prefixes: Key[] = []
+  let [searched, isComplete] = [0, true]
+  for (const prefix of candidates) {
+    if (searched++ === MAX_PREFIXES || performance.now() > deadline)
+      return { prefixes, isComplete: false }
+    if (prefix.endsWith('/') && (await isDatabase(openReader(prefix, caller))))
+      prefixes.push(prefix)
+    else {
+      const level = await children({ prefix, from: '' }, caller)
+      for (const { key, count } of level.children) if (count !== null) candidates.add(key)
+      isComplete &&= level.next === null
+    }
+  }
+  return { prefixes, isComplete }
+}
+
+export async function enclosingDatabase(
+  { key }: RequestOf<'enclosingDatabase'>,
+  caller: Caller,
+): Promise<Key | null> {
+  for (const { index } of [...key.matchAll(/\//g)].slice(0, MAX_DEPTH)) {
+    const prefix = key.slice(0, index + 1)
+    if (await isDatabase(openReader(prefix, caller)).catch(falseIfDenied)) return prefix
+  }
+  return null
+}
+
+export function openReader(database: Key, { etcd, options }: Caller): Reader {
+  return new Reader(etcd, parseKey(database).toString(), options)
+}
+
+/** A user may have the rights to a database, and not to the prefixes above it. */
+function falseIfDenied(error: unknown): false {
+  if (toFailure(error).reason !== 'denied') throw error
+  return false
+}

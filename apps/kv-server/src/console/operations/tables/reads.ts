@@ -1,0 +1,72 @@
+/** Reading tables and queues. As with keys, that needs no quorum. */
+import type { Job, Key, Row } from '@coracle/console/api'
+import type { Job as StoredJob } from '@coracle/tables'
+import {
+  fetchContents,
+  fetchJobs,
+  fetchOldest,
+  fetchRows,
+  type FoundJob,
+  type StoredRow,
+} from '@coracle/tables/inspect'
+import { formatKey, parseKey } from '../key-text.ts'
+import type { Handlers } from '../operation.ts'
+import { shorten, splitFields, toCells } from './cells.ts'
+import { openReader } from './databases.ts'
+
+export const TABLE_OPERATIONS: Handlers<'contents' | 'rows' | 'jobs'> = {
+  contents: ({ database }, caller) => fetchContents(openReader(database, caller)),
+  async rows({ database, after, ...query }, caller) {
+    const reader = openReader(database, caller)
+    const { rows, next, ...page } = await fetchRows(reader, { ...query, after: parseCursor(after) })
+    return { ...page, rows: rows.map(toRow), next: next && formatKey(next) }
+  },
+  async jobs({ database, after, ...query }, caller) {
+    const reader = openReader(database, caller)
+    const { jobs, next } = await fetchJobs(reader, { ...query, after: parseCursor(after) })
+    const oldest = await fetchOldest(reader, query.queue)
+    return {
+      jobs: jobs.map((job) => toJob(job, reader.date)),
+      next: next && formatKey(next),
+      revision: reader.revision,
+      oldest: oldest && { ageMs: reader.date - oldest.dueAt, isExact: oldest.isExact },
+    }
+  },
+}
+
+export function parseCursor(after: Key | undefined): Uint8Array | undefined {
+  return after === undefined ? undefined : parseKey(after)
+}
+
+function toRow({ stored, key, text, isJson, flaw }: StoredRow): Row {
+  return {
+    stored: formatKey(stored),
+    key: key === undefined ? null : JSON.stringify(key),
+    cells: isJson ? toCells(text) : [[null, shorten(text)]],
+    flaw,
+  }
+}
+
+/** Ages are by the clock of this process, which is more likely to agree with the workers than a browser's. */
+function toJob({ stored, text, job }: FoundJob, now: number): Job {
+  if (job === null)
+    return { stored: formatKey(stored), id: null, payload: [[null, shorten(text)]], attempts: 0 }
+  const { id, attempts, key, group, dueAt } = job
+  return {
+    stored: formatKey(stored),
+    id,
+    payload: toCells(splitFields(text).find(([field]) => field === 'payload')?.[1] ?? 'null'),
+    attempts,
+    key: JSON.stringify(key),
+    group,
+    due: dueAt === undefined ? undefined : { at: dueAt, ageMs: now - dueAt },
+    failure: toFailure(job, now),
+  }
+}
+
+/** Nothing has checked the types of these fields, which another tool may have written. */
+function toFailure({ error, cause, failedAt }: StoredJob, now: number): Job['failure'] {
+  if (typeof error !== 'string') return undefined
+  const ageMs = typeof failedAt === 'number' ? now - failedAt : null
+  return { error, cause: typeof cause === 'string' ? cause : '', ageMs }
+}
