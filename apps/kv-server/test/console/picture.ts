@@ -1,4 +1,4 @@
-/** `pnpm picture` writes the pictures of the console: real servers with made-up data and load. */
+/** `pnpm picture` writes the pictures of the console: real servers with made-up data and load. `pngquant` shrinks them. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
