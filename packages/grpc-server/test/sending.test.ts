@@ -139,7 +139,7 @@ function long(parts: readonly Uint8Array[]): LongMessage {
 describe('a message encoded while it is sent', () => {
   const PIECES = Array.from({ length: 20 }, (_, at) => numbered(at, 10_000))
 
-  test('is encoded only as far as flow control allows', async () => {
+  test('is encoded one window ahead of flow control, and no further', async () => {
     using client = await opened(1)
     let made = 0
     function* pieces(): Generator<Uint8Array> {
@@ -151,7 +151,9 @@ describe('a message encoded while it is sent', () => {
     calls[0]!.write({ byteLength: 200_000, pieces })
     await client.answered()
     expect(join(...payloads(client, 1))).toHaveLength(65_535)
-    expect(made).toBe(7)
+    await until(() => made > 7)
+    await client.answered()
+    expect(made).toBe(14)
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20)))
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)))
     await client.answered()

@@ -59,7 +59,7 @@ describe('what a request reads from the disk', () => {
 
   test('neighbours together, and each once', async () => {
     expect(await fetched(await face.range(range('k', 'l')))).toHaveProperty('kvs.length', KEYS)
-    expect(files.reads).toBeLessThan(20)
+    expect(files.reads).toBeLessThan(40)
     expect(files.readBytes).toBeLessThan(HISTORY_BYTES)
   })
 

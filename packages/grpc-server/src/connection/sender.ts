@@ -31,6 +31,9 @@ const PAUSE_FACTOR = 4
 /** Time slice for encoding large messages, in milliseconds; then other events get their turn. */
 const ENCODING_SLICE_MS = 1
 
+/** How much of a message is encoded while the client handles what it has: a window of the default size. */
+const AHEAD_BYTES = DEFAULT_WINDOW_BYTES
+
 export class Sender {
   readonly buffer: WriteBuffer
   readonly encoder: HpackEncoder = new HpackEncoder()
@@ -232,20 +235,38 @@ export class Sender {
     const { queue } = stream
     if (queue === null || !this.#canSend(stream)) return
     const size = Math.min(queue.bytes, this.maxFrameBytes, stream.sendWindow, this.#window)
-    try {
-      const beganMs = performance.now()
-      const preparing = queue.prepare(size)
-      this.#encodingMs += performance.now() - beganMs
-      if (preparing !== undefined) return this.#suspend(stream, preparing)
-    } catch {
-      return failEncoding(stream)
-    }
+    const beganMs = performance.now()
+    const isReady = this.#prepare(stream, size)
+    this.#encodingMs += performance.now() - beganMs
+    if (!isReady) return
     this.#sendHeaders(stream)
     this.buffer.header(FrameType.DATA, 0, stream.id, size)
     const sent = queue.take(size, this.buffer)
     stream.sendWindow -= size
     this.#window -= size
     stream.afterSending(sent)
+    if (queue.bytes > 0 && (stream.sendWindow <= 0 || this.#window <= 0))
+      setImmediate(() => this.#prepareAhead(stream))
+  }
+
+  /**
+   * Uses the wait for a WINDOW_UPDATE. Otherwise the server and a client with a small window would
+   * work in turns. It runs after the buffer has been written.
+   */
+  #prepareAhead(stream: Http2Stream): void {
+    if (!stream.isClosed && !this.#suspended.has(stream)) this.#prepare(stream, AHEAD_BYTES)
+  }
+
+  /** Returns whether the next bytes are ready. If not, the stream is suspended or has failed. */
+  #prepare(stream: Http2Stream, bytes: number): boolean {
+    try {
+      const preparing = stream.queue?.prepare(bytes)
+      if (preparing === undefined) return true
+      this.#suspend(stream, preparing)
+    } catch {
+      failEncoding(stream)
+    }
+    return false
   }
 
   #suspend(stream: Http2Stream, until: Promise<void>): void {

@@ -7,9 +7,9 @@
 export type OutgoingMessage = Uint8Array | readonly Uint8Array[] | LongMessage
 
 /**
- * A message that is encoded while it is sent: the next chunk is requested when flow control allows
- * it, so that a large response neither blocks the event loop nor fills memory ahead of a slow
- * client.
+ * A message that is encoded while it is sent: chunks are requested at most 64 KiB before flow control
+ * allows them, so that a large response neither blocks the event loop nor fills memory ahead of a
+ * slow client.
  */
 export interface LongMessage {
   /** Total size of all chunks. */

@@ -26,7 +26,7 @@ export interface PlannedPairs extends Pairs {
   readonly isShort: boolean
   /** Fetches all pairs and keeps them, so that iterating needs no disk. */
   fetchAll(): MaybePromise<readonly KeyValue[]>
-  /** The pairs in order, about 256 KiB at a time. */
+  /** The pairs in order, up to about 256 KiB at a time. */
   batches(): Iterable<PairBatch>
   /** The size of all batches when they are encoded, in bytes. Reads no value. */
   measure(): Task<number>

@@ -41,10 +41,10 @@ export class RecordList {
   }
 
   /** The records from `from` on that are fetched together: at least one, and within the budget. */
-  batchFrom(from: number): RecordList {
+  batchFrom(from: number, maxBytes: number = FETCH_BYTES): RecordList {
     const batch = new RecordList()
     const end = Math.min(this.length, from + BATCH_SIZE)
-    for (let at = from; at < end && batch.bytes < FETCH_BYTES; at++)
+    for (let at = from; at < end && batch.bytes < maxBytes; at++)
       batch.add(this.segment(at), this.slot(at))
     return batch
   }

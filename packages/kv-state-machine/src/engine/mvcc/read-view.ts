@@ -24,6 +24,9 @@ export interface ReadSource {
 const MAX_SHORT_PAIRS = 128
 const MAX_SHORT_BYTES = 64 * 1024
 
+/** A window of HTTP/2, so that a server can fetch one batch while its client handles the one before. */
+const PIECE_BYTES = 64 * 1024
+
 export function isShort(plan: Selection | KeyList): boolean {
   const { length } = plan
   const bytes = plan instanceof KeyList ? 0 : plan.bytes
@@ -147,7 +150,7 @@ class ViewOfRecords extends View<Selection> {
   }
 
   #recordsFrom(from: number): PairBatch & { readonly length: number } {
-    const list = this.plan.batchFrom(from)
+    const list = this.plan.batchFrom(from, PIECE_BYTES)
     const target = new Uint8Array(list.bytes)
     const fetch = (into?: Uint8Array): IoTask<Uint8Array[]> =>
       fetchRecords(this.#relocated(list), into)
