@@ -36,15 +36,37 @@ describe('a transfer', () => {
     expect(throttle).toHaveBeenCalledTimes(client.mock.calls.length)
   })
 
+  test('reads the next segment while one is sent, and ends only after that read', async () => {
+    const files = memoryStateFiles()
+    await (await filled(files)).machine.close()
+    const machine = await open(files)
+    const snapshot = await machine.readSnapshot(machine.snapshotBase().fill(0, 1))
+    const chunks = snapshot!.chunks[Symbol.asyncIterator]()
+    let fail = (): void => {}
+    const reads = vi
+      .spyOn(files, 'read')
+      .mockImplementationOnce((name, offset, length) => files.readNow(name, offset, length))
+      .mockReturnValueOnce(new Promise((_, reject) => (fail = () => reject(new Error('EIO')))))
+    // The header, the state, and the start of the first segment.
+    for (let count = 0; count < 3; count++) await chunks.next()
+    expect(reads).toHaveBeenCalledTimes(2)
+    const ended = vi.fn<() => void>()
+    const ending = chunks.return!().then(ended)
+    await rounds(100)
+    expect(ended).not.toHaveBeenCalled()
+    fail()
+    await ending
+  })
+
   test('does not rest without clients', async () => {
     const { machine, throttle } = await filled()
     await send(machine, () => {})
     expect(throttle).not.toHaveBeenCalled()
   })
 
-  test('does not rest if it would fall behind the puts', async () => {
+  test('does not rest unless it is far ahead of the puts', async () => {
     const { machine, throttle } = await filled()
-    await send(machine, () => applyPut(machine, 'more', 'v'.repeat(200)))
+    await send(machine, () => applyPut(machine, 'more', 'v'.repeat(20)))
     expect(throttle).not.toHaveBeenCalled()
   })
 })

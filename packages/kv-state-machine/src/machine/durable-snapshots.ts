@@ -5,7 +5,7 @@ import {
   type StoredSnapshot,
 } from '@coracle/raft-core'
 import type { Checkpoints, StoredCheckpoint } from '../engine/checkpoint/checkpoints.ts'
-import { Pace, type Throttle } from '../engine/cleaning/pace.ts'
+import { Pace, type Throttle, TRANSFER_LEAD } from '../engine/cleaning/pace.ts'
 import { decodeBase, encodeBase, NO_BASE } from '../engine/transfer/base.ts'
 import { receiveSnapshot } from '../engine/transfer/receive.ts'
 import { sendCheckpoint } from '../engine/transfer/send.ts'
@@ -72,7 +72,7 @@ export class DurableSnapshots {
       const snapshot = await (base === null
         ? encodeWhole(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
-      const pace = new Pace(this.#machine.counts, this.#throttle)
+      const pace = new Pace(this.#machine.counts, this.#throttle, TRANSFER_LEAD)
       return { ...snapshot, chunks: pinnedUntilRead(pace.of(snapshot.chunks), unpin) }
     } catch (error) {
       unpin()

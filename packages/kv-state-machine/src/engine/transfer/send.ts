@@ -41,11 +41,14 @@ export async function sendCheckpoint(
 
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     yield* [TRANSFER_HEADER.slice(), state]
-    for (const [at, part] of parts.entries()) {
-      if (isShared(part)) yield survivorsFrame(part)
-      else yield* [segmentFrame(part), await part.segment.sealed(part.count)]
-      if (!isShared(part) || at % SURVIVORS_PER_TURN === 0) await scheduler.run(pause())
+    for (const [at, part] of parts.filter(isShared).entries()) {
+      yield survivorsFrame(part)
+      if (at % SURVIVORS_PER_TURN === 0) await scheduler.run(pause())
     }
+    yield* segmentChunks(
+      parts.filter((part) => !isShared(part)),
+      scheduler,
+    )
     for await (const pages of indexBlocks(index)) {
       yield* [frame(FRAME.pages, () => {}, pages.remaining), pages.raw(pages.remaining)]
       await scheduler.run(pause())
@@ -54,6 +57,28 @@ export async function sendCheckpoint(
   }
 
   return { meta, bytes: await scheduler.run(size()), chunks: chunks() }
+}
+
+/** Reads each segment while the one before it is sent. */
+async function* segmentChunks(
+  parts: readonly Part[],
+  scheduler: IoScheduler,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let ahead: Promise<Uint8Array> | undefined
+  try {
+    for (const [at, part] of parts.entries()) {
+      const records = await (ahead ?? part.segment.sealed(part.count))
+      const next = parts[at + 1]
+      ahead = next?.segment.sealed(next.count)
+      // It is awaited later, unless the transfer ends first.
+      ahead?.catch(() => {})
+      yield* [segmentFrame(part), records]
+      await scheduler.run(pause())
+    }
+  } finally {
+    // The files are pinned only until this generator ends.
+    await Promise.allSettled([ahead])
+  }
 }
 
 /** These frames are small, and need no disk. */
