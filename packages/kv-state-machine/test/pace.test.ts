@@ -38,7 +38,7 @@ describe('a transfer', () => {
 
   test('reads the next segment while one is sent, and ends only after that read', async () => {
     const files = memoryStateFiles()
-    await (await filled(files)).machine.close()
+    await (await filled(files)).machine[Symbol.asyncDispose]()
     const machine = await open(files)
     const snapshot = await machine.readSnapshot(machine.snapshotBase().fill(0, 1))
     const chunks = snapshot!.chunks[Symbol.asyncIterator]()
