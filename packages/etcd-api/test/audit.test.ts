@@ -1,9 +1,13 @@
 /** The audit log: which calls it records, and what it says of them. */
+import { once } from 'node:events'
+import { connect } from 'node:http2'
+import { request } from 'node:https'
 import { METHODS } from '@coracle/etcd-protocol'
 import { RaftError } from '@coracle/raft-core'
+import { certify } from '@coracle/tooling-certificates'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { type AuditLog, type CallRecord, startServer } from '../src/index.ts'
+import { type AuditLog, type CallRecord, startServer, toConsoleMetadata } from '../src/index.ts'
 import { findTopic, NO_TOPIC } from '../src/services/logs/subjects.ts'
 import { outcomeOf, startGuarded, tokenOf } from './guarded.ts'
 import { startHarness, text } from './harness.ts'
@@ -45,6 +49,37 @@ test('a write is recorded once on every way in, and a read is not', async () => 
     { ...ofAnn, subject: { key: 'k3', bytes: 0 }, revision: 4 },
     { ...ofAnn, subject: { key: 'k4', bytes: 0 }, revision: 5, remote: 'in-process' },
   ])
+})
+
+test('a write over HTTPS has its address and certificate, also with HTTP/2 and at the console', async () => {
+  const audit = recorder()
+  const own = certify('zoë', '127.0.0.1')
+  const tls = { ...own, ca: own.cert }
+  await using harness = await startHarness({
+    audit,
+    tls: { ...tls, requestCert: true },
+    onHttp(asked, response) {
+      if (asked.url !== '/console') return false
+      const options = { metadata: toConsoleMetadata(asked) }
+      const end = (): void => void response.end()
+      harness.server.client.call('etcdserverpb.KV/Put', { key: text('a') }, options).then(end, end)
+      return true
+    },
+  })
+  const origin = `https://${harness.address}`
+  const body = JSON.stringify({ key: base64('a') })
+  const session = connect(origin, tls)
+  for (const path of ['/v3/kv/put', '/console']) {
+    await once(
+      request(origin + path, { ...tls, method: 'POST', agent: false }).end(body),
+      'response',
+    )
+    await once(session.request({ ':method': 'POST', ':path': path }).end(body), 'response')
+  }
+  session.destroy()
+  const caller = { remote, certificate: 'zoë' }
+  const atConsole = { ...caller, via: 'console' }
+  expect(audit.take()).toMatchObject([caller, caller, atConsole, atConsole])
 })
 
 test('a lock is one record, without the calls that it makes itself', async () => {

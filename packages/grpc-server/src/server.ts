@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net'
 import { TLSSocket, type TlsOptions } from 'node:tls'
 import { type ListenAddress, parseListenAddresses, boundAddress } from './listen-addresses.ts'
-import { findCommonName } from './common-name.ts'
+import { identityOf } from './identity.ts'
 import { Deadlines } from './grpc/deadlines.ts'
 import { routesOf } from './grpc/routes.ts'
-import { Connection, type ConnectionContext, type Identity } from './connection/connection.ts'
+import { Connection, type ConnectionContext } from './connection/connection.ts'
 import { detectProtocol } from './http2/preface.ts'
 import { type Listener, listen } from './listener.ts'
 import { checkOptions, type GrpcServerOptions, resolveLimits } from './options.ts'
@@ -182,16 +182,4 @@ function closing(socket: Socket): Promise<void> {
     if (socket.closed) resolve()
     else socket.once('close', () => resolve())
   })
-}
-
-function identityOf(socket: Socket): Identity {
-  const { remoteAddress = 'unknown', remotePort = 0 } = socket
-  const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress
-  return { peer: `${host}:${remotePort}`, commonName: commonNameOf(socket) }
-}
-
-/** The common name of a verified client certificate. */
-function commonNameOf(socket: Socket): string | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
-  return findCommonName(socket.getPeerCertificate())
 }

@@ -9,6 +9,7 @@ import { Code, type Status } from '../grpc/status.ts'
 import { type GrpcConnection, GrpcStream } from '../stream/grpc-stream.ts'
 import type { HttpHandler } from '../stream/http-exchange.ts'
 import type { Fields } from '../stream/http-response.ts'
+import type { Identity } from '../identity.ts'
 import { type HttpConnection, HttpStream } from '../stream/http-stream.ts'
 import { FloodGuard } from '../limits/flood-guard.ts'
 import { Keepalive } from '../limits/keepalive.ts'
@@ -37,11 +38,6 @@ export interface ConnectionContext {
   readonly deadlines: Deadlines
   /** The connection uses TLS. */
   readonly isSecure: boolean
-}
-
-export interface Identity {
-  readonly peer: string
-  readonly commonName: string | undefined
 }
 
 const KEEPALIVE_PING = new Uint8Array(8)

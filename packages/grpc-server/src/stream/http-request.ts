@@ -1,6 +1,7 @@
 /** An HTTP request received over HTTP/2. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
+import { type Identity, identityOf } from '../identity.ts'
 import type { HttpHead } from './request-head.ts'
 import type { HttpRequest } from './http-exchange.ts'
 
@@ -21,20 +22,40 @@ const SINGLE: ReadonlySet<string> = new Set([
  */
 const HIGH_WATER_MARK = 16 << 10
 
+/** Reading a certificate takes time, and a socket that has closed tells nothing. */
+const identities = new WeakMap<object, Identity>()
+
+/**
+ * Who has sent this request of HTTP/1.1 or HTTP/2, as a call of gRPC on its connection would say.
+ *
+ * @internal
+ */
+export function identifyCaller(request: HttpRequest): Identity {
+  if (request instanceof Http2Request) return request.caller
+  const { socket = {} } = request
+  const identity = identities.get(socket) ?? identityOf(socket)
+  identities.set(socket, identity)
+  return identity
+}
+
+interface Parts {
+  readonly isSecure: boolean
+  readonly caller: Identity
+  /** Called when the handler wants to read more of the body. */
+  readonly more: () => void
+}
+
 export class Http2Request extends Readable implements HttpRequest {
   readonly method: string
   readonly url: string
   readonly headers: IncomingHttpHeaders
+  readonly caller: Identity
   readonly #isSecure: boolean
 
-  /** `more` is called when the handler wants to read more of the body. */
-  constructor(
-    path: string,
-    head: HttpHead,
-    { isSecure, more }: { readonly isSecure: boolean; readonly more: () => void },
-  ) {
+  constructor(path: string, head: HttpHead, { isSecure, caller, more }: Parts) {
     super({ highWaterMark: HIGH_WATER_MARK, read: more })
     this.#isSecure = isSecure
+    this.caller = caller
     this.method = head.method
     this.url = path
     this.headers = headersOf(head)

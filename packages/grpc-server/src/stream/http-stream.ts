@@ -1,6 +1,7 @@
 /** One HTTP request and its response on an HTTP/2 stream. */
 import { viewOf } from '../grpc/message-reader.ts'
 import { ErrorCode } from '../http2/frames.ts'
+import type { Identity } from '../identity.ts'
 import type { Http2Stream, StreamConnection } from './http2-stream.ts'
 import { ReceiveWindow } from './receive-window.ts'
 import type { HttpHead, RequestHead } from './request-head.ts'
@@ -10,7 +11,7 @@ import { Http2Request } from './http-request.ts'
 import { type Fields, Http2Response } from './http-response.ts'
 
 /** The connection as seen by an HTTP request. */
-export interface HttpConnection extends StreamConnection {
+export interface HttpConnection extends StreamConnection, Identity {
   readonly isSecure: boolean
   /** Sends the header fields of the response; `isAll`: there is no body. */
   sendHead(stream: HttpStream, fields: Fields, isAll: boolean): void
@@ -51,6 +52,7 @@ export class HttpStream implements Http2Stream {
     this.received = new ReceiveWindow(connection.windowBytes, head.contentLength)
     this.#request = new Http2Request(head.path, http, {
       isSecure: connection.isSecure,
+      caller: connection,
       more: () => this.#readMore(),
     })
     this.#response = new Http2Response(

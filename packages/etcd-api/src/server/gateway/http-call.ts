@@ -1,9 +1,8 @@
 /** The JSON transport of calls over HTTP/1.1 and HTTP/2. */
-import type { Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
-import type { HttpRequest, HttpResponse } from '@coracle/grpc-server'
+import { type HttpRequest, type HttpResponse, identifyCaller } from '@coracle/grpc-server'
 import type { Call, Receiver } from '../../services/call/call.ts'
-import { CONSOLE_REMOTE } from '../../services/logs/call-record.ts'
+import { CONSOLE_CERTIFICATE, CONSOLE_REMOTE } from '../../services/logs/call-record.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 import { errorBody, errorLine, toHttpStatus } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
@@ -55,19 +54,17 @@ export function readMetadata({ headers }: HttpRequest, name: string): string | u
   return Array.isArray(value) ? value[0] : value
 }
 
-/** Only requests of HTTP/1.1 over TCP have an address. */
-export function formatPeer({ socket }: HttpRequest): string {
-  const { remoteAddress = 'unknown', remotePort = 0 }: Partial<Socket> = socket ?? {}
-  return `${remoteAddress}:${remotePort}`
-}
-
 /**
- * The metadata with which the calls that a console makes for this request are logged under its address.
+ * The metadata with which the calls that a console makes for this request are logged under its sender.
  *
  * @internal
  */
 export function toConsoleMetadata(request: HttpRequest): Record<string, string> {
-  return { [CONSOLE_REMOTE]: formatPeer(request) }
+  const { peer, commonName = '' } = identifyCaller(request)
+  return {
+    [CONSOLE_REMOTE]: peer,
+    [CONSOLE_CERTIFICATE]: Buffer.from(commonName).toString('base64'),
+  }
 }
 
 /** The call as the services see it. As in etcd, client certificates do not authenticate gateway calls. */
@@ -85,7 +82,11 @@ export class HttpCall implements Call {
   }
 
   get peer(): string {
-    return formatPeer(this.exchange.request)
+    return identifyCaller(this.exchange.request).peer
+  }
+
+  get loggedName(): string | undefined {
+    return identifyCaller(this.exchange.request).commonName
   }
 
   get cancelled(): boolean {

@@ -1,11 +1,12 @@
 /** The JSON transport of calls over WebSockets: each request and each response is a message. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { identifyCaller } from '@coracle/grpc-server'
 import type { WebSocket } from 'ws'
 import type { Receiver } from '../../services/call/call.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 import type { LongResponse } from '../../protocol/long-response.ts'
-import { readMetadata, formatPeer } from './http-call.ts'
+import { readMetadata } from './http-call.ts'
 import { errorBody, errorLine } from './http-errors.ts'
 import type { JsonCodec } from './json-codec.ts'
 import { JsonRequests, type TextCall } from './json-requests.ts'
@@ -44,7 +45,11 @@ export class WebSocketCall implements TextCall {
   }
 
   get peer(): string {
-    return formatPeer(this.#open.request)
+    return identifyCaller(this.#open.request).peer
+  }
+
+  get loggedName(): string | undefined {
+    return identifyCaller(this.#open.request).commonName
   }
 
   get cancelled(): boolean {

@@ -16,6 +16,8 @@ export interface Call extends Cancellable {
   readonly peer?: string | undefined
   /** The common name of the client's verified certificate, if there is one. */
   readonly commonName: string | undefined
+  /** The same for a call of the gateway, where it proves no user and is only logged. */
+  readonly loggedName?: string | undefined
   /** The first value of a metadata key, which is in lower case. */
   metadata(name: string): string | undefined
   /** Called once when the call has ended on either side; soon, if it already has. */

@@ -14,6 +14,8 @@ import { type Topic, toText } from './subjects.ts'
  * call from this process, so that no client can claim another address.
  */
 export const CONSOLE_REMOTE = 'coracle-console-remote'
+/** The same for the common name of the browser's certificate, in base64. */
+export const CONSOLE_CERTIFICATE = 'coracle-console-certificate'
 
 /** Enough to tell what a request was, in a line that stays short. */
 export const FEW_ITEMS = 8
@@ -55,11 +57,15 @@ export function toRecord(
   // Not `findIdentity`, which has forgotten who has just disabled authentication.
   const user = authorizer.findCaller(call)?.identity.user
   const browser = peer === undefined ? call.metadata(CONSOLE_REMOTE) : undefined
+  const certificate =
+    browser === undefined
+      ? (call.commonName ?? call.loggedName ?? '')
+      : Buffer.from(call.metadata(CONSOLE_CERTIFICATE) ?? '', 'base64')
   const { auth } = options.stateMachine
   return {
     method,
     user: user && toText(user),
-    certificate: call.commonName && toText(call.commonName),
+    certificate: certificate.length === 0 ? undefined : toText(certificate),
     remote: peer ?? browser ?? 'in-process',
     via: browser === undefined ? undefined : 'console',
     subject: topic.describe(request as never, { response: response as never, maxItems, auth }),

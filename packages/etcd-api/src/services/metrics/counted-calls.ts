@@ -97,6 +97,10 @@ class CountedCall implements DuplexCall<object, object> {
     return this.#call.commonName
   }
 
+  get loggedName(): Call['loggedName'] {
+    return this.#call.loggedName
+  }
+
   metadata(name: string): string | undefined {
     return this.#call.metadata(name)
   }
