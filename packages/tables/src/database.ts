@@ -11,6 +11,7 @@ import type {
   TransactionOptions,
 } from './options.ts'
 import type { Delivery, QueueDefinition, WorkOptions } from './queues/definition.ts'
+import type { ImportOptions, ImportSource } from './transfer/definition.ts'
 import type {
   CheckIndexOptions,
   EachOptions,
@@ -25,6 +26,12 @@ export type Payloads<Tables extends Definitions> = {
     Name in keyof Tables as Tables[Name] extends QueueDefinition ? Name : never
   ]: Tables[Name] extends QueueDefinition<infer Payload, unknown> ? Payload : never
 }
+
+/** The names of the tables, without those of the queues. */
+export type TableName<Tables extends Definitions> = Exclude<
+  keyof Tables & string,
+  keyof Payloads<Tables>
+>
 
 /**
  * Calls reject with what their body throws, with a {@link TablesError}, with the client's error if the
@@ -60,6 +67,34 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
    * RangeError if the database has no such index.
    */
   checkIndex(name: string, options?: CheckIndexOptions): Promise<IndexReport>
+  /**
+   * Yields the rows of a table as JSON lines, `{"key":…,"value":…}` and a line feed, in the order of their
+   * keys. All are of one revision, the latest when the iteration begins. It holds about 1 MiB at a time, and
+   * waits through outages once it has begun. It throws `TIMEOUT` if the cluster compacts that revision
+   * meanwhile, and `CLOSED` when the database closes: an iteration that ends by itself is complete.
+   *
+   * @example
+   * await pipeline(db.exportRows('users'), createWriteStream('users.jsonl'))
+   */
+  exportRows(table: TableName<Tables>, options?: Pick<ReadOptions, 'signal'>): AsyncIterable<string>
+  /**
+   * Puts a row for each JSON line, with its schema and its indexes, and resolves with their number. It makes
+   * many transactions as `each` does, and holds a few MiB at a time. At the first line that cannot be imported
+   * it rejects with an {@link ImportError}; all lines before that one are imported.
+   *
+   * @example
+   * await db.importRows('users', createReadStream('users.jsonl'))
+   */
+  importRows(
+    table: TableName<Tables>,
+    source: ImportSource,
+    options?: ImportOptions,
+  ): Promise<number>
+  /**
+   * The metrics of this object's calls and workers, and of its queues, in the text format of Prometheus. It
+   * needs no majority, takes two seconds at most, and never rejects: it leaves out what the cluster does not tell.
+   */
+  metrics(this: void): Promise<string>
 }
 
 /** The part of {@link OpenDatabase} that release 0.3 had. */
@@ -163,6 +198,9 @@ export function database<Tables extends Definitions>(
     work: open.work.bind(open),
     each: open.each.bind(open),
     checkIndex: open.checkIndex.bind(open),
+    exportRows: open.exportRows.bind(open),
+    importRows: open.importRows.bind(open),
+    metrics: open.metrics.bind(open),
     ready: open.ready.bind(open),
     dropIndex: open.dropIndex.bind(open),
     close,

@@ -7,6 +7,7 @@ export { TablesError, type TablesErrorCode } from './base/errors.ts'
 export { type Database, database, type OpenDatabase } from './database.ts'
 export type { Key, Scalar } from './format/keys.ts'
 export type { QueryTables, Transaction, TransactionTables, View } from './handles.ts'
+export type { CallOutcome, TracedCall } from './observation/calls.ts'
 export type {
   CloseOptions,
   DatabaseOptions,
@@ -45,4 +46,5 @@ export {
 } from './tables/definition.ts'
 export type { IndexDeclaration, IndexPath } from './tables/index-options.ts'
 export { type Schema, typed } from './tables/schema.ts'
+export { ImportError, type ImportOptions, type ImportSource } from './transfer/definition.ts'
 export type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 export { fetchContents, isDatabase } from './inspection/contents.ts'
-export { changeJobs, ConflictError, writeRow } from './inspection/edits.ts'
+export { changeJobs, ConflictError, writeRow } from './edits.ts'
 export { fetchDeadIds, fetchJobs, fetchOldest, type FoundJob } from './inspection/jobs.ts'
 export { Reader } from './inspection/reader.ts'
 export { fetchRows, type StoredRow } from './inspection/rows.ts'

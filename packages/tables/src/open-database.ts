@@ -10,6 +10,7 @@ import { Changes } from './commit/changes.ts'
 import { type CallOptions, Scheduler } from './commit/scheduler.ts'
 import { openStore, type Store } from './commit/store.ts'
 import { type DeclaredIndex, EXPIRY } from './format/catalog.ts'
+import { Meters } from './observation/meters.ts'
 import {
   type CloseOptions,
   type DatabaseOptions,
@@ -29,7 +30,10 @@ import { Context, findContext, type Kind, outsideBodies } from './tables/context
 import { Declarations } from './tables/declarations.ts'
 import { toDeclaredIndexes } from './tables/index-options.ts'
 import { dropIndex } from './tables/indexing.ts'
-import { type Run, runNested, runOutermost } from './tables/nesting.ts'
+import { type Run, runNested } from './tables/nesting.ts'
+import type { ImportOptions, ImportSource } from './transfer/definition.ts'
+import { findMoment, formatRows, type Moment } from './transfer/export.ts'
+import { checkImport, Import } from './transfer/import.ts'
 import type { CheckIndexOptions, EachOptions, IndexReport } from './walks/definition.ts'
 import { IndexCheck } from './walks/index-check.ts'
 import { Sweeper } from './walks/sweeper.ts'
@@ -48,6 +52,7 @@ export class Assembly {
   readonly #declarations: Declarations
   readonly #bodies: Bodies
   readonly #probation: Probation
+  readonly #meters: Meters
   readonly #tables: Definitions
 
   constructor(etcd: EtcdClient, options: DatabaseOptions) {
@@ -62,6 +67,7 @@ export class Assembly {
     this.#declarations = new Declarations(store, this.#scheduler, indexes, this.#shutdown.closing)
     this.#bodies = new Bodies(this.#tables, this.#declarations)
     this.#probation = new Probation(store)
+    this.#meters = new Meters(store, this.#tables)
     for (const { table } of indexes.filter(({ name }) => name === EXPIRY)) {
       const sweeper = new Sweeper(store, this.#scheduler, table)
       store.tasks.add(detached(() => sweeper.run(this.#shutdown.closing)))
@@ -109,12 +115,12 @@ export class Assembly {
   }
 
   async work(name: string, handler: Handler<Handles>, options: WorkOptions = {}): Promise<void> {
-    if (this.#tables[name]?.kind !== 'queue')
-      throw new TypeError(`${name} is not a queue of this database`)
+    this.#checkDefined(name, 'queue')
     const store = this.#store
     const [scheduler, changes, probation] = [this.#scheduler, this.#changes, this.#probation]
     const jobs = new JobStore(name, store, scheduler)
-    const parts = { store, scheduler, changes, jobs, probation, finisher: this.#finisher }
+    const [finisher, counts] = [this.#finisher, this.#meters.findAttempts(name)]
+    const parts = { store, scheduler, changes, jobs, probation, finisher, counts }
     const worker = new Worker(parts, handler, options)
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, options.signal)
@@ -136,6 +142,29 @@ export class Assembly {
     return await this.#walk('checkIndex', options, (walker) =>
       new IndexCheck(walker, name, { repair }).run(),
     )
+  }
+
+  exportRows(table: string, options: Stoppable = {}): AsyncIterable<string> {
+    this.#checkDefined(table, 'table')
+    this.#checkStoppable(options)
+    this.#checkOutsideBodies('exportRows')
+    return interruptible((left) => this.#export(table, left, options.signal))
+  }
+
+  async importRows(
+    table: string,
+    source: ImportSource,
+    options: ImportOptions = {},
+  ): Promise<number> {
+    this.#checkDefined(table, 'table')
+    checkImport(source, options)
+    return await this.#walk('importRows', options, (walker) =>
+      new Import(walker, this.#bodies, table, options).run(source),
+    )
+  }
+
+  metrics(): Promise<string> {
+    return this.#meters.format()
   }
 
   async ready(options: Stoppable = {}): Promise<void> {
@@ -181,15 +210,15 @@ export class Assembly {
     if (parent?.maybeAdopt(kind, isLocal))
       return runNested(parent, kind, run, { signal, timeoutMs: timeoutMs ?? Infinity })
     this.#shutdown.checkOpen()
-    const body: Body = (attempt) => runOutermost(attempt, kind, run)
     // The declaration needs a majority.
     const after = isLocal ? null : this.#declarations.opening
     timeoutMs ??= this.#store.timeoutMs
     const options = { signal, timeoutMs, after, isAdmitted, isLocal, site }
-    const call =
+    const call = this.#meters.calls[kind].follow(run, signal, (body) =>
       kind === 'query'
         ? this.#scheduler.read(body, options)
-        : this.#scheduler.transact(body, options)
+        : this.#scheduler.transact(body, options),
+    )
     this.#shutdown.track(call)
     return call
   }
@@ -201,10 +230,7 @@ export class Assembly {
     walk: (walker: Walker) => Promise<Result>,
   ): Promise<Result> {
     checkSignal(signal)
-    if (findContext(this.#store) !== null)
-      throw new TypeError(
-        `${call} makes transactions of its own, and cannot be a part of a transaction or query`,
-      )
+    this.#checkOutsideBodies(call)
     this.#shutdown.checkOpen()
     using scope = new Scope(this.#shutdown.closing, signal)
     const transact = async (run: Run): Promise<unknown> => {
@@ -214,6 +240,17 @@ export class Assembly {
     const walking = walk({ store: this.#store, signal: scope.signal, transact } as Walker)
     this.#shutdown.track(walking)
     return await walking
+  }
+
+  async *#export(
+    table: string,
+    ...stops: (AbortSignal | undefined)[]
+  ): AsyncGenerator<string, void> {
+    using scope = new Scope(this.#shutdown.closing, ...stops)
+    const { signal } = scope
+    const run: Run = (context) => findMoment(context, this.#declarations, table)
+    const moment = await this.#call('query', run, { signal, nested: false })
+    yield* formatRows(this.#store, moment as Moment, signal)
   }
 
   async *#follow(
@@ -246,6 +283,18 @@ export class Assembly {
       this.#changes.wait(attempt, scope.signal),
       sleepUntil(this.#store.clock, attempt.validUntil, scope.signal),
     ])
+  }
+
+  #checkDefined(name: string, kind: 'table' | 'queue'): void {
+    if (this.#tables[name]?.kind !== kind)
+      throw new TypeError(`${name} is not a ${kind} of this database`)
+  }
+
+  #checkOutsideBodies(call: string): void {
+    if (findContext(this.#store) !== null)
+      throw new TypeError(
+        `${call} makes transactions of its own, and cannot be a part of a transaction or query`,
+      )
   }
 
   #checkStoppable(options: Stoppable): void {

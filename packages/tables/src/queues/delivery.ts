@@ -18,11 +18,15 @@ export type Finisher<Tables> = (
   body: (tables: Tables) => unknown,
 ) => { readonly isNested: boolean; readonly result: Promise<unknown> }
 
+/** How the attempts at the jobs of a queue have ended. After `failed`, the job runs again. */
+export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
+
 export interface DeliveryParts<Tables> extends RetryPolicy {
   readonly store: Store
   readonly jobs: JobStore
   readonly handler: Handler<Tables>
   readonly finisher: Finisher<Tables>
+  readonly counts: AttemptCounts
   readonly timeoutMs: number
   /** Repeats a write to the queue through outages. */
   readonly persist: (write: () => Promise<void>) => Promise<void>
@@ -56,6 +60,7 @@ export async function deliver<Tables>(
     unlessLost(persist(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
   const ending = await runHandler(parts, claimed, signal)
+  if (ending.type !== 'threw') parts.counts.done++
   if (ending.type === 'returned') return await unlessLost(persist(() => jobs.finish(claimed)))
   if (ending.type === 'threw') {
     const isCutShort = isStop() && !(ending.error instanceof JobError)
@@ -124,7 +129,7 @@ class Timeout extends AbortController implements Disposable {
 }
 
 async function fail<Tables>(
-  { store: { clock, report }, jobs, persist, ...policy }: DeliveryParts<Tables>,
+  { store: { clock, report }, jobs, persist, counts, ...policy }: DeliveryParts<Tables>,
   claimed: StoredJob,
   before: StoredJob['job'],
   error: unknown,
@@ -136,6 +141,7 @@ async function fail<Tables>(
       delayMs === null ? jobs.moveToDead(claimed, job) : jobs.reschedule(claimed, job, delayMs),
     ),
   )
+  counts[isStored && delayMs === null ? 'dead' : 'failed']++
   const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
   const fate = isStored ? outcome : 'is no longer with this worker'
   report(`the job ${job.id} of ${jobs.name} ${fate} after attempt ${job.attempts}`, error)

@@ -9,7 +9,13 @@ import { CLEAN_UP } from '../commit/link.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import type { WorkOptions } from './definition.ts'
-import { deliver, type DeliveryParts, type Finisher, type Handler } from './delivery.ts'
+import {
+  type AttemptCounts,
+  deliver,
+  type DeliveryParts,
+  type Finisher,
+  type Handler,
+} from './delivery.ts'
 import type { JobStore } from './job-store.ts'
 import type { StoredJob } from './jobs.ts'
 import { Line } from './line.ts'
@@ -25,6 +31,7 @@ export interface WorkerParts<Tables> {
   readonly jobs: JobStore
   readonly probation: Probation
   readonly finisher: Finisher<Tables>
+  readonly counts: AttemptCounts
 }
 
 /** A lease, and the handlers whose claims it carries. */
@@ -64,13 +71,13 @@ export class Worker<Tables> {
   constructor(parts: WorkerParts<Tables>, handler: Handler<Tables>, options: WorkOptions) {
     checkType('handler', handler, 'function')
     const settings = resolveWorkOptions(options)
-    const { store, jobs, probation, finisher } = parts
+    const { store, jobs, probation, finisher, counts } = parts
     const persist = (write: () => Promise<void>): Promise<void> => this.#persist(write)
     this.#store = store
     this.#jobs = jobs
     this.#probation = probation
     this.#settings = settings
-    this.#delivery = { ...settings, store, jobs, handler, finisher, persist }
+    this.#delivery = { ...settings, store, jobs, handler, finisher, counts, persist }
     this.#newScout = (lease) => new Scout(parts, jobs.layout, lease, settings)
   }
 

@@ -1,0 +1,161 @@
+/** Counts the transactions and reads of a database, and shows them to tracers. */
+import { tracingChannel } from 'node:diagnostics_channel'
+import { LockLostError } from '@coracle/coordination'
+import { ClientError } from '@coracle/etcd-client'
+import { TablesError, type TablesErrorCode } from '../base/errors.ts'
+import type { Attempt, Body } from '../commit/attempt.ts'
+import type { Store } from '../commit/store.ts'
+import type { Kind } from '../tables/context.ts'
+import { type Run, runOutermost } from '../tables/nesting.ts'
+import { Durations, type Family, type Labels, type Sample, toSamples } from './exposition.ts'
+
+/**
+ * The message of the tracing channel `coracle.tables` of `node:diagnostics_channel`. All events of a call
+ * get the same object: `start` in the async context of the caller, and `asyncEnd` when all fields are final.
+ * A nested call is a part of its parent, and has no events.
+ */
+export interface TracedCall {
+  readonly call: 'transaction' | 'read'
+  /** The prefix of the database. */
+  readonly database: string
+  /** The tables that the last run of its body has used. */
+  readonly tables: ReadonlySet<string>
+  /** How often its body has run again because another transaction had written what it read. */
+  readonly conflicts: number
+  /** As in the metric `coracle_tables_calls_total`. Undefined until the call has ended. */
+  readonly outcome: CallOutcome | undefined
+  /** What the call has rejected with. */
+  readonly error?: unknown
+}
+
+/** How a call has ended. `refused` stands for the errors of this package and of the cluster that have no other name. */
+export type CallOutcome = 'ok' | 'threw' | 'refused' | 'busy' | 'timeout' | 'unknown' | 'aborted'
+
+const BY_CODE: Partial<Record<TablesErrorCode, CallOutcome>> = {
+  BUSY: 'busy',
+  TIMEOUT: 'timeout',
+  OUTCOME_UNKNOWN: 'unknown',
+}
+
+type Trace = { -readonly [Field in keyof TracedCall]: TracedCall[Field] }
+
+const NO_TABLES: ReadonlySet<string> = /* @__PURE__ */ new Set()
+const channel = /* @__PURE__ */ tracingChannel<unknown, Trace>('coracle.tables')
+
+/** The calls of one kind. */
+export class CallMeter {
+  readonly #store: Store
+  readonly #kind: Kind
+  readonly #name: TracedCall['call']
+  readonly #ended = { ok: 0, threw: 0, refused: 0, busy: 0, timeout: 0, unknown: 0, aborted: 0 }
+  readonly #durations = new Durations()
+  #pending = 0
+  #conflicts = 0
+
+  constructor(store: Store, kind: Kind) {
+    this.#store = store
+    this.#kind = kind
+    this.#name = kind === 'query' ? 'read' : kind
+  }
+
+  /** Runs an outermost call. `schedule` may refuse it by throwing. */
+  follow(
+    run: Run,
+    signal: AbortSignal | undefined,
+    schedule: (body: Body) => Promise<unknown>,
+  ): Promise<unknown> {
+    const database = this.#store.prefix
+    const trace = {
+      call: this.#name,
+      database,
+      tables: NO_TABLES,
+      conflicts: 0,
+      outcome: undefined,
+    }
+    if (!channel.hasSubscribers) return this.#measure(trace, run, signal, schedule)
+    // After a synchronous throw there would be no `asyncEnd`.
+    const measure = async (): Promise<unknown> => await this.#measure(trace, run, signal, schedule)
+    return Promise.resolve(channel.tracePromise(measure, trace))
+  }
+
+  /** The metrics of all these meters. */
+  static describe(meters: readonly CallMeter[]): Family[] {
+    const each = (read: (meter: CallMeter, labels: Labels) => Sample | Sample[]): Sample[] =>
+      meters.flatMap((meter) => read(meter, { call: meter.#name }))
+    return [
+      {
+        name: 'calls_total',
+        type: 'counter',
+        help: 'Transactions and reads that have ended.',
+        samples: each((meter, labels) => toSamples(labels, 'outcome', meter.#ended)),
+      },
+      {
+        name: 'call_duration_seconds',
+        type: 'histogram',
+        help: 'From a call until its answer, with all waits and runs.',
+        samples: each((meter, labels) => meter.#durations.toSamples(labels)),
+      },
+      {
+        name: 'calls_pending',
+        type: 'gauge',
+        help: 'Calls that have no answer yet.',
+        samples: each((meter, labels) => ({ labels, value: meter.#pending })),
+      },
+      {
+        name: 'conflicts_total',
+        type: 'counter',
+        help: 'Bodies that ran again, because what they had read was written.',
+        samples: [{ labels: {}, value: meters.reduce((sum, meter) => sum + meter.#conflicts, 0) }],
+      },
+    ]
+  }
+
+  #measure(
+    trace: Trace,
+    run: Run,
+    signal: AbortSignal | undefined,
+    schedule: (body: Body) => Promise<unknown>,
+  ): Promise<unknown> {
+    const { clock } = this.#store
+    const began = clock.now()
+    const end = (outcome: CallOutcome): void => {
+      trace.outcome = outcome
+      this.#pending--
+      this.#ended[outcome]++
+      this.#durations.add(clock.now() - began)
+    }
+    const fail = (error: unknown): void => end(classify(error, signal))
+    this.#pending++
+    try {
+      const call = schedule(this.#toBody(trace, run))
+      call.then(() => end('ok'), fail)
+      return call
+    } catch (error) {
+      fail(error)
+      throw error
+    }
+  }
+
+  #toBody(trace: Trace, run: Run): Body {
+    let previous: Attempt | undefined
+    const noteTables: Run = (context) => {
+      trace.tables = context.shared.tables
+      return run(context)
+    }
+    return (attempt) => {
+      // A void attempt has met an outage, or has had to wait for an index.
+      if (previous?.isVoid === false) {
+        trace.conflicts++
+        this.#conflicts++
+      }
+      previous = attempt
+      return runOutermost(attempt, this.#kind, noteTables)
+    }
+  }
+}
+
+function classify(error: unknown, signal: AbortSignal | undefined): CallOutcome {
+  if (signal?.aborted && error === signal.reason) return 'aborted'
+  if (error instanceof TablesError) return BY_CODE[error.code] ?? 'refused'
+  return error instanceof ClientError || error instanceof LockLostError ? 'refused' : 'threw'
+}

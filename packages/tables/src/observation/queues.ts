@@ -1,0 +1,82 @@
+/** The metrics of queues: what the workers of this process have done, and what the cluster holds. */
+import { Scope } from '../base/waiting.ts'
+import type { Store } from '../commit/store.ts'
+import { prefixRange } from '../format/keys.ts'
+import { fetchOldest } from '../inspection/jobs.ts'
+import { Reader } from '../inspection/reader.ts'
+import type { AttemptCounts } from '../queues/delivery.ts'
+import { QueueLayout } from '../queues/jobs.ts'
+import { type Family, toSamples } from './exposition.ts'
+
+/** Well below the ten seconds after which Prometheus gives a scrape up. */
+const TIMEOUT_MS = 2_000
+
+interface QueueState {
+  readonly jobs: Readonly<Record<'waiting' | 'running' | 'dead', number>>
+  readonly overdueMs: number
+}
+
+/** Never rejects: the counts of a process matter most when its cluster does not answer. */
+export async function describeQueues(
+  store: Store,
+  attempts: ReadonlyMap<string, AttemptCounts>,
+): Promise<Family[]> {
+  using scope = new Scope(store.closed)
+  const stopTimer = store.clock.after(TIMEOUT_MS, () => scope.abort())
+  const queues = await Promise.all(
+    Array.from(attempts, async ([queue, counts]) => {
+      const state = await fetchState(store, queue, scope.signal).catch(() => null)
+      return { queue, counts, state }
+    }),
+  )
+  stopTimer()
+  return [
+    {
+      name: 'job_attempts_total',
+      type: 'counter',
+      help: 'Attempts at jobs that have ended in this process.',
+      samples: queues.flatMap(({ queue, counts }) => toSamples({ queue }, 'outcome', counts)),
+    },
+    {
+      name: 'queue_readable',
+      type: 'gauge',
+      help: 'Whether the cluster has told the state of the queue.',
+      samples: queues.map(({ queue, state }) => ({ labels: { queue }, value: state ? 1 : 0 })),
+    },
+    {
+      name: 'queue_jobs',
+      type: 'gauge',
+      help: 'The jobs of all processes.',
+      samples: queues.flatMap(({ queue, state }) =>
+        toSamples({ queue }, 'state', state?.jobs ?? {}),
+      ),
+    },
+    {
+      name: 'queue_overdue_seconds',
+      type: 'gauge',
+      help: 'For how long the oldest waiting job has been due.',
+      samples: queues.flatMap(({ queue, state }) =>
+        state ? [{ labels: { queue }, value: state.overdueMs / 1_000 }] : [],
+      ),
+    },
+  ]
+}
+
+/** As one member has it, which needs no majority. */
+async function fetchState(store: Store, queue: string, signal: AbortSignal): Promise<QueueState> {
+  const reader = new Reader(store.etcd, store.prefix, { signal, metadata: { hasleader: 'false' } })
+  const { jobs, claims, dead } = new QueueLayout(store.layout, queue)
+  const count = async (space: string): Promise<number> =>
+    (await reader.peek(prefixRange(space))).count
+  const [all, claimed, died, oldest] = await Promise.all([
+    count(jobs),
+    count(claims),
+    count(dead),
+    fetchOldest(reader, queue),
+  ])
+  const running = Math.min(claimed, all)
+  return {
+    jobs: { waiting: all - running, running, dead: died },
+    overdueMs: Math.max(0, reader.date - (oldest?.dueAt ?? Infinity)),
+  }
+}

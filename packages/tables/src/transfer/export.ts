@@ -1,0 +1,84 @@
+/** One call of `exportRows`. It reads past the snapshots of calls, which keep all that they have read. */
+import { Code } from '@coracle/etcd-client'
+import { hasCode, TablesError } from '../base/errors.ts'
+import { persist, unlessAborted } from '../base/waiting.ts'
+import { Source } from '../commit/source.ts'
+import type { Store } from '../commit/store.ts'
+import type { Stored } from '../commit/stored.ts'
+import { parseJson } from '../format/json.ts'
+import { prefixRange, type Range } from '../format/keys.ts'
+import type { Context } from '../tables/context.ts'
+import type { Declarations } from '../tables/declarations.ts'
+import { parseRowKey } from '../tables/entries.ts'
+import { hasExpired } from '../tables/expiry.ts'
+import { skipPast } from '../tables/listing.ts'
+import { readCatalog } from '../tables/values.ts'
+
+const PAGE_BYTES = 1 << 20
+const MAX_PAGE_ROWS = 1_000
+/** The first rows may be much smaller than the next, so pages grow step by step. */
+const GROWTH = 4
+
+/** The table at one moment. */
+export interface Moment {
+  readonly table: string
+  readonly revision: number
+  readonly hasExpired: (row: unknown) => boolean
+}
+
+/** Runs as a query, which waits and fails as any other does. */
+export async function findMoment(
+  { draft }: Context,
+  declarations: Declarations,
+  table: string,
+): Promise<Moment> {
+  await readCatalog(draft)
+  const { attempt } = draft
+  const expiry = declarations.findExpiry(attempt, table)
+  const { revision } = attempt.snapshot
+  return { table, revision, hasExpired: (row) => hasExpired(attempt, expiry, row) }
+}
+
+export async function* formatRows(
+  store: Store,
+  moment: Moment,
+  signal: AbortSignal,
+): AsyncGenerator<string, void> {
+  const space = store.layout.space(moment.table)
+  for (let rest = prefixRange(space), limit = GROWTH; ;) {
+    const page = await unlessAborted(readPage(store, moment, { rest, limit, signal }), signal)
+    let bytes = 0
+    for (const { key: stored, value: text = '', keyBytes } of page) {
+      if (keyBytes) throw new TablesError('UNREADABLE', `the key ${stored} is not UTF-8`)
+      const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
+      if (!moment.hasExpired(row.value)) yield `${JSON.stringify(row)}\n`
+      bytes += stored.length + text.length
+    }
+    const last = page[limit - 1]
+    if (last === undefined) return
+    rest = skipPast(rest, last.key, false)
+    limit = Math.min(Math.ceil((limit * PAGE_BYTES) / bytes), GROWTH * limit, MAX_PAGE_ROWS)
+  }
+}
+
+/** Waits through outages. */
+async function readPage(
+  store: Store,
+  { table, revision }: Moment,
+  { rest, limit, signal }: { rest: Range; limit: number; signal: AbortSignal },
+): Promise<Stored[]> {
+  const scan = (): Promise<Stored[] | null> =>
+    new Source(store, {})
+      .scan(rest, { limit, reverse: false }, revision)
+      .catch((error: unknown) => {
+        if (hasCode(error, Code.OUT_OF_RANGE)) return null
+        throw error
+      })
+  const page = await persist(store.clock, scan, signal)
+  if (page !== null) return page
+  throw new TablesError(
+    'TIMEOUT',
+    `the export of ${table} is incomplete, since the cluster no longer has its revision ${revision}: ` +
+      'begin again, and read it faster or let the cluster keep more history',
+  )
+}
