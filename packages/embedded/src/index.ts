@@ -6,6 +6,7 @@
 export { BackupError, type Moment } from '@coracle/backup'
 export type { EmbeddedBackupOptions } from './backups/continuous.ts'
 export { type BackupFile, openBackupFile } from './backups/file.ts'
+export type { MetricsSource } from './metrics.ts'
 export {
   recoverEmbedded,
   type RecoverEmbeddedOptions,
@@ -15,4 +16,9 @@ export {
   type RestoreEmbeddedAtOptions,
   type RestoreEmbeddedOptions,
 } from './offline.ts'
-export { type Embedded, type EmbeddedOptions, startEmbedded } from './start.ts'
+export {
+  type Embedded,
+  type EmbeddedOptions,
+  type RunningEmbedded,
+  startEmbedded,
+} from './start.ts'

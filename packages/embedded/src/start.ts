@@ -4,23 +4,20 @@ import type { RunningBackup } from '@coracle/backup'
 import {
   type ClusterOptions,
   consoleLog,
+  formatMetrics,
   guardLog,
   loggedDiskSpace,
   type RunningMember,
   startMember,
 } from '@coracle/cluster'
-import {
-  type ClusteredServer,
-  etcdMetrics,
-  type EtcdServerOptions,
-  startServer,
-} from '@coracle/etcd-api'
+import { type ClusteredServer, type EtcdServerOptions, startServer } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
 import { type EmbeddedBackupOptions, prepareRunner } from './backups/continuous.ts'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
+import { MetricsPage, type MetricsSource } from './metrics.ts'
 
 /** The options of a member of `@coracle/cluster`, and those of its server. */
 export interface EmbeddedOptions
@@ -51,6 +48,23 @@ export type Embedded = Pick<
   'client' | 'connect' | 'member' | 'addresses' | 'close' | typeof Symbol.asyncDispose
 >
 
+/** What {@link startEmbedded} returns. */
+export interface RunningEmbedded extends Embedded {
+  /**
+   * The metrics of the server, of the cluster and of all added sources, in the text format of Prometheus.
+   * `listenClients` serves the same as `/metrics`.
+   */
+  metrics(this: void): Promise<string>
+  /**
+   * Adds a source to those metrics, until the returned function is called. Each scrape waits for it. If it
+   * fails, that is logged, and it is left out.
+   *
+   * @example
+   * server.addMetrics(db.metrics)
+   */
+  addMetrics(this: void, source: MetricsSource): () => void
+}
+
 const UNSUPPORTED = ['storage', 'environment']
 const LOCK_RETRY_MS = 50
 const RETENTION_MS = 300_000
@@ -68,7 +82,7 @@ const MAX_REQUEST_BYTES = 16 << 20
  * await using server = await startEmbedded({ location: './data' })
  * await server.client.put('greeting', 'hello')
  */
-export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded> {
+export async function startEmbedded(options: EmbeddedOptions): Promise<RunningEmbedded> {
   checkObject('options', options)
   const location = resolveLocation(options.location)
   const clock = systemEnvironment()
@@ -85,7 +99,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
   }
 }
 
-async function start(options: EmbeddedOptions): Promise<Embedded> {
+async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const {
     listenClients = [],
     autoCompaction = { mode: 'periodic', retentionMs: RETENTION_MS },
@@ -104,10 +118,12 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
     limits
   const location = await locateLog(member.location)
   const startBackup = backup === undefined ? null : await prepareRunner(backup, member)
-  const space = loggedDiskSpace(guardLog(member.log ?? consoleLog))
+  const log = guardLog(member.log ?? consoleLog)
+  const space = loggedDiskSpace(log)
   const keys = openKeys(member.location, space)
   const forwarding = new Forwarding()
-  const metrics = etcdMetrics()
+  const page = new MetricsPage(log)
+  const metrics = page.ofServer
   try {
     const server = await startServer({
       listen: listenClients,
@@ -146,7 +162,9 @@ async function start(options: EmbeddedOptions): Promise<Embedded> {
         }),
     })
     forwarding.server = server
-    return toEmbedded(server, keys, startBackup?.(server))
+    page.add(() => formatMetrics(server.member.health()))
+    const embedded = toEmbedded(server, keys, startBackup?.(server))
+    return { ...embedded, metrics: page.format, addMetrics: page.add }
   } catch (error) {
     await keys[Symbol.asyncDispose]()
     throw error

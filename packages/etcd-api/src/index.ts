@@ -49,6 +49,7 @@ export type {
   SlowRequestLog,
 } from './services/options/request-logs.ts'
 export { toConsoleMetadata } from './server/gateway/http-call.ts'
+export { formatAllMetrics } from './services/endpoints/metrics.ts'
 export { etcdMetrics } from './services/metrics/etcd-metrics.ts'
 export type { EtcdMetrics } from './services/options/metrics.ts'
 export { clusterId, type EtcdId, memberId, memberIdOf, nodeIdOf } from './protocol/ids.ts'

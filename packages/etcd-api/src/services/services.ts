@@ -80,7 +80,8 @@ export interface MemberServices extends EtcdServices, Closable {
 
 export function memberServices(options: EtcdServicesOptions): MemberServices {
   const resolved = resolveOptions(options)
-  const { registry } = options.metrics ?? etcdMetrics(options)
+  const metrics = options.metrics ?? etcdMetrics(options)
+  const { registry } = metrics
   const counted = rpcMetrics(registry)
   const context = serviceContext(resolved)
   const { environment } = context.options
@@ -136,7 +137,7 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
     ...healthEndpoints(context, healthMetrics(registry)),
     ['/version', versionEndpoint()],
     ['/debug/vars', debugVarsEndpoint(options.node)],
-    ['/metrics', metricsEndpoint(registry)],
+    ['/metrics', metricsEndpoint(metrics)],
   ])
   const close = async (): Promise<void> => {
     cluster[Symbol.dispose]()

@@ -1,16 +1,26 @@
 /** /metrics, in Prometheus's text format. */
-import type { Registry } from 'prom-client'
+import type { EtcdMetrics } from '../options/metrics.ts'
 import type { Endpoint } from './endpoint.ts'
 
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
 const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm
 
-export function metricsEndpoint(registry: Registry): Endpoint {
+export function metricsEndpoint(metrics: EtcdMetrics): Endpoint {
   return async () => ({
     status: 200,
-    type: registry.contentType,
-    body: (await registry.metrics()).replaceAll(SEVERAL_LABELS, sortLabels),
+    type: metrics.registry.contentType,
+    body: await formatAllMetrics(metrics),
   })
+}
+
+/**
+ * The text of `/metrics`.
+ *
+ * @internal
+ */
+export async function formatAllMetrics({ registry, formatOthers }: EtcdMetrics): Promise<string> {
+  const [own, others = ''] = await Promise.all([registry.metrics(), formatOthers?.()])
+  return own.replaceAll(SEVERAL_LABELS, sortLabels) + others
 }
 
 /** As Go writes them, since scripts search for whole lines: by name, and the bound of a bucket last. */

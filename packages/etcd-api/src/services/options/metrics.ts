@@ -32,4 +32,10 @@ export interface EtcdMetrics {
    * @internal
    */
   findLongestAppendMs?(since: number): number
+  /**
+   * Further text for `/metrics`. Never rejects.
+   *
+   * @internal
+   */
+  readonly formatOthers?: () => Promise<string>
 }

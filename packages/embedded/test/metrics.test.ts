@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import { startEmbedded } from '../src/index.ts'
+import { newDirectory, QUIET } from './support.ts'
+
+const countOf = (name: string) => (): string => `# TYPE count gauge\ncount{name="${name}"} 1\n`
+
+test('/metrics has those of the server, of the cluster and of each source, described once', async () => {
+  await using server = await startEmbedded({
+    ...QUIET,
+    location: await newDirectory(),
+    listenClients: ['127.0.0.1:0'],
+  })
+  server.addMetrics(countOf('a'))
+  const remove = server.addMetrics(countOf('b'))
+  const served = await (await fetch(`http://${server.addresses[0]}/metrics`)).text()
+  expect(served).toMatch(/^etcd_server_has_leader 1$.*^coracle_cluster_ready 1$/ms)
+  expect(served).toMatch(/\n# TYPE count gauge\ncount{name="a"} 1\ncount{name="b"} 1\n$/)
+  remove()
+  expect(await server.metrics()).toMatch(/^etcd_server_has_leader 1$.*count{name="a"} 1\n$/ms)
+})
+
+test('a source that fails is logged, and hides no other', async () => {
+  const types: string[] = []
+  await using server = await startEmbedded({
+    location: await newDirectory(),
+    log: ({ type }) => types.push(type),
+  })
+  server.addMetrics(() => Promise.reject(new Error('broken')))
+  server.addMetrics(() => ({}) as never)
+  server.addMetrics(countOf('a'))
+  expect(await server.metrics()).toContain('count{name="a"} 1')
+  expect(types.filter((type) => type === 'metrics-failed')).toHaveLength(2)
+  expect(() => server.addMetrics(7 as never)).toThrow('source must be a function')
+})
