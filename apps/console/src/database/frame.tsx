@@ -69,7 +69,7 @@ export function Frame<Item extends { name: string }>(props: FrameProps<Item>) {
               <p>
                 {isComplete
                   ? 'A database without indexes is found only while it is in use.'
-                  : 'There are too many prefixes to search them all.'}{' '}
+                  : 'The search has not covered all keys.'}{' '}
                 Enter the <code>prefix</code> that the service gives to <code>database()</code>.
               </p>
               <PrefixForm choose={choose} />

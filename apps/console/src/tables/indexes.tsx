@@ -12,16 +12,16 @@ export function Indexes({ database, table }: { database: Key; table: TableSummar
       </Empty>
     )
   return (
-    <Table texts={['Index', 'On', 'State']} numbers={['Entries']}>
+    <Table texts={['Index', 'State']} numbers={['Entries']}>
       {table.indexes.map((index) => (
         <tr>
-          <td class="unbroken">
+          <td class="grows">
             <a href={hrefOf('tables', { database, name: table.name, index: index.name })}>
               {index.isExpiry ? 'Expiry' : index.name}
             </a>{' '}
             {index.isUnique && <span class="badge accent">unique</span>}
+            <small>on {index.fields.map(formatField).join(', ')}</small>
           </td>
-          <td class="grows key">{index.fields.map(formatField).join(', ')}</td>
           <td class="unbroken">
             <State filledRows={index.filledRows} rows={table.rows} />
           </td>
@@ -38,7 +38,7 @@ function State({ filledRows, rows }: { filledRows: number | null; rows: number }
     <>
       <span class="badge warning">Filling</span> {number(filledRows)} of {number(rows)} rows
       <Meter share={filledRows / rows} tone="warning" />
-      <small>If it stands still, see the log of the service.</small>{' '}
+      <small>If it stalls, see the service’s log.</small>{' '}
     </>
   )
 }

@@ -1,4 +1,7 @@
-/** `pnpm picture` writes the pictures of the console: real servers with made-up data and load. `pngquant` shrinks them. */
+/**
+ * `pnpm picture` writes the pictures of the console: real servers with made-up data and load. With `tables`, it
+ * leaves out that of the cluster. Shrink them with `pngquant --nofs`.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,13 +23,13 @@ await using browser = await launchChromium()
 const location = await mkdtemp(join(tmpdir(), 'coracle-picture-'))
 await takeTables()
 await rm(location, { recursive: true })
-await takeCluster()
+if (process.argv[2] !== 'tables') await takeCluster()
 
 async function takeTables(): Promise<void> {
   await using server = await startEmbedded({ location, listenClients: ['127.0.0.1:0'], log() {} })
   await using _ = await openDesk(server.client, 'desk/', 100_000)
   await using local = await startLocalConsole([`--endpoints=${server.addresses[0]}`])
-  const size = { width: 1380, height: 728 }
+  const size = { width: 1380, height: 727 }
   await take(
     'console-tables',
     `${local.url}#/tables?name=tickets&index=byStatus&values=open`,
@@ -36,7 +39,7 @@ async function takeTables(): Promise<void> {
   await take(
     'console-queues',
     `${local.url}#/queues?name=webhooks&tab=dead`,
-    { ...size, height: 744 },
+    { ...size, height: 742 },
     '.jobs',
   )
 }

@@ -203,6 +203,17 @@ test('no operation tells or changes more than the roles of its user allow', asyn
   expect((await post(`${base}api/cluster`, {}, { 'x-etcd-token': token })).status).toBe(200)
 })
 
+test('databases are found at any depth, but not within each other', async () => {
+  const keys = ['a/x', 'b/c/.catalog', 'b/c/t/.catalog', 'd/.deleted/t', 'e/f/g/.sessions/1']
+  for (const key of keys) await etcd.put(`found/${key}`, '')
+  expect(await ask('databases', { prefix: 'found/' })).toEqual({
+    prefixes: ['found/d/', 'found/b/c/', 'found/e/f/g/'],
+    isComplete: true,
+  })
+  expect(await ask('enclosingDatabase', { key: 'found/b/c/t/row' })).toBe('found/b/c/')
+  expect(await ask('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
+})
+
 test('a prefix is deleted only as it was shown, and putting it back overwrites nothing', async () => {
   await etcd.put('d/1', 'old')
   const shown = await ask('previewDelete', { prefix: 'd/' })

@@ -129,19 +129,19 @@ async function fetchSpaces(
 ): Promise<{ spaces: Spaces; isComplete: boolean }> {
   const { layout } = reader
   const spaces = new Map<string, { firstKey: string; count: number }>()
-  for (let step = 0, rest = whole; step < MAX_SPACES; step++) {
-    const { key } = await reader.peek(rest)
-    if (key === undefined) return { spaces, isComplete: true }
+  let { key } = await reader.peek(whole)
+  for (let step = 0; key !== undefined && step < MAX_SPACES; step++) {
     const firstKey = toKeyText(key)
     const name = SPACE.exec(firstKey.slice(layout.prefix.length))?.[1]
-    if (name === undefined) rest = toRest(whole, { after: key })
-    else {
-      rest = { ...whole, from: toEnd(layout, name) }
-      const { count } = await reader.peek({ from: key, to: rest.from })
-      spaces.set(name, { firstKey, count })
-    }
+    const rest = name ? { ...whole, from: toEnd(layout, name) } : toRest(whole, { after: key })
+    const [{ count }, next] = await Promise.all([
+      reader.peek({ from: key, to: rest.from }),
+      reader.peek(rest),
+    ])
+    if (name) spaces.set(name, { firstKey, count })
+    key = next.key
   }
-  return { spaces, isComplete: false }
+  return { spaces, isComplete: key === undefined }
 }
 
 async function isQueue(

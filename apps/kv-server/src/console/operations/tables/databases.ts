@@ -25,7 +25,7 @@ export async function databases(
     if (prefix.endsWith('/') && (await isDatabase(openReader(prefix, caller))))
       prefixes.push(prefix)
     else {
-      const level = await children({ prefix, from: '' }, caller)
+      const level = await children({ prefix, from: prefix }, caller)
       for (const { key, count } of level.children) if (count !== null) candidates.add(key)
       isComplete &&= level.next === null
     }
