@@ -27,6 +27,9 @@ const shared = {
   banner: {
     js: "import { createRequire as _of } from 'node:module'; const require = _of(import.meta.url)",
   },
+  // Even with cached code, a start decodes and hashes every byte. Names and short lines keep stacks useful.
+  minifyWhitespace: true,
+  lineLimit: 120,
   metafile: true,
 }
 
@@ -48,8 +51,6 @@ const builds = await Promise.all([
   build({
     ...shared,
     entryPoints: { 'client-commands': 'src/client/commands.ts' },
-    minifyWhitespace: true,
-    lineLimit: 500,
     plugins: [httpByRequire()],
   }),
 ])
