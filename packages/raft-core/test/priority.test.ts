@@ -114,6 +114,16 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(2)
   })
 
+  test('while the state machine of the preferred node hangs in a quiet cluster', () => {
+    const cluster = ledByA({ a: 1, b: 2, c: 1 })
+    cluster.at('b').slowMachine = true
+    cluster.propose('a', 'x')
+    cluster.tick(10 * T)
+    expect(countTimeoutsNow(cluster)).toBe(0)
+    cluster.at('b').apply()
+    expect(ticksUntilLeader(cluster, 'b')).toBe(2)
+  })
+
   test('and takes proposals while the disk of the preferred node hangs', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster.at('b').slowDisk = true

@@ -200,6 +200,7 @@ export class Raft {
     const raft = this.#raft
     assert(index <= raft.commitIndex, 'only committed entries are applied')
     assert(index >= raft.appliedIndex, 'appliedIndex never decreases')
+    if (index > raft.appliedIndex) raft.unappliedTicks = 0
     raft.appliedIndex = index
     raft.memberships.forgetBefore(index)
     detectRemoval(raft)

@@ -78,6 +78,8 @@ export interface RaftState {
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
 
+  /** For how many ticks committed entries have waited without any being applied. */
+  unappliedTicks: number
   /** The voters that have recently taken leadership over, or tried to: see priority.ts. */
   readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
@@ -198,6 +200,7 @@ export function createState(init: RaftInit): RaftState {
     lease: { rounds: [], isDisabled: false },
     confirmingRound: 0,
     transfer: null,
+    unappliedTicks: 0,
     takeOvers: new Map(),
     removedAt: null,
     removedSenders: new Map(),
@@ -234,7 +237,9 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
  * sees neither its state machine nor, in an idle cluster, its disk.
  */
 export function statedPriority(raft: RaftState): { readonly priority?: number } {
-  const isBehind = raft.commitIndex - raft.appliedIndex > raft.options.maxPromotionLag
+  const { maxPromotionLag, electionTicks } = raft.options
+  const isBehind =
+    raft.commitIndex - raft.appliedIndex > maxPromotionLag || raft.unappliedTicks >= electionTicks
   const priority = isBehind || isDiskStalled(raft) ? 0 : ownPriority(raft)
   return priority === DEFAULT_PRIORITY ? {} : { priority }
 }

@@ -14,6 +14,7 @@ import { tickTransfer } from './transfer.ts'
 /** Advances the timers by one tick. */
 export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
+  if (raft.appliedIndex < raft.commitIndex) raft.unappliedTicks += 1
   tickWrite(raft)
   tickLeaderDown(raft)
   tickTakeOvers(raft)
