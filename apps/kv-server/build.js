@@ -41,17 +41,19 @@ const builds = await Promise.all([
       main: 'src/main.ts',
       'local-cluster': 'src/local-cluster.ts',
       client: 'src/deprecated.ts',
+      'console-routes': 'src/console/routes.ts',
       colors: 'src/base/terminal/colors.ts',
       processes: 'src/tools/processes/index.ts',
     },
     splitting: true,
-    plugins: [httpByRequire(), withoutClientCommands()],
+    plugins: [httpByRequire(), leaveTo('./client-commands.js', /\/client\/commands\.ts$/)],
   }),
   // Scripts start these in loops, and Node takes longer for thirty shared chunks than for one file.
   build({
     ...shared,
     entryPoints: { 'client-commands': 'src/client/commands.ts' },
-    plugins: [httpByRequire()],
+    // Only `coracle console` needs the routes, and all other commands would have to parse them.
+    plugins: [httpByRequire(), leaveTo('./console-routes.js', /\/console\/routes\.ts$/)],
   }),
 ])
 const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs))
@@ -67,13 +69,12 @@ writeFileSync(
   formatLicenses(bundled.map((file) => join(here, file))),
 )
 
-/** Leaves the commands that talk to a cluster to their own file. */
-function withoutClientCommands() {
+/** Imports the source that fits the filter from a file of the other build. */
+function leaveTo(path, filter) {
   return {
-    name: 'without-client-commands',
+    name: 'leave-to',
     setup(bundler) {
-      const path = './client-commands.js'
-      bundler.onResolve({ filter: /\/client\/commands\.ts$/ }, () => ({ path, external: true }))
+      bundler.onResolve({ filter }, () => ({ path, external: true }))
     },
   }
 }

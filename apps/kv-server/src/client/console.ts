@@ -9,7 +9,7 @@ import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { toFailure } from '../console/operations/failure.ts'
 import { refuse } from '../console/http.ts'
-import { consoleRoutes, type Routes } from '../console/routes.ts'
+import type { Routes } from '../console/routes.ts'
 import { ClusterClients } from '../console/health/survey.ts'
 import type { ClientCommand } from './client-command.ts'
 import { whole } from './flags.ts'
@@ -30,6 +30,7 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     await etcd.status().catch((error: unknown) => {
       if (!['unauthenticated', 'denied'].includes(toFailure(error).reason)) throw error
     })
+    const { consoleRoutes } = await import('../console/routes.ts')
     const routes = consoleRoutes({
       etcd,
       // The token of the page's user takes the place of the command's login.
