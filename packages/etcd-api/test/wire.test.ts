@@ -15,10 +15,10 @@ const encode = (type: string, message: object): string =>
   hex(codecNamed(`etcdserverpb.${type}`).encode(message))
 
 describe('the schema is etcd’s', () => {
-  test('it has the 49 methods of etcd, gRPC’s health and reflection, and eleven of its own', () => {
+  test('it has the 49 methods of etcd, gRPC’s health and reflection, and twelve of its own', () => {
     const etcd = METHODS.filter(({ service }) => !/^(?:grpc|coracle)\./.test(service))
     expect(etcd.length).toBe(49)
-    expect(METHODS.length - etcd.length).toBe(15)
+    expect(METHODS.length - etcd.length).toBe(16)
     const streams = etcd.filter((method) => method.requestStream || method.responseStream)
     expect(streams.map(({ method }) => method).sort()).toEqual([
       'LeaseKeepAlive',

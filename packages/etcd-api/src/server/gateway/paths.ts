@@ -45,7 +45,8 @@ const PATHS: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.Auth/RoleDelete': ['/auth/role/delete'],
   '/etcdserverpb.Auth/RoleGrantPermission': ['/auth/role/grant'],
   '/etcdserverpb.Auth/RoleRevokePermission': ['/auth/role/revoke'],
-  // An extension, like the service.
+  // Extensions, like their services.
+  '/coracle.Cluster/MemberAddWithPromotion': ['/cluster/member/add-with-promotion'],
   '/coracle.Migration/Follow': ['/migration/follow'],
   '/coracle.Migration/State': ['/migration/state'],
   '/coracle.Migration/Transition': ['/migration/transition'],
