@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { until } from '@coracle/tooling-test-support'
+import { isInstalled, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startMember } from '../src/tools/processes/index.ts'
 import { adminOf } from './admin.ts'
@@ -212,6 +212,18 @@ test.runIf(process.getuid?.() === 0)(
     const names = await readdir(dataDir, { recursive: true })
     const files = await Promise.all(names.map((name) => lstat(join(dataDir, name))))
     expect(new Set(files.map(({ uid }) => uid))).toEqual(new Set([4_711]))
+  },
+)
+
+test.runIf(process.getuid?.() === 0 && isInstalled('setpriv'))(
+  'root restores in a container that may not give files away',
+  async () => {
+    const dataDir = join(old.directory, 'of-a-volume')
+    await mkdir(dataDir)
+    await chown(dataDir, 4_711, 4_711)
+    const program = [process.execPath, builtProgram('main'), 'snapshot', 'restore', file]
+    const args = ['--bounding-set=-chown', '--inh-caps=-chown', ...program, `--data-dir=${dataDir}`]
+    expect(spawnSync('setpriv', args, { encoding: 'utf8' })).toMatchObject({ status: 0 })
   },
 )
 

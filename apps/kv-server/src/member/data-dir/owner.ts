@@ -10,7 +10,11 @@ export async function copyOwnership(model: string, dataDir: string): Promise<voi
   const give = async (path: string): Promise<void> => {
     if ((await lstat(path)).isDirectory())
       for (const name of await readdir(path)) await give(join(path, name))
-    await lchown(path, uid, gid)
+    // Root may lack this right, in a container or on NFS. The files are still good, and a member that
+    // cannot write them says what to do.
+    await lchown(path, uid, gid).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EPERM') throw error
+    })
   }
   for (const name of await readdir(dataDir))
     if (name === ETCD_FINGERPRINT || MEMBER_FILES.includes(name)) await give(join(dataDir, name))
