@@ -206,6 +206,13 @@ describe('nodes that have just started', () => {
     return a.raft.role
   }
 
+  test('do not campaign for a new connection once they have had a leader', () => {
+    const a = server({ terms: [1] }, EARLY)
+    a.receive(heartbeat({ from: 'b', to: 'a', term: a.raft.term }))
+    a.input((raft) => raft.forgetLeader())
+    expect(reaches(a, 'c')).toBe('follower')
+  })
+
   test('campaign when they reach a voter, and not before', () => {
     const a = server({ terms: [1] }, EARLY)
     expect([reaches(a, 'stranger'), reaches(a, 'b')]).toEqual(['follower', 'pre-candidate'])

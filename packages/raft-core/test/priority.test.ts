@@ -174,12 +174,29 @@ describe('each take-over doubles the probation of a node', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  test('that crashes whenever it leads, up to a limit, until a quiet time has passed', () => {
+  test('that crashes whenever it leads, up to a limit, until it has led for a while', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
-    cluster.tick(600 * T)
+    cluster.tick(60 * T)
     expect(crashAndReturn(cluster)).toBe(5)
+  })
+
+  test('until it has been away for long', () => {
+    const cluster = ledByA({ a: 2, b: 1, c: 1 })
+    crashAndReturn(cluster)
+    cluster.crash('a')
+    cluster.tick(600 * T)
+    cluster.restart('a')
+    expect(ticksUntilLeader(cluster, 'a')).toBeLessThan(6 * T)
+  })
+
+  test('but not under a leader of priority 0', () => {
+    const cluster = ledByA({ a: 0, b: 1, c: 0 })
+    for (let round = 0; round < 3; round++) {
+      expect(ticksUntilLeader(cluster, 'b')).toBe(T)
+      cluster.elect('a')
+    }
   })
 
   test('also under another leader', () => {

@@ -42,7 +42,7 @@ export function handlePeerDown(raft: RaftState, peer: NodeId): void {
  */
 export function handlePeerUp(raft: RaftState, peer: NodeId): void {
   if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
-  if (raft.leader !== null || raft.term !== raft.startedInTerm) return
+  if (raft.term !== raft.startedInTerm) return
   if (isLeaseGranted(raft)) return
   if (isVoter(membership(raft), peer)) campaignByRank(raft)
 }

@@ -16,12 +16,14 @@ import { priorityAsSuccessor, rankSuccessors, startTransfer } from './transfer.t
 
 /** For how many election timeouts a successor must have followed without a break. */
 const PROBATION_TIMEOUTS = 5
-/** The same if the leader has priority 0. */
+/** The same if the leader has priority 0. It never doubles, since any other leader is better. */
 const SHORT_PROBATION_TIMEOUTS = 1
 /** Each recent take-over of a node doubles its probation, up to this many times. */
 const MAX_DOUBLINGS = 6
 /** For how many election timeouts a take-over is recent: longer than any probation. */
 const MEMORY_TIMEOUTS = 600
+/** A take-over has succeeded if its node leads after this many election timeouts. */
+const SUCCESS_TIMEOUTS = 60
 
 // The leader's side.
 
@@ -52,8 +54,9 @@ function isSettled(raft: RaftState): boolean {
 }
 
 function probation(raft: RaftState, { id }: Progress): number {
-  const timeouts = ownPriority(raft) === 0 ? SHORT_PROBATION_TIMEOUTS : PROBATION_TIMEOUTS
-  return timeouts * raft.options.electionTicks * 2 ** (raft.takeOvers.get(id)?.count ?? 0)
+  const { electionTicks } = raft.options
+  if (ownPriority(raft) === 0) return SHORT_PROBATION_TIMEOUTS * electionTicks
+  return PROBATION_TIMEOUTS * electionTicks * 2 ** (raft.takeOvers.get(id)?.count ?? 0)
 }
 
 // Every node.
@@ -71,10 +74,11 @@ export function noteTakeOver(raft: RaftState, id: NodeId): void {
   raft.takeOvers.set(id, { count, ticksAgo: 0 })
 }
 
-export function tickTakeOvers({ takeOvers, options }: RaftState): void {
+export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
   for (const [id, takeOver] of takeOvers) {
     takeOver.ticksAgo += 1
-    if (takeOver.ticksAgo >= MEMORY_TIMEOUTS * options.electionTicks) takeOvers.delete(id)
+    const timeouts = id === leader ? SUCCESS_TIMEOUTS : MEMORY_TIMEOUTS
+    if (takeOver.ticksAgo >= timeouts * options.electionTicks) takeOvers.delete(id)
   }
 }
 

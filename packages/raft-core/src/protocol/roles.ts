@@ -94,6 +94,9 @@ function changeRole(raft: RaftState, role: Role, leader: NodeId | null): void {
   }
   raft.role = role
   raft.leader = leader
-  if (leader !== null) raft.leaderDown = null
+  if (leader !== null) {
+    raft.leaderDown = null
+    raft.startedInTerm = null
+  }
   raft.trace?.({ type: 'role-changed', node: raft.id, term: raft.term, role, leader })
 }

@@ -53,8 +53,8 @@ export interface RaftState {
   readonly votes: Map<NodeId, boolean>
   /** This node campaigns because the leader of that term is down: see leader-down.ts. */
   leaderDown: { readonly term: Term; ticksLeft: number } | null
-  /** The term that this node had when it started: see leader-down.ts. */
-  startedInTerm: Term
+  /** The term that this node had when it started, until it knows a leader: see leader-down.ts. */
+  startedInTerm: Term | null
 
   // Leader variables.
   peers: Progress[]
