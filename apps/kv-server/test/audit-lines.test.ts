@@ -46,9 +46,12 @@ function onDisk(room: number) {
   return { disk, audit: new AuditLines(destination, { member: 'a', log, clock }) }
 }
 
-async function inFile(name: string) {
+async function inFile(name: string, messages: string[] = []) {
   const path = join(directory, name)
-  return { path, audit: (await openAuditLog({ auditLogPath: path, name: 'a' }, logInto([])))! }
+  return {
+    path,
+    audit: (await openAuditLog({ auditLogPath: path, name: 'a' }, logInto(messages)))!,
+  }
 }
 
 test('lines wait for a full disk, and those beyond 16 MiB are counted in their place', async () => {
@@ -111,10 +114,12 @@ test('half a line of an earlier process does not spoil the next one', async () =
   expect(await readFile(path, 'utf8')).toMatch(/^{"ts":\n{.*}\n$/)
 })
 
-test('a named pipe holds nothing up until its reader comes', async () => {
+test('a named pipe holds nothing up, and its lines wait until its reader comes', async () => {
   execFileSync('mkfifo', [join(directory, 'pipe')])
-  const { path, audit } = await inFile('pipe')
+  const messages: string[] = []
+  const { path, audit } = await inFile('pipe', messages)
   for (let count = 0; count < 2_000; count++) audit.write(call('Put'))
+  await until('it has failed', () => messages.some((message) => message.includes('ENXIO')))
   await using reader = await open(path)
   const [text] = await Promise.all([reader.readFile('utf8'), audit[Symbol.asyncDispose]()])
   expect(summarize(text)).toHaveLength(2_000)

@@ -82,6 +82,13 @@ test('a write over HTTPS has its address and certificate, also with HTTP/2 and a
   expect(audit.take()).toMatchObject([caller, caller, atConsole, atConsole])
 })
 
+test('a lease has the 16 digits that etcdctl prints', async () => {
+  const audit = recorder()
+  await using harness = await startHarness({ audit })
+  await harness.client.call('Lease/LeaseGrant', { ID: 255, TTL: 60 })
+  expect(audit.take()).toMatchObject([{ subject: { lease: '00000000000000ff' } }])
+})
+
 test('a lock is one record, without the calls that it makes itself', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
@@ -174,7 +181,10 @@ test('a transaction names the writes that ran, and all that may have run if nobo
   harness.node.failWith(new RaftError('OUTCOME_UNKNOWN', 'the leader is gone'))
   await outcomeOf(harness.client.call('KV/Txn', txn))
   expect(audit.take()).toMatchObject([
-    { outcome: 'ok', subject: { succeeded: false, operations: [{ type: 'delete', key: 'c' }] } },
+    {
+      outcome: 'ok',
+      subject: { succeeded: false, operations: [{ type: 'delete', key: 'c', deleted: 0 }] },
+    },
     { outcome: 'unknown', subject: { operations: [{ key: 'a' }, { key: 'c' }, { key: 'd' }] } },
   ])
 })

@@ -11,12 +11,11 @@ export interface Destination extends AsyncDisposable {
 }
 
 const NEWLINE = 0x0a
-/** A named pipe that is opened like this neither waits for a reader nor breaks when one leaves. */
-const FLAGS = constants.O_RDWR | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK
 
 /** Rejects if the file cannot be written. */
 export async function openDestination(path: string): Promise<Destination> {
   if (path === 'stdout') return standardOutput()
+  if ((await stat(path).catch(() => null))?.isFIFO()) return namedPipe(path)
   let file = await openFile(path)
   return {
     async refresh() {
@@ -34,7 +33,7 @@ export async function openDestination(path: string): Promise<Destination> {
 }
 
 async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint; ino: bigint }> {
-  const handle = await open(path, FLAGS, 0o600)
+  const handle = await open(path, 'a+', 0o600)
   try {
     const { dev, ino, size } = await handle.stat({ bigint: true })
     if (size > 0n) await endLastLine(handle, Number(size))
@@ -49,6 +48,19 @@ async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint
 async function endLastLine(handle: FileHandle, size: number): Promise<void> {
   const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1)
   if (buffer[0] !== NEWLINE) await handle.write('\n')
+}
+
+/** Without a reader every write fails, so that no line counts as written which would end with the pipe's buffer. */
+function namedPipe(path: string): Destination {
+  let handle: FileHandle | undefined
+  return {
+    refresh: () => Promise.resolve(false),
+    async write(bytes) {
+      handle ??= await open(path, constants.O_WRONLY | constants.O_NONBLOCK)
+      return (await handle.write(bytes)).bytesWritten
+    },
+    [Symbol.asyncDispose]: async () => await handle?.close(),
+  }
 }
 
 function standardOutput(): Destination {

@@ -158,12 +158,12 @@ function ofRange(
 }
 
 function ofPut({ key, value, lease }: wire.PutRequest): Subject {
-  return { key: toText(key), bytes: value.length, lease: toHex(lease) }
+  return { key: toText(key), bytes: value.length, lease: toLeaseId(lease) }
 }
 
 function ofDelete(
   request: wire.DeleteRangeRequest,
-  { response }: Circumstances<Partial<wire.DeleteRangeResponse>>,
+  { response }: Pick<Circumstances<Partial<wire.DeleteRangeResponse>>, 'response'>,
 ): Subject {
   return { ...ofInterval(request), deleted: response ? toSafeInteger(response.deleted) : undefined }
 }
@@ -178,9 +178,9 @@ function ofTxn(
   const hasWrites = txnWrites(request)
   const operations: Subject[] = []
   let omitted = 0
-  visitOperations(request, response, (operation) => {
+  visitOperations(request, response, (operation, result) => {
     if (hasWrites && operation.request_range) return
-    if (operations.length < maxItems) operations.push(ofOperation(operation))
+    if (operations.length < maxItems) operations.push(ofOperation(operation, result))
     else omitted += 1
   })
   const succeeded = response ? response.succeeded === true : undefined
@@ -191,29 +191,31 @@ function ofTxn(
 function visitOperations(
   { success, failure }: wire.TxnRequest,
   response: TxnAnswer,
-  visit: (operation: wire.RequestOp) => void,
+  visit: (operation: wire.RequestOp, result: wire.ResponseOp | undefined) => void,
 ): void {
   const branches = response ? [response.succeeded ? success : failure] : [success, failure]
   for (const branch of branches)
     branch.forEach((operation, at) => {
       const { request_txn: nested } = operation
-      if (nested) visitOperations(nested, response?.responses?.[at]?.response_txn ?? null, visit)
-      else visit(operation)
+      const result = response?.responses?.[at]
+      if (nested) visitOperations(nested, result?.response_txn ?? null, visit)
+      else visit(operation, result)
     })
 }
 
-function ofOperation({
-  request_put,
-  request_delete_range,
-  request_range,
-}: wire.RequestOp): Subject {
+function ofOperation(
+  { request_put, request_delete_range, request_range }: wire.RequestOp,
+  result: wire.ResponseOp | undefined,
+): Subject {
   if (request_put) return { type: 'put', ...ofPut(request_put) }
-  if (request_delete_range) return { type: 'delete', ...ofInterval(request_delete_range) }
+  const response = result?.response_delete_range ?? null
+  if (request_delete_range)
+    return { type: 'delete', ...ofDelete(request_delete_range, { response }) }
   return request_range ? { type: 'get', ...ofInterval(request_range) } : {}
 }
 
 function ofLease({ ID }: { readonly ID: Int64 }): Subject {
-  return { lease: toHex(ID) }
+  return { lease: toLeaseId(ID) }
 }
 
 function ofGrant(
@@ -221,7 +223,7 @@ function ofGrant(
   { response }: Circumstances<wire.LeaseGrantResponse>,
 ): Subject {
   const { ID, TTL } = response ?? request
-  return { lease: toHex(ID), ttl: toSafeInteger(TTL) }
+  return { lease: toLeaseId(ID), ttl: toSafeInteger(TTL) }
 }
 
 function ofMember({ ID }: { readonly ID: Int64 }): Subject {
@@ -254,7 +256,7 @@ function ofName({ name }: wire.LeaderRequest): Subject {
 }
 
 function ofQueue({ name, lease }: wire.LockRequest): Subject {
-  return { name: toText(name), lease: toHex(lease) }
+  return { name: toText(name), lease: toLeaseId(lease) }
 }
 
 function ofLeader({ leader }: wire.ResignRequest): Subject | undefined {
@@ -272,6 +274,10 @@ function toUrls(urls: readonly string[], maxItems: number): string[] {
 /** As etcdctl prints an id; undefined for 0, which stands for none. */
 function toHex(id: Int64): string | undefined {
   return toSafeInteger(id) === 0 ? undefined : toUnsigned(id).toString(16)
+}
+
+function toLeaseId(id: Int64): string | undefined {
+  return toHex(id)?.padStart(16, '0')
 }
 
 function findName(names: Readonly<Record<string, number>>, value: number): string | undefined {
