@@ -11,6 +11,8 @@ test('leadership avoids the arbiter, and returns to the preferred member without
   })
   const [arbiter, second, preferred] = cluster.members
   await until('the preferred member leads', async () => (await cluster.leader()) === preferred)
+  const metrics = await (await fetch(`${preferred!.url}/metrics`)).text()
+  expect(metrics).toMatch(/^coracle_leader_priority 2$/m)
   await preferred!.stop()
   expect(await cluster.leader()).toBe(second)
 

@@ -1,4 +1,5 @@
 /** `coracle member`. */
+import { ClientError, Code } from '@coracle/etcd-client'
 import { type Int64, toUnsigned } from '@coracle/etcd-protocol'
 import type { Member, MemberAddResponse, MemberListResponse } from '@coracle/etcd-protocol/wire'
 import { Option } from 'commander'
@@ -6,6 +7,7 @@ import { formatTable } from '../base/text/table.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
+import { describeFailure } from './failure.ts'
 import { consistency, toggle } from './flags.ts'
 import { fieldLines, headerFields, formatJson, type Style } from './formats.ts'
 import { parseId } from './operands.ts'
@@ -46,10 +48,10 @@ const add: ClientCommand<AddFlags> = {
   ],
   async run({ etcd, flags, operands: [name = ''] }) {
     const isLearner = flags.learner === true || flags.autoPromote === true
-    const method = flags.autoPromote
-      ? 'coracle.Cluster/MemberAddWithPromotion'
-      : 'etcdserverpb.Cluster/MemberAdd'
-    const response = await etcd.raw.call(method, { peerURLs: flags.peerUrls.split(','), isLearner })
+    const request = { peerURLs: flags.peerUrls.split(','), isLearner }
+    const response = await (flags.autoPromote
+      ? etcd.raw.call('coracle.Cluster/MemberAddWithPromotion', request).catch(adviseOnPromotion)
+      : etcd.raw.call('etcdserverpb.Cluster/MemberAdd', request))
     if (flags.writeOut === 'json')
       return print([formatJson('etcdserverpb.MemberAddResponse', response, flags)])
     return print([
@@ -61,6 +63,18 @@ const add: ClientCommand<AddFlags> = {
       'ETCD_INITIAL_CLUSTER_STATE="existing"',
     ])
   },
+}
+
+/** A leader that does not know the method says that it does not lead, and its follower waits for another. */
+function adviseOnPromotion(error: unknown): never {
+  const mayBeUnknown =
+    error instanceof ClientError &&
+    (error.code === Code.UNIMPLEMENTED || error.outcome === 'unknown')
+  if (!mayBeUnknown) throw error
+  throw new Error(
+    `${describeFailure(error)}\n--auto-promote needs Coracle 0.4 on all members. Otherwise use --learner, and \`member promote\`.`,
+    { cause: error },
+  )
 }
 
 const promote: ClientCommand = {

@@ -23,7 +23,7 @@ const PEER_IO = 'peer connections have built-in keepalive'
 const NO_TRACING = 'tracing is not supported; see /metrics'
 const ONE_VERSION = 'downgrades are not supported'
 const NO_V2 = 'the v2 API is not supported'
-const LOG_ROTATION = 'use logrotate to rotate log files'
+const LOG_ROTATION = 'use logrotate with copytruncate to rotate log files'
 const GATEWAY_INSIDE = 'the JSON gateway runs in the same process and needs no certificate'
 
 const OBSOLETE = [

@@ -235,6 +235,7 @@ function logStart(config: ServerConfig, log: Log): void {
       'listen-client': config.listenClients.map(formatEndpoint),
       'listen-peer': config.listenPeers.map(formatEndpoint),
       'peer-transport': config.peerTransport,
+      'leader-priority': config.leaderPriority,
       'initial-members': config.initialMembers.map(({ name, nodeId }) => `${name}=${nodeId}`),
     },
     'started member',

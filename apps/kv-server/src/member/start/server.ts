@@ -66,7 +66,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   const environment = systemEnvironment()
   const durable = parts.stateMachine?.cooperative(environment)
   const stateMachine = parts.stateMachine ?? kvStateMachine()
-  const metrics = etcdMetrics()
+  const metrics = { ...etcdMetrics(), formatOthers: async () => formatPriority(config) }
   const logEvent = logEvents(log)
   const node = await startNode<KvResult>({
     id: config.member.nodeId,
@@ -116,6 +116,11 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     await node[Symbol.asyncDispose]()
     throw error
   }
+}
+
+function formatPriority({ leaderPriority }: ServerConfig): string {
+  const name = 'coracle_leader_priority'
+  return `# HELP ${name} The --leader-priority of this member.\n# TYPE ${name} gauge\n${name} ${leaderPriority}\n`
 }
 
 /** The minimum election timeout after a start. */

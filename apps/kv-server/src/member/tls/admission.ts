@@ -52,7 +52,7 @@ export async function objectionToAddress(
   if (hasAddresses && certificate.checkIP(from) !== undefined) return null
   const matches = await Promise.all(names.map((name) => resolvesTo(name, from, resolver)))
   if (matches.includes(true)) return null
-  return `the certificate is not valid for ${from} but for ${certificate.subjectAltName}`
+  return `the certificate is not valid for ${from} but for ${certificate.subjectAltName}; behind a proxy, set --peer-skip-client-san-verification`
 }
 
 async function resolvesTo(name: string, address: string, resolver: Resolver): Promise<boolean> {

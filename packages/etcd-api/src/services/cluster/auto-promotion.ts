@@ -39,16 +39,13 @@ export function promoteLearners(
   return { [Symbol.dispose]: stop }
 }
 
-/** A learner that has started and follows the log. Only a leader has peers in its status. */
+/** The furthest of the learners that have started and follow the log. Only a leader has peers in its status. */
 function findReadyLearner({ options: { node, stateMachine } }: ServiceContext): NodeId | undefined {
   return node
     .status()
-    .peers.find(
-      ({ id, part, state, active }) =>
-        part === 'learner' &&
-        isMarkedForPromotion(id) &&
-        state === 'replicate' &&
-        active &&
-        stateMachine.member(id) !== null,
-    )?.id
+    .peers.filter(
+      ({ part, state, active }) => part === 'learner' && state === 'replicate' && active,
+    )
+    .sort((a, b) => b.matchIndex - a.matchIndex)
+    .find(({ id }) => isMarkedForPromotion(id) && stateMachine.member(id) !== null)?.id
 }
