@@ -11,7 +11,11 @@ catalog:
   # Its versions from 2027 on need Node 22.
   '@aws-sdk/client-s3': 3.1194.0
   '@changesets/cli': ^2.29.0
+  # Later versions depend on a cookie that needs Node 22.
+  '@fastify/cookie': ~11.0.2
+  '@fastify/session': ^11.2.2
   '@grpc/grpc-js': ^1.14.7
+  '@keyv/etcd': ^2.1.1
   '@microsoft/api-extractor': ^7.61.0
   '@peculiar/asn1-schema': ^3.1.0
   '@peculiar/asn1-x509': ^3.1.0
@@ -39,9 +43,13 @@ catalog:
   dockerfile-ast: ^0.7.1
   esbuild: ^0.27.7
   etcd3: ^1.1.2
+  express: ^5.1.0
+  express-session: ^1.19.0
   fast-check: ^4.10.2
   fastify: ^5.6.0
   jose: ^6.2.17
+  # The next major version needs Node 22.
+  keyv: ^5.6.0
   knip: ^6.44.2
   koffi: ^3.3.4
   oxfmt: ^0.78.0

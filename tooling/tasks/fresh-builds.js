@@ -31,8 +31,8 @@ export function buildsFor(files) {
     return [
       ...(own.length > 0 && canStartServer(manifest) ? ['apps/kv-server'] : []),
       ...(hasLong && folder.startsWith('apps/') ? [folder] : []),
-      // Its tests run the examples of the READMEs.
-      ...(hasLong && folder === 'tooling/tasks' ? libraries : []),
+      // Its tests run the examples and commands of the manual.
+      ...(hasLong && folder === 'tooling/tasks' ? [...libraries, 'apps/kv-server'] : []),
     ]
   })
   return [...new Set(folders)]

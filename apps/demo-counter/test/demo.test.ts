@@ -24,8 +24,9 @@ test('the program exits, and all three counters agree', async () => {
   ])
 })
 
-test('the root README quotes this program', () => {
-  const [, excerpt = 'none'] = /```ts\n(.*?)\n```/s.exec(source('../../../README.md')) ?? []
+test('the manual quotes this program', () => {
+  const [, excerpt = 'none'] =
+    /```ts\n(.*?)\n```/s.exec(source('../../docs/start/choosing.md')) ?? []
   for (const line of excerpt.split('\n')) expect(source('../src/main.ts')).toContain(line)
 })
 

@@ -1,4 +1,5 @@
 /** The API reference: a page for each entry point, from its types and docstrings. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { Application, Converter } from 'typedoc'
 import { libraries, publicExports } from '../../../tooling/tasks/libraries.js'
@@ -7,10 +8,14 @@ import { ROOT, SITE } from './routes.js'
 /** These repeat the .proto files, which document them better. */
 const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
 
+/** In the order of the manual. All other packages are parts. */
+const PRODUCTS = ['tables', 'embedded', 'coordination', 'etcd-client', 'replica']
+
 const ENTRY_POINTS = libraries(ROOT)
   .flatMap(({ folder, manifest }) =>
     publicExports({ folder, manifest }, ROOT).map(([path, conditions]) => ({
       name: posix.join(posix.basename(manifest.name), path),
+      description: path === '.' ? manifest.description : null,
       file: join(ROOT, folder, conditions['@coracle/source']),
     })),
   )
@@ -55,6 +60,33 @@ export async function writeApi() {
   const project = await typedoc.convert()
   if (project !== undefined) await typedoc.generateOutputs(project)
   if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
+  const index = join(SITE, 'api/index.md')
+  writeFileSync(index, putProductsFirst(readFileSync(index, 'utf8')))
+}
+
+/** TypeDoc's index goes by the alphabet. The sidebar is made from the result, too. */
+function putProductsFirst(index) {
+  const items = index.split('\n')
+  const formatItem = ({ name, description }) => {
+    const item = items.find((each) => each.startsWith(`- [${name}](`))
+    if (item === undefined) throw new Error(`TypeDoc's index lacks ${name}`)
+    return description === null ? item : `${item}: ${description}`
+  }
+  const products = PRODUCTS.map((product) => ENTRY_POINTS.find(({ name }) => name === product))
+  const parts = ENTRY_POINTS.filter((entryPoint) => !products.includes(entryPoint))
+  return `# API
+
+Most programs need only the products, and [What to pick](../start/choosing.md) says which. The parts are for composing
+something of your own. All names begin with \`@coracle/\`.
+
+## Products
+
+${products.map(formatItem).join('\n')}
+
+## Parts
+
+${parts.map(formatItem).join('\n')}
+`
 }
 
 /** TypeDoc drops the tag of `export { name as oldName }`, so a second name counts as deprecated. */

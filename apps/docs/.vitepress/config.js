@@ -33,7 +33,7 @@ function bracketsAsText(markdown) {
 
 export default defineConfig({
   title: 'Coracle',
-  description: "A key-value server with etcd's API, and Raft packages for Node",
+  description: "Replicated tables inside a Node service, and a server with etcd's API",
   head: [['link', { rel: 'icon', href: '/icon.svg' }]],
   outDir: 'dist',
   rewrites: { 'README.md': 'index.md' },

@@ -1,70 +1,62 @@
 import { execFile } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { readdirSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { freeAddresses } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test } from 'vitest'
-import { libraries } from '../libraries.js'
-import { findInstallLines } from '../markdown.js'
+import { expect, test } from 'vitest'
+import { findBlocks } from '../markdown.js'
+import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
+
+interface Example {
+  readonly page: string
+  readonly code: string
+  readonly installed: readonly string[]
+  /** The blocks of its page that it may import. */
+  readonly modules: readonly string[]
+}
 
 const run = promisify(execFile)
-const root = fileURLToPath(new URL('../../..', import.meta.url))
-const folders = new Map<string, string>(
-  libraries(root).map(({ folder, manifest }) => [manifest.name, join(root, folder)]),
-)
-/** What the guides install besides. */
-const others = new Map([['zod', join(root, 'packages/tables/node_modules/zod')]])
 const TIMEOUT_MS = 60_000
-
-/** The packages that a text has its reader install. */
-function installedBy(text: string): readonly string[] {
-  return findInstallLines(text).flatMap(({ ours, others }) => [...ours, ...others])
-}
-
-/** An empty project with these packages, as they were last built. */
-async function projectWith(names: Iterable<string>): Promise<string> {
-  const project = await mkdtemp(join(tmpdir(), 'coracle-readme-'))
-  onTestFinished(() => rm(project, { recursive: true }))
-  for (const name of new Set(names)) {
-    const link = join(project, 'node_modules', name)
-    await mkdir(dirname(link), { recursive: true })
-    expect([...folders.keys(), ...others.keys()]).toContain(name)
-    await symlink((folders.get(name) ?? others.get(name))!, link, 'junction')
-  }
-  return project
-}
+/** A block that begins with its file's name is a module for the others, or a test for Vitest. */
+const MODULE = /^\/\/ ([\w-]+\.mjs)\n/
+const VITEST = /^\/\/ \S+\.test\.mjs: npx vitest run\n/
 
 /** Resolves with the output. */
-async function runExample(code: string, installed: readonly string[]): Promise<string> {
+async function runExample({ code, installed, modules }: Omit<Example, 'page'>): Promise<string> {
   expect(code, 'Node 20 has no `using`').not.toMatch(/^\s*(await )?using /m)
   expect(code, 'an example ends by itself').not.toContain('process.exit')
   const cwd = await projectWith(installed)
-  await writeFile(join(cwd, 'example.mjs'), code)
+  for (const module of modules) await writeFile(join(cwd, MODULE.exec(module)![1]!), module)
+  const file = VITEST.test(code) ? 'example.test.mjs' : 'example.mjs'
+  await writeFile(join(cwd, file), code)
+  const args = VITEST.test(code) ? ['node_modules/vitest/vitest.mjs', 'run', '--no-color'] : [file]
   const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
-  const { stdout, stderr } = await run(process.execPath, ['example.mjs'], options)
+  const { stdout, stderr } = await run(process.execPath, args, options)
   expect(stderr).toBe('')
   return stdout
 }
 
 /** Gives an example the server that its reader has running. */
-function runWithServer(code: string, installed: readonly string[]): Promise<string> {
+function withServer({ code, installed, ...example }: Example): Example {
   const program = `
     import { startServer } from '@coracle/etcd-api'
     const server = await startServer({ listen: ['127.0.0.1:0'] })
     ${code.replaceAll(/endpoints: \[.*?\]/g, 'endpoints: server.addresses')}
     await server.close()`
-  return runExample(program, [...installed, '@coracle/etcd-api'])
+  return { ...example, code: program, installed: [...installed, '@coracle/etcd-api'] }
 }
 
-function examplesOf(page: string): { page: string; code: string; installed: readonly string[] }[] {
-  const text = readFileSync(join(root, page), 'utf8')
-  // The README leaves installing to the manual.
-  const installed = page === 'README.md' ? [...folders.keys()] : installedBy(text)
-  return [...text.matchAll(/```js\n(.*?)```/gs)].map(([, code = '']) => ({ page, code, installed }))
+function examplesOf(page: string): Example[] {
+  const text = readPage(page)
+  // The first page of the manual leaves installing to the others.
+  const installed = page === 'apps/docs/README.md' ? [...folders.keys()] : installedBy(text)
+  const blocks: string[] = findBlocks(text, ['js'])
+  const modules = blocks.filter((code) => MODULE.test(code))
+  return blocks
+    .filter((code) => !MODULE.test(code))
+    .map((code) => ({ page, code, installed, modules }))
 }
 
 test.each([...folders])(
@@ -74,25 +66,25 @@ test.each([...folders])(
     const page = await readFile(join(folder, 'README.md'), 'utf8')
     const [, before = '', code = ''] = /^(.*?)```[jt]s\n(.*?)```/s.exec(page) ?? []
     expect(code).toContain(`from '${name}`)
-    await runExample(code, installedBy(before))
+    await runExample({ code, installed: installedBy(before), modules: [] })
   },
 )
 
 const REPLICAS = 'apps/docs/start/replica.md'
+/** It has a test file of its own. */
+const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
-  .filter((page) => page !== REPLICAS)
+  .filter((page) => page !== REPLICAS && page !== SERVICE)
 
-test.each(['README.md', ...guides].flatMap(examplesOf))(
+test.each(['README.md', 'apps/docs/README.md', ...guides].flatMap(examplesOf))(
   'example %$, of $page, passes its tests or prints what its comments say',
   { timeout: 2 * TIMEOUT_MS },
-  async ({ code, installed }) => {
-    const output = await (code.includes('etcdClient(') ? runWithServer : runExample)(
-      code,
-      installed,
-    )
+  async (example) => {
+    const { code } = example
+    const output = await runExample(code.includes('etcdClient(') ? withServer(example) : example)
     const promised = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
-    expect(output).toEqual(promised ?? expect.stringMatching(/ pass [1-9]/))
+    expect(output).toEqual(promised ?? expect.stringMatching(/ pass [1-9]|Tests +[1-9]\d* passed/))
   },
 )
 

@@ -1,0 +1,39 @@
+/** The project in which a reader of a page tries its examples. */
+import { existsSync, readFileSync } from 'node:fs'
+import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, onTestFinished } from 'vitest'
+import { libraries } from '../libraries.js'
+import { findInstallLines } from '../markdown.js'
+
+export const root: string = fileURLToPath(new URL('../../..', import.meta.url))
+export const folders: ReadonlyMap<string, string> = new Map<string, string>(
+  libraries(root).map(({ folder, manifest }) => [manifest.name, join(root, folder)]),
+)
+
+export function readPage(page: string): string {
+  return readFileSync(join(root, page), 'utf8')
+}
+
+/** The packages that a text has its reader install, without their versions. */
+export function installedBy(text: string): readonly string[] {
+  return findInstallLines(text)
+    .flatMap(({ ours, others }) => [...ours, ...others])
+    .map((name) => name.replace(/@\d+$/, ''))
+}
+
+/** An empty project with these packages: ours as they were last built, and others from this package. */
+export async function projectWith(names: Iterable<string>): Promise<string> {
+  const project = await mkdtemp(join(tmpdir(), 'coracle-readme-'))
+  onTestFinished(() => rm(project, { recursive: true }))
+  for (const name of new Set(names)) {
+    const link = join(project, 'node_modules', name)
+    const folder = folders.get(name) ?? join(root, 'tooling/tasks/node_modules', name)
+    expect(existsSync(folder), `${name} is a dependency of tooling/tasks`).toBe(true)
+    await mkdir(dirname(link), { recursive: true })
+    await symlink(folder, link, 'junction')
+  }
+  return project
+}

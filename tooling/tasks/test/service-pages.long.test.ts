@@ -1,0 +1,160 @@
+/** The two pages that run a service on three embedded members, followed as their reader would. */
+import { type ChildProcess, exec, execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { freePorts } from '@coracle/tooling-test-support'
+import { expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { findBlocks } from '../markdown.js'
+import { installedBy, projectWith, readPage, root } from './example-projects.ts'
+
+const PATIENTLY = { timeout: 60_000, interval: 200 }
+const LONG = { timeout: 240_000 }
+const MEMBERS = [0, 1, 2]
+
+/** Writes the programs of the page into a new project. Their elections and backups are quicker than by default. */
+async function prepare(page: string, files: readonly string[]): Promise<string> {
+  const cwd = await projectWith(installedBy(page))
+  const programs: string[] = findBlocks(page, ['js'])
+  expect(programs).toHaveLength(files.length)
+  for (const [at, code] of programs.entries())
+    await writeFile(
+      join(cwd, files[at]!),
+      code.replace('startEmbedded({', '$& tickMs: 40,').replace('backup: {', '$& intervalMs: 200,'),
+    )
+  return cwd
+}
+
+function start(args: string[], options: { cwd: string; env?: NodeJS.ProcessEnv }): ChildProcess {
+  const child = spawn(process.execPath, args, {
+    ...options,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
+  let log = ''
+  child.stderr.on('data', (chunk) => (log += chunk))
+  onTestFailed(() => console.error(log))
+  onTestFinished(async () => void (await stop(child, 'SIGKILL')))
+  return child
+}
+
+/** Resolves with the exit code. */
+async function stop(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
+  if (child.kill(signal)) await once(child, 'exit')
+  return child.exitCode
+}
+
+/** The body of the answer. A request that fails is repeated, as the pages tell clients to do. */
+async function ask(
+  port: number,
+  request: string,
+  headers: Record<string, string> = {},
+): Promise<string> {
+  const [method = '', path = ''] = request.split(' ')
+  let body = ''
+  const send = async (): Promise<number> => {
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers })
+    body = await response.text()
+    return response.status
+  }
+  await expect.poll(send, PATIENTLY).toBe(200)
+  return body.trim()
+}
+
+/** Resolves when the archive has the latest write to the database with this name. */
+async function awaitBackup(clientPort: number, database: string): Promise<void> {
+  const fetchFirst = async (range: object): Promise<{ value: string; mod_revision: string }> => {
+    const request = { method: 'POST', body: JSON.stringify(range) }
+    const response = await fetch(`http://127.0.0.1:${clientPort}/v3/kv/range`, request)
+    return JSON.parse(await response.text()).kvs[0]
+  }
+  const keys = { key: btoa(`${database}/`), range_end: btoa(`${database}0`) }
+  const latest = await fetchFirst({ ...keys, sort_target: 'MOD', sort_order: 'DESCEND' })
+  const fetchSaved = async (): Promise<number> =>
+    JSON.parse(atob((await fetchFirst({ key: btoa('.coracle/backup/status') })).value)).revision
+  await expect.poll(fetchSaved, PATIENTLY).toBeGreaterThanOrEqual(Number(latest.mod_revision))
+}
+
+test(
+  'the first service outlives a process, ends on Ctrl-C, and has a deletion undone',
+  LONG,
+  async () => {
+    const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
+    const ports: Record<string, number[]> = { 71: peers, 72: clients, 81: web }
+    const page = readPage('apps/docs/start/service.md')
+      .replaceAll(
+        /(\d\d)00 \+ (\w+)/g,
+        (_, kind: string, n: string) => `[${ports[kind]!.join()}][${n} - 1]`,
+      )
+      .replaceAll(':7201', `:${clients[0]}`)
+    const cwd = await prepare(page, ['notes.mjs'])
+    const startMember = (at: number): ChildProcess => start(['notes.mjs', `${at + 1}`], { cwd })
+
+    const first = MEMBERS.map(startMember)
+    expect(await ask(web[0]!, 'PUT /milk')).toBe('milk')
+    for (const port of web) expect(await ask(port, 'GET /')).toBe('milk')
+    await stop(first[0]!, 'SIGKILL')
+    expect(await ask(web[1]!, 'PUT /oars')).toBe('milk oars')
+    first[0] = startMember(0)
+    expect(await ask(web[0]!, 'GET /')).toBe('milk oars')
+
+    const coracle = `"${process.execPath}" "${join(root, 'apps/kv-server/dist/main.js')}"`
+    const [, putBack] = /^coracle (backup put-back .*)/m.exec(page)!
+    await awaitBackup(clients[0]!, 'app')
+    const before = new Date().toISOString()
+    expect(await ask(web[2]!, 'DELETE /oars')).toBe('milk')
+    await promisify(exec)(`${coracle} ${putBack} --yes`, { cwd, env: { before } })
+    expect(await ask(web[0]!, 'GET /')).toBe('milk oars')
+    expect(await Promise.all(first.map((child) => stop(child, 'SIGINT')))).toEqual([0, 0, 0])
+  },
+)
+
+test(
+  'the service for production keeps its orders through a rollout and two disasters',
+  LONG,
+  async () => {
+    const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
+    const page = readPage('apps/docs/operate/service.md')
+    const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
+    const founders = peers.map((port) => `127.0.0.1:${port}`)
+    const optionsOf = (at: number) => ({
+      cwd,
+      env: {
+        ADDRESS: founders[at],
+        FOUNDERS: founders.join(),
+        SECRET: 's'.repeat(32),
+        DATA: `data-${at}`,
+        ARCHIVE: 'archive',
+        PORT: `${web[at]}`,
+        CLIENTS: `127.0.0.1:${clients[at]}`,
+      },
+    })
+    const startMember = (at: number): ChildProcess => start(['service.mjs'], optionsOf(at))
+    const order = (at: number, key: string): Promise<string> =>
+      ask(web[at]!, 'POST /orders', { 'idempotency-key': key })
+
+    let processes = MEMBERS.map(startMember)
+    for (const port of web) await ask(port, 'GET /ready')
+    const id = await order(0, 'first')
+
+    expect(await stop(processes[0]!, 'SIGTERM')).toBe(0)
+    expect(await order(1, 'first')).toBe(id)
+    await order(2, 'second')
+    processes[0] = startMember(0)
+    expect(await ask(web[0]!, 'GET /orders')).toBe('2')
+    await awaitBackup(clients[0]!, 'shop')
+    const metrics = await ask(web[0]!, 'GET /metrics')
+    for (const name of page.match(/coracle_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `)
+
+    for (const [action, emptied] of [
+      ['restore', MEMBERS],
+      ['recover', [1, 2]],
+    ] as const) {
+      expect(await Promise.all(processes.map((child) => stop(child, 'SIGTERM')))).toEqual([0, 0, 0])
+      for (const at of emptied) await rename(join(cwd, `data-${at}`), join(cwd, `${action}-${at}`))
+      await promisify(execFile)(process.execPath, ['rescue.mjs', action], optionsOf(0))
+      processes = MEMBERS.map(startMember)
+      for (const port of web) expect(await ask(port, 'GET /orders')).toBe('2')
+    }
+  },
+)
