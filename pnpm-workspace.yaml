@@ -17,6 +17,8 @@ catalog:
   '@grpc/grpc-js': ^1.14.7
   '@keyv/etcd': ^2.1.1
   '@microsoft/api-extractor': ^7.61.0
+  '@opentelemetry/api': ^1.9.0
+  '@opentelemetry/sdk-trace-node': ^2.12.0
   '@peculiar/asn1-schema': ^3.1.0
   '@peculiar/asn1-x509': ^3.1.0
   '@preact/signals': ^2.12.0
