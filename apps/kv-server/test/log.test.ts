@@ -13,15 +13,16 @@ function directory(): string {
 test('the log is written to every output, and appended to existing files', async () => {
   const [a, b] = ['a.log', 'b.log'].map((name) => join(directory(), name)) as [string, string]
   for (const msg of ['first', 'second']) {
-    const { log, flush } = openLog({ level: 'info', format: 'json', outputs: [a, b, a] })
+    const { log, settle, flush } = openLog({ level: 'info', format: 'json', outputs: [a, b, a] })
     log.info(msg)
     log.debug('not this')
+    log.info('last')
+    await settle()
     flush()
   }
   const messages = (path: string): string[] =>
     [...readFileSync(path, 'utf8').matchAll(/"msg":"(\w+)"/g)].map(([, msg = '']) => msg)
-  // Another thread may still be writing a line when the log is flushed.
-  for (const path of [a, b]) await expect.poll(() => messages(path)).toEqual(['first', 'second'])
+  for (const path of [a, b]) expect(messages(path)).toEqual(['first', 'last', 'second', 'last'])
 })
 
 test('an unwritable log output is an error in one line', () => {

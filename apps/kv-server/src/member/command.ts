@@ -21,12 +21,14 @@ export async function runMemberCommand(
   }
   const settings = await withPorts(asked.settings)
   const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
-  const { log, flush, tell } = openLog({
+  const { log, settle, flush, tell } = openLog({
     level: settings['log-level'],
     format: settings['log-format'],
     outputs: settings['log-outputs'],
   })
   process.once('exit', flush)
   tell(`Starting a member, with its data in ${config.dataDir} ...\n`)
-  return runMember(config, { log, tell, warnings: [...asked.warnings, ...config.remarks] })
+  return runMember(config, { log, tell, warnings: [...asked.warnings, ...config.remarks] }).finally(
+    settle,
+  )
 }

@@ -1,5 +1,6 @@
 /** The log of a member: JSON lines with etcd's field names, or readable text. */
 import { fstatSync, openSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import pc from 'picocolors'
 import { type DestinationStream, type Logger, pino } from 'pino'
@@ -19,11 +20,15 @@ export interface LogOptions {
 /** A log with its outputs. */
 export interface OpenLog {
   readonly log: Log
+  /** Waits for a write that is under way, which `flush` would overtake. Gives up after a second. */
+  readonly settle: () => Promise<void>
   /** Writes buffered lines, before the process exits. */
   readonly flush: () => void
   /** Prints a text to outputs that are terminals. */
   readonly tell: (text: string) => void
 }
+
+const SETTLE_MS = 1_000
 
 /** Throws a {@link UsageError} if a file is not writable. */
 export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): OpenLog {
@@ -34,14 +39,24 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
     const prefix = isJournal(target) ? syslogPrefix : () => ''
     return { stream: openOutput(target), isTerminal, formatted, prefix }
   })
+  const writing = new Set<DestinationStream>()
+  for (const { stream } of streams) {
+    const end = (): void => void writing.delete(stream)
+    stream.on('drain', end).on('error', end)
+  }
   const destination: DestinationStream = {
     write(line) {
-      for (const { stream, formatted, prefix } of streams)
+      for (const { stream, formatted, prefix } of streams) {
+        writing.add(stream)
         stream.write(prefix(line) + formatted(line))
+      }
     },
   }
   return {
     log: createLog(level, destination),
+    async settle() {
+      for (let ms = 0; writing.size > 0 && ms < SETTLE_MS; ms++) await setTimeout(1)
+    },
     flush: () => streams.forEach(({ stream }) => stream.flushSync()),
     tell(text) {
       for (const { stream, isTerminal } of streams) if (isTerminal) stream.write(text)
