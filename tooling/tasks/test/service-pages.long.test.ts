@@ -99,7 +99,7 @@ test(
     expect(await ask(web[0]!, 'GET /')).toBe('milk oars')
 
     const coracle = `"${process.execPath}" "${join(root, 'apps/kv-server/dist/main.js')}"`
-    const [, putBack] = /^coracle (backup put-back .*)/m.exec(page)!
+    const [, putBack] = /^coracle (backup put-back .*\n.*)/m.exec(page)!
     await awaitBackup(clients[0]!, 'app')
     const before = new Date().toISOString()
     expect(await ask(web[2]!, 'DELETE /oars')).toBe('milk')
@@ -146,15 +146,15 @@ test(
     const metrics = await ask(web[0]!, 'GET /metrics')
     for (const name of page.match(/coracle_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `)
 
-    for (const [action, emptied] of [
-      ['restore', MEMBERS],
-      ['recover', [1, 2]],
+    for (const [action, emptied, restarted] of [
+      ['restore', MEMBERS, MEMBERS],
+      ['recover', [1, 2], [0]],
     ] as const) {
       expect(await Promise.all(processes.map((child) => stop(child, 'SIGTERM')))).toEqual([0, 0, 0])
       for (const at of emptied) await rename(join(cwd, `data-${at}`), join(cwd, `${action}-${at}`))
       await promisify(execFile)(process.execPath, ['rescue.mjs', action], optionsOf(0))
-      processes = MEMBERS.map(startMember)
-      for (const port of web) expect(await ask(port, 'GET /orders')).toBe('2')
+      processes = restarted.map(startMember)
+      for (const at of restarted) expect(await ask(web[at]!, 'GET /orders')).toBe('2')
     }
   },
 )
