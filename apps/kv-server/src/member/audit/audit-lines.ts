@@ -14,6 +14,8 @@ import { type Destination, openDestination } from './destination.ts'
 const MAX_PENDING_BYTES = 16 << 20
 /** Lines gather for this long after each write, so that a busy member makes few system calls. */
 const GATHER_MS = 100
+/** Lines leave the heap in pieces of this size, or the garbage collector would copy them while they wait. */
+const PIECE_LENGTH = 8 << 10
 /** A full pipe usually has room again at once. The pause doubles up to this. */
 const MAX_RETRY_MS = 1_000
 /** A shutdown waits this long for the destination. */
@@ -45,13 +47,16 @@ export async function openAuditLog(
 }
 
 export class AuditLines implements AuditLog, AsyncDisposable {
-  /** Of the queue and of the batch that is being written. A character counts as one byte. */
-  pendingBytes = 0
   readonly #destination: Destination
   readonly #log: AuditLinesOptions['log']
   readonly #member: string
   readonly #clock: NonNullable<AuditLinesOptions['clock']>
-  #queue: string[] = []
+  /** The queue: full pieces, and then the newest lines. */
+  readonly #pieces: Buffer[] = []
+  #newest = ''
+  #queuedLines = 0
+  /** Of the pieces, and of the batch that is being written. */
+  #encodedBytes = 0
   /** Lines that were lost after the last one in the queue. */
   #lost = 0
   /** Lines that were neither written nor reported as lost in the audit log. */
@@ -66,6 +71,10 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#log = log
     this.#member = JSON.stringify(member)
     this.#clock = clock
+  }
+
+  get pendingBytes(): number {
+    return this.#encodedBytes + this.#newest.length
   }
 
   /** Throws if the line is lost. */
@@ -102,20 +111,28 @@ export class AuditLines implements AuditLog, AsyncDisposable {
         time,
         text: `{"ts":"${new Date(time).toISOString()}","member":${this.#member},`,
       }
-    const line = `${this.#head.text}${JSON.stringify(fields).slice(1)}\n`
-    this.#queue.push(line)
-    this.pendingBytes += line.length
+    this.#newest += `${this.#head.text}${JSON.stringify(fields).slice(1)}\n`
+    this.#queuedLines += 1
+    if (this.#newest.length >= PIECE_LENGTH) this.#encodeNewest()
+  }
+
+  #encodeNewest(): void {
+    const piece = Buffer.from(this.#newest)
+    this.#pieces.push(piece)
+    this.#encodedBytes += piece.length
+    this.#newest = ''
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#queue.length > 0 || this.#lost > 0) {
-      const records = this.#queue.length + this.#lost
+    while (this.#queuedLines > 0 || this.#lost > 0) {
+      const records = this.#queuedLines + this.#lost
       if (this.#lost > 0) this.#enqueue({ lost: this.#lost })
-      const batch = this.#queue.join('')
-      this.#queue = []
+      this.#encodeNewest()
+      const batch = Buffer.concat(this.#pieces.splice(0))
+      this.#queuedLines = 0
       this.#lost = 0
-      if (!(await this.#writeWhole(Buffer.from(batch)))) return
-      this.pendingBytes -= batch.length
+      if (!(await this.#writeWhole(batch))) return
+      this.#encodedBytes -= batch.length
       this.#unwritten -= records
       await this.#clock.sleep(GATHER_MS)
     }
