@@ -28,7 +28,8 @@ export async function runMemberCommand(
   })
   process.once('exit', flush)
   tell(`Starting a member, with its data in ${config.dataDir} ...\n`)
-  return runMember(config, { log, tell, warnings: [...asked.warnings, ...config.remarks] }).finally(
-    settle,
-  )
+  const warnings = [...asked.warnings, ...config.remarks]
+  const exitCode = await runMember(config, { log, tell, warnings })
+  await settle()
+  return exitCode
 }

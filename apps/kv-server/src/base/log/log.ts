@@ -41,7 +41,7 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
   })
   const writing = new Set<DestinationStream>()
   for (const { stream } of streams) {
-    const end = (): void => void writing.delete(stream)
+    const end = (): boolean => writing.delete(stream)
     stream.on('drain', end).on('error', end)
   }
   const destination: DestinationStream = {
