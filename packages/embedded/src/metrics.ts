@@ -6,8 +6,11 @@ import { checkFunction, checkString } from '@coracle/raft-core/checks'
 /** Returns metrics in the text format of Prometheus, as `metrics` of a database of tables does. */
 export type MetricsSource = () => string | Promise<string>
 
+/** What a line is about: the help or the type of a metric, or a series. */
+const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
+
 export class MetricsPage {
-  readonly ofServer: EtcdMetrics = { ...etcdMetrics(), formatOthers: () => this.#formatSources() }
+  readonly ofServer: EtcdMetrics = { ...etcdMetrics(), addOthers: (own) => this.#addSources(own) }
   readonly #sources = new Set<MetricsSource>()
   readonly #log: Log
 
@@ -25,11 +28,9 @@ export class MetricsPage {
 
   readonly format = (): Promise<string> => formatAllMetrics(this.ofServer)
 
-  /** Two databases describe the same metrics, and the format allows that only once. */
-  async #formatSources(): Promise<string> {
+  async #addSources(own: string): Promise<string> {
     const texts = await Promise.all(Array.from(this.#sources, (source) => this.#ask(source)))
-    const lines = new Set(texts.flatMap((text) => text.split('\n')))
-    return Array.from(lines, (line) => line && `${line}\n`).join('')
+    return merge([own, ...texts])
   }
 
   /** A source that fails must not hide the others. */
@@ -44,4 +45,24 @@ export class MetricsPage {
       return ''
     }
   }
+}
+
+/**
+ * Two databases have the same metrics, and prom-client's defaults have some of the server's. The format wants
+ * the lines of a metric together, and one for each subject, so the first stays.
+ */
+function merge(texts: readonly string[]): string {
+  const metrics = new Map<string, Map<string, string>>()
+  for (const text of texts) {
+    let name = ''
+    for (const line of text.split('\n')) {
+      const [subject, described] = SUBJECT.exec(line) ?? []
+      if (subject === undefined) continue
+      name = described ?? name
+      const lines = metrics.get(name) ?? new Map<string, string>()
+      metrics.set(name, lines)
+      if (!lines.has(subject)) lines.set(subject, `${line}\n`)
+    }
+  }
+  return [...metrics.values()].flatMap((lines) => [...lines.values()]).join('')
 }

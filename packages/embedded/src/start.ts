@@ -57,7 +57,7 @@ export interface RunningEmbedded extends Embedded {
   metrics(this: void): Promise<string>
   /**
    * Adds a source to those metrics, until the returned function is called. Each scrape waits for it. If it
-   * fails, that is logged, and it is left out.
+   * fails, that is logged, and it is left out. So is, silently, a series that the server or an earlier source has.
    *
    * @example
    * server.addMetrics(db.metrics)

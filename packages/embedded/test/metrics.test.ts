@@ -19,6 +19,19 @@ test('/metrics has those of the server, of the cluster and of each source, descr
   expect(await server.metrics()).toMatch(/^etcd_server_has_leader 1$.*count{name="a"} 1\n$/ms)
 })
 
+test('the lines of a metric stand together, and none that the server has is repeated', async () => {
+  await using server = await startEmbedded({ ...QUIET, location: await newDirectory() })
+  const cpu = 'process_cpu_seconds_total'
+  const others = `# HELP ${cpu} As prom-client has it.\n# TYPE ${cpu} counter\n${cpu} -1\n`
+  for (const name of ['a', 'b']) server.addMetrics(() => countOf(name)() + others)
+  server.addMetrics(() => '# TYPE last gauge\nlast 1')
+  server.addMetrics(countOf('c'))
+  const text = await server.metrics()
+  expect(text).toContain('count{name="a"} 1\ncount{name="b"} 1\ncount{name="c"} 1\n# TYPE last')
+  expect(text.match(new RegExp(cpu, 'g'))).toHaveLength(3)
+  expect(text).not.toContain(`${cpu} -1`)
+})
+
 test('a source that fails is logged, and hides no other', async () => {
   const types: string[] = []
   await using server = await startEmbedded({

@@ -18,9 +18,9 @@ export function metricsEndpoint(metrics: EtcdMetrics): Endpoint {
  *
  * @internal
  */
-export async function formatAllMetrics({ registry, formatOthers }: EtcdMetrics): Promise<string> {
-  const [own, others = ''] = await Promise.all([registry.metrics(), formatOthers?.()])
-  return own.replaceAll(SEVERAL_LABELS, sortLabels) + others
+export async function formatAllMetrics({ registry, addOthers }: EtcdMetrics): Promise<string> {
+  const own = (await registry.metrics()).replaceAll(SEVERAL_LABELS, sortLabels)
+  return addOthers === undefined ? own : await addOthers(own)
 }
 
 /** As Go writes them, since scripts search for whole lines: by name, and the bound of a bucket last. */

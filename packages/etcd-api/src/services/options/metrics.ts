@@ -33,9 +33,9 @@ export interface EtcdMetrics {
    */
   findLongestAppendMs?(since: number): number
   /**
-   * Further text for `/metrics`. Never rejects.
+   * Makes the text of `/metrics` from that of the registry. Never rejects.
    *
    * @internal
    */
-  readonly formatOthers?: () => Promise<string>
+  readonly addOthers?: (own: string) => Promise<string>
 }
