@@ -44,6 +44,10 @@ const TIMEOUT_MS = 10_000
  */
 export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit): Promise<void> {
   const { table: name, key, value, modRevision } = edit
+  if (modRevision === 0 && [key].flat().some(mayBeRounded))
+    throw new RangeError(
+      'a number in the key is too large to keep its digits: write it as a string',
+    )
   const [summary] = (await fetchContents(new Reader(etcd, prefix), name)).tables
   if (summary === undefined) throw new RangeError(`the database has no table ${name}`)
   refuse(summary.obstacle)
@@ -97,6 +101,10 @@ function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDataba
 
 function refuse(obstacle: string | null): void {
   if (obstacle !== null) throw new TablesError('INCOMPATIBLE', obstacle)
+}
+
+function mayBeRounded(part: unknown): boolean {
+  return typeof part === 'number' && Math.abs(part) > Number.MAX_SAFE_INTEGER
 }
 
 function compact(json: string): string {

@@ -77,6 +77,13 @@ describe('an edit', () => {
     expect(await toCode(edit('ada', text))).toBe('TypeError')
   })
 
+  test('makes no row whose key has lost digits', async () => {
+    await open()
+    const key = JSON.parse('["acme", 9007199254740993]') as Key
+    const row = { table: 'users', key, value: Buffer.from('{}'), modRevision: 0 }
+    await expect(writeRow(server.etcd, 'db/', row)).rejects.toThrow('write it as a string')
+  })
+
   test('is made only over the row that was shown', async () => {
     const db = await open()
     const { modRevision } = (await server.etcd.get('db/users/ada'))!
