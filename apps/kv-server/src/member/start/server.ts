@@ -66,7 +66,10 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   const environment = systemEnvironment()
   const durable = parts.stateMachine?.cooperative(environment)
   const stateMachine = parts.stateMachine ?? kvStateMachine()
-  const metrics = { ...etcdMetrics(), formatOthers: async () => formatPriority(config) }
+  const metrics = {
+    ...etcdMetrics(),
+    addOthers: async (own: string) => own + formatPriority(config),
+  }
   const logEvent = logEvents(log)
   const node = await startNode<KvResult>({
     id: config.member.nodeId,
