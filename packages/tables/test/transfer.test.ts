@@ -51,6 +51,20 @@ test('every kind of key and row comes back as it was, however the bytes are cut'
   expect(await db.read(({ copy }) => copy.list())).toEqual(await db.read(({ any }) => any.list()))
 })
 
+test('a text may be cut within a character', async () => {
+  const db = fixture.open(TABLES)
+  await db.importRows('any', '{"key":1,"value":"😀"}'.split(''))
+  expect(await db.read(({ any }) => any.get(1))).toBe('😀')
+})
+
+test('convert may be asynchronous, and its rejection names the line', async () => {
+  const db = fixture.open(TABLES)
+  const convert = async ({ id }: Record<string, unknown>) =>
+    id === 2 ? await Promise.reject(new Error('no')) : { key: id, value: 0 }
+  const error = await failureOf(db.importRows('any', ['{"id":1}\n{"id":2}'], { convert }))
+  expect(error).toMatchObject({ line: 2, imported: 1, cause: { message: 'no' } })
+})
+
 test('an import fills the indexes, and reads little more than it has written', async () => {
   const db = fixture.open(TABLES)
   let writtenAtEnd = 0

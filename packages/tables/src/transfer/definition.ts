@@ -5,12 +5,17 @@ import type { Key } from '../format/keys.ts'
 /** JSON lines in UTF-8, in pieces of any size: a stream of Node or of the web, or an array. */
 export type ImportSource = AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>
 
+interface Converted {
+  readonly key: unknown
+  readonly value: unknown
+}
+
 export interface ImportOptions {
   /**
    * Makes a row of what a line has, such as `(row) => ({ key: row.id, value: row })`. It is called once for
    * each line. Default: a line is `{ "key": …, "value": … }`, as `exportRows` writes it.
    */
-  convert?(this: void, line: Record<string, unknown>): { key: unknown; value: unknown }
+  convert?(this: void, line: Record<string, unknown>): Converted | PromiseLike<Converted>
   /**
    * Whether a line replaces another row with its key. Otherwise that is an error, while an equal row is not.
    * Default false.

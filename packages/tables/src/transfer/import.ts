@@ -82,7 +82,7 @@ export class Import {
       if (done) return false
       bytes += line.length + 1
       const parsed = this.#line < fromLine ? null : parseLine(line)
-      if (parsed !== null) this.#waiting.push(toLine(this.#line, convert(parsed)))
+      if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
       if (++this.#line % LINES_PER_TURN === 0) await this.#walker.store.pacer.rest()
     }
     return true

@@ -19,8 +19,7 @@ const DOUBLE_DIGITS = 17
 export async function* splitLines(source: ImportSource): AsyncGenerator<Buffer, void> {
   let begun: Buffer[] = []
   let begunBytes = 0
-  for await (const piece of source) {
-    const bytes = toBuffer(piece)
+  for await (const bytes of toBuffers(source)) {
     let from = 0
     for (let to; (to = bytes.indexOf(NEWLINE, from)) >= 0; from = to + 1) {
       const rest = bytes.subarray(from, to)
@@ -75,8 +74,20 @@ function toDigits(number: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(number.replace(/\.|e.*/gi, ''))?.[0] ?? ''
 }
 
-function toBuffer(piece: Uint8Array | string): Buffer {
-  if (typeof piece === 'string') return Buffer.from(piece)
+/** A text may be cut between the two halves of a character, each of which alone would become U+FFFD. */
+async function* toBuffers(source: ImportSource): AsyncGenerator<Buffer, void> {
+  let half = ''
+  for await (const piece of source) {
+    if (typeof piece === 'string') {
+      const text = half + piece
+      half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : ''
+      yield Buffer.from(text.slice(0, text.length - half.length))
+    } else yield toBuffer(piece)
+  }
+  yield Buffer.from(half)
+}
+
+function toBuffer(piece: Uint8Array): Buffer {
   if (ArrayBuffer.isView(piece))
     return Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
   throw new TypeError(`the source must yield text or bytes, not ${typeof piece}`)
