@@ -84,6 +84,9 @@ describe.runIf(hasTools)('the guide', () => {
   })
 
   test('to monitoring and troubleshooting name metrics that a member has', async () => {
+    await a.run(`echo ETCD_AUDIT_LOG_PATH=/var/lib/coracle/audit.log >> /etc/coracle.env
+systemctl restart coracle
+`)
     const metrics = await (await fetch(own.here('http://10.0.0.1:2381/metrics'))).text()
     const quoted = rules + pageOf('operate/monitoring') + pageOf('operate/troubleshooting')
     for (const name of quoted.match(/\b(etcd|coracle|os|process)_\w+/g)!)
