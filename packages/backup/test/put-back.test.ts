@@ -11,10 +11,12 @@ async function withSaved(
   pairs: Record<string, string>,
   prepare?: (client: EtcdClient) => Promise<unknown>,
 ) {
-  const { client, to: from } = await newBackedUp()
+  const { client, to: from, runner } = await newBackedUp()
   await Promise.all(Object.entries(pairs).map(([key, value]) => client.put(key, value)))
   await prepare?.(client)
   const revision = await saved(client)
+  // Its status would take revisions between those that the tests count.
+  await runner.close()
   const plan = async (prefix: string): Promise<PutBack> => {
     await using state = await openBackup({ from, revision })
     return await planPutBack(client, state, { prefix })
