@@ -7,6 +7,7 @@ import { Choice } from '../parts/layout.tsx'
 import { useConflict } from './conflict.tsx'
 import { DatabaseWarning } from './database-warning.tsx'
 import { fromBase64, fromHex, indented, isJson, textOf, toBase64, toHex } from './encodings.ts'
+import { KeyField } from './key-field.tsx'
 
 interface Draft {
   readonly format: 'Text' | 'Hex'
@@ -31,21 +32,7 @@ export function Editor({ name, pair }: { name: Key; pair?: Pair }) {
       {...confirmation}
       action={bytes && (() => save(bytes))}
     >
-      {pair ? (
-        <p class="key">{key}</p>
-      ) : (
-        <label>
-          Key
-          <input
-            class="mono"
-            required
-            spellcheck={false}
-            autocapitalize="off"
-            value={key}
-            onInput={(event) => setKey(event.currentTarget.value)}
-          />
-        </label>
-      )}
+      <KeyField value={key} exists={pair !== undefined} onInput={setKey} />
       <DatabaseWarning name={key} />
       <textarea
         aria-label="New value"

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import type { Key, Pair, Table } from '../api.ts'
 import { request } from '../data/request.ts'
 import { useConflict } from '../keys/conflict.tsx'
+import { KeyField } from '../keys/key-field.tsx'
 import { fromBase64, indented, toBase64 } from '../keys/encodings.ts'
 import { Value } from '../keys/value.tsx'
 import { Dialog } from '../parts/dialog.tsx'
@@ -32,22 +33,12 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
       {...confirmation}
       action={fault === null ? save : null}
     >
-      {row ? (
-        <p class="key">{key}</p>
-      ) : (
-        <label>
-          Key
-          <input
-            class="mono"
-            required
-            placeholder={'ada, 42, "42" or ["acme", 42]'}
-            spellcheck={false}
-            autocapitalize="off"
-            value={key}
-            onInput={(event) => setKey(event.currentTarget.value)}
-          />
-        </label>
-      )}
+      <KeyField
+        value={key}
+        exists={row !== undefined}
+        placeholder={'ada, 42, "42" or ["acme", 42]'}
+        onInput={setKey}
+      />
       <textarea
         aria-label="Row as JSON"
         rows={conflict ? 6 : 16}

@@ -19,6 +19,7 @@ import { isPlainObject } from '../format/json.ts'
 import { decodeKey, prefixRange, successor } from '../format/keys.ts'
 import type { Layout } from '../format/layout.ts'
 import { KEYS_AND_GROUPS, QueueLayout } from '../queues/jobs.ts'
+import { countByState } from './jobs.ts'
 import { type ByteRange, maybeParse, type Reader, toRest } from './reader.ts'
 
 export interface Contents {
@@ -161,8 +162,7 @@ async function isQueue(
 
 function summarizeQueue(spaces: Spaces, name: string): QueueSummary {
   const count = (space: string): number => spaces.get(space)?.count ?? 0
-  const running = Math.min(count(`${name}.claims`), count(name))
-  return { name, waiting: count(name) - running, running, dead: count(`${name}.dead`) }
+  return { name, ...countByState(count(name), count(`${name}.claims`), count(`${name}.dead`)) }
 }
 
 async function summarizeTable(

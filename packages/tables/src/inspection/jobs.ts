@@ -35,6 +35,16 @@ export async function fetchJobs(
   return { jobs: pairs.map((pair) => toFoundJob(layout, pair)), next }
 }
 
+/** By the numbers of keys. They are not counted at one revision, so there may be more claims than jobs. */
+export function countByState(
+  jobs: number,
+  claims: number,
+  dead: number,
+): Record<JobQuery['state'], number> {
+  const running = Math.min(claims, jobs)
+  return { waiting: jobs - running, running, dead }
+}
+
 /** The earliest time at which a waiting job is due. It is not exact if there are too many groups to look at. */
 export async function fetchOldest(
   reader: Reader,

@@ -2,7 +2,7 @@
 import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 import { prefixRange } from '../format/keys.ts'
-import { fetchOldest } from '../inspection/jobs.ts'
+import { countByState, fetchOldest } from '../inspection/jobs.ts'
 import { Reader } from '../inspection/reader.ts'
 import type { AttemptCounts } from '../queues/delivery.ts'
 import { QueueLayout } from '../queues/jobs.ts'
@@ -74,9 +74,8 @@ async function fetchState(store: Store, queue: string, signal: AbortSignal): Pro
     count(dead),
     fetchOldest(reader, queue),
   ])
-  const running = Math.min(claimed, all)
   return {
-    jobs: { waiting: all - running, running, dead: died },
+    jobs: countByState(all, claimed, died),
     overdueMs: Math.max(0, reader.date - (oldest?.dueAt ?? Infinity)),
   }
 }
