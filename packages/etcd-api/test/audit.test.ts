@@ -248,10 +248,14 @@ test('a replay of another cluster’s history is one record', async () => {
   expect(audit.take()).toEqual([{ method: 'Replay', remote, outcome: 'ok' }])
 })
 
-test('a log that throws fails no call, and its losses are counted', async () => {
-  const write = (): never => {
-    throw new Error('full')
-  }
+const throwFull = (): never => {
+  throw new Error('full')
+}
+
+test.for<[string, () => unknown]>([
+  ['throws', throwFull],
+  ['rejects', () => Promise.reject(new Error('full'))],
+])('a log that %s fails no call, and its losses are counted', async ([, write]) => {
   await using harness = await startHarness({ audit: { write, pendingBytes: 7 } })
   await harness.client.call('KV/Put', { key: text('a') })
   const samples = await samplesAt(harness.address)

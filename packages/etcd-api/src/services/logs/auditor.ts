@@ -4,6 +4,7 @@ import type { ServiceContext } from '../context/context.ts'
 import { counter, gauge } from '../metrics/collect.ts'
 import type { AuditLog } from '../options/request-logs.ts'
 import { type EndedCall, FEW_ITEMS, isDenial, toRecord } from './call-record.ts'
+import { callGuarded } from './guarded.ts'
 
 /** All that a transaction may have by default. A refused one gets few, since anybody can send it. */
 const MAX_ITEMS = 128
@@ -16,6 +17,9 @@ export function auditor(
 ): (ended: EndedCall) => void {
   let records = 0
   let lost = 0
+  const lose = (): void => {
+    lost += 1
+  }
   const metric = (name: string, help: string) => ({ name: `coracle_audit_${name}`, help })
   counter(registry, metric('records_total', 'Calls that were audited.'), () => records)
   counter(registry, metric('records_lost_total', 'Records that the log refused.'), () => lost)
@@ -24,10 +28,6 @@ export function auditor(
     const isDenied = isDenial(ended.result)
     if (!isDenied && !ended.topic.isAudited(ended.request as never)) return
     records += 1
-    try {
-      log.write(toRecord(ended, isDenied ? FEW_ITEMS : MAX_ITEMS, context))
-    } catch {
-      lost += 1
-    }
+    callGuarded(() => log.write(toRecord(ended, isDenied ? FEW_ITEMS : MAX_ITEMS, context)), lose)
   }
 }

@@ -1,4 +1,5 @@
 import type { SlowRequestLog } from '../options/request-logs.ts'
+import { callGuarded } from './guarded.ts'
 
 /** When one request is slow, thousands usually are, and the first few tell why. */
 const MAX_PER_WINDOW = 10
@@ -38,10 +39,10 @@ export class BoundedWarnings {
   }
 
   #warn(describe: () => Fields, message: string): void {
-    try {
-      this.#log.warn(describe(), message)
-    } catch {
-      // There is no other log to tell, and the request must not fail for it.
-    }
+    // If it fails, there is no other log to tell, and the request must not fail for it.
+    callGuarded(
+      () => this.#log.warn(describe(), message),
+      () => {},
+    )
   }
 }

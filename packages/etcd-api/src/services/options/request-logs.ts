@@ -36,8 +36,8 @@ export interface CallRecord {
  */
 export interface AuditLog {
   /**
-   * Called before the response is sent, so it must not block. If it throws, the call is not affected,
-   * and the record counts in `coracle_audit_records_lost_total`.
+   * Called before the response is sent, so it must not block. If it throws or rejects, the call is not
+   * affected, and the record counts in `coracle_audit_records_lost_total`.
    */
   write(record: CallRecord): void
   /** How much waits to be written, for `coracle_audit_pending_bytes`. Default 0. */
@@ -46,7 +46,7 @@ export interface AuditLog {
 
 /** Warnings about what is slow: at most ten in ten seconds of each kind, and then a count of the rest. */
 export interface SlowRequestLog {
-  /** Takes the arguments of a method of pino. If it throws, that warning is lost. */
+  /** Takes the arguments of a method of pino. If it throws or rejects, that warning is lost. */
   warn(fields: Readonly<Record<string, unknown>>, message: string): void
   /** For a unary call, in milliseconds, as etcd's `--warning-unary-request-duration`. Default 300. */
   readonly requestMs?: number
