@@ -3,7 +3,7 @@
  * catalog as those of old code do. Only the schemas are not stored, and so are not checked.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { TablesError } from './base/errors.ts'
+import { isTablesError, TablesError } from './base/errors.ts'
 import { type OpenDatabase, database } from './database.ts'
 import { toText } from './format/bytes.ts'
 import { findExpiryField } from './format/catalog.ts'
@@ -74,7 +74,10 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
   })
 }
 
-/** Each change is a transaction. Resolves with how many found their job as it was; rejects as `writeRow` does. */
+/**
+ * Each change is a transaction. Resolves with how many found their job as it was, and rejects as `writeRow` does.
+ * A damaged job can only be discarded, and does not keep the others from a retry.
+ */
 export async function changeJobs(
   etcd: EtcdClient,
   prefix: string,
@@ -86,10 +89,15 @@ export async function changeJobs(
   if (queues.length === 0) return 0
   await using db = open(etcd, prefix, { [name]: queue() })
   const results = changes.map((change) =>
-    db.transaction((handles) => {
-      const jobs = handles[name] as unknown as QueueHandle
-      return change.verb === 'cancel' ? jobs.cancel(change) : jobs[change.verb](change.id)
-    }),
+    db
+      .transaction((handles) => {
+        const jobs = handles[name] as unknown as QueueHandle
+        return change.verb === 'cancel' ? jobs.cancel(change) : jobs[change.verb](change.id)
+      })
+      .catch((error: unknown) => {
+        if (change.verb === 'retry' && isTablesError(error, 'UNREADABLE')) return false
+        throw error
+      }),
   )
   return (await Promise.all(results)).filter(Boolean).length
 }

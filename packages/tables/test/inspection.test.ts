@@ -162,6 +162,13 @@ describe('rows', () => {
     },
   )
 
+  test('are found by their expiry, as a time or in milliseconds', async () => {
+    await open()
+    await edit('ada', { until: '2999-01-01T00:00:00Z' })
+    for (const time of ['2999-01-01T01:00+01:00', `${Date.UTC(2999, 0)}`])
+      expect(await findKeys({ index: '_expiry', values: [time] })).toEqual(['ada'])
+  })
+
   test('that the service does not get are shown with the reason', async () => {
     await (await open()).close()
     await server.etcd.put('db/users/ada', '{"until":1}')
@@ -212,6 +219,19 @@ describe('jobs', () => {
       { name: 'jobs', waiting: 0, running: 1, dead: 0 },
     ])
     await Promise.all([db.close(), working])
+  })
+
+  test('that are damaged hold up no retry, and can be discarded', async () => {
+    const db = await open()
+    await db.transaction(({ jobs }) => jobs.add(1))
+    await kill(db, 1)
+    const { revision } = await server.etcd.put('db/jobs.dead/0', '{"id":7}')
+    const { ids } = await fetchDeadIds(read(), { queue: 'jobs', revision })
+    for (const verb of ['retry', 'discard'] as const) {
+      const changes = ids.map((id) => ({ verb, id }))
+      expect(await changeJobs(server.etcd, 'db/', 'jobs', changes)).toBe(1)
+    }
+    expect((await fetchContents(read())).queues).toMatchObject([{ waiting: 1, dead: 0 }])
   })
 
   test('that were dead at a revision are retried with their keys and groups', async () => {

@@ -38,7 +38,7 @@ test('every kind of key and row comes back as it was, however the bytes are cut'
   const db = fixture.open(TABLES)
   const values = [
     null,
-    'a\n"b"\\ 😀\u2028',
+    'a\n"b"\\ 😀\u0085\u2028\u2029',
     [1e21, 0.1 + 0.2, 2 ** 60],
     { id: '12345678901234567890' },
   ]
@@ -46,6 +46,7 @@ test('every kind of key and row comes back as it was, however the bytes are cut'
   await db.transaction(({ any }) => keys.forEach((key, at) => any.put(key, values[at])))
   const lines = await collect(db.exportRows('any'))
   expect(lines[0]).toBe('{"key":-1.5,"value":null}\n')
+  expect(lines[1]).toContain(String.raw`\u0085\u2028\u2029`)
   const bytes = Array.from(Buffer.from(lines.join('')), (byte) => Uint8Array.of(byte))
   expect(await db.importRows('copy', bytes)).toBe(4)
   expect(await db.read(({ copy }) => copy.list())).toEqual(await db.read(({ any }) => any.list()))
@@ -95,6 +96,10 @@ test.each<[string | Uint8Array, RegExp]>([
   ['{"key":true,"value":1}', /a key must be/],
   ['{"key":9007199254740993,"value":1}', /9007199254740993 would be rounded/],
   ['{"key":1,"value":["\\\\",12345678901234.567891]}', /567891 would be rounded/],
+  ['{"key":9007199254740993e0,"value":1}', /993e0 would be rounded/],
+  ['{"key":1,"value":90071992547409.93}', /409.93 would be rounded/],
+  ['{"key":1,"value":1e-400}', /1e-400 would be rounded/],
+  ['x'.repeat(33 << 20), /it has over/],
   [user(900, 5), /users\[900]\.mail is invalid/],
   [user(900, '3@x'), /byMail/],
   [user(3, 'other'), /another row with the key 3/],
@@ -114,6 +119,13 @@ test.each<[string | Uint8Array, RegExp]>([
     expect(await db.importRows('users', source, { fromLine: 43 })).toBe(1)
   },
 )
+
+test('a double is taken with as many digits as another program has printed', async () => {
+  const db = fixture.open(TABLES)
+  const numbers = '[0.10000000000000001,5.684341886080802e-14,1.2345678901234568e+25,5e-324]'
+  await db.importRows('any', [`{"key":1,"value":${numbers}}`])
+  expect(await db.read(({ any }) => any.get(1))).toEqual(JSON.parse(numbers))
+})
 
 test('an import can be repeated, and replaces other rows only if it is told to', async () => {
   const db = fixture.open(TABLES)

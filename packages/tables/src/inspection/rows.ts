@@ -88,7 +88,7 @@ async function select(
   let range = prefixRange(space)
   let start = space
   for (const [at, typed] of values.entries()) {
-    const readings = listReadings(typed).map((value) => toIndexed(fields[at], value))
+    const readings = listReadings(typed, fields[at]).map((value) => toIndexed(fields[at], value))
     const ranges = readings.map((value) => tupleRange(start + encodeParts([value])))
     const counts = await Promise.all(ranges.map((each) => reader.count(each)))
     const found = ranges.find((_, each) => counts[each] !== 0)
@@ -102,8 +102,9 @@ async function select(
   return { range, isByBeginning: false }
 }
 
-function listReadings(typed: string): Scalar[] {
-  const value = maybeParse(typed)
+function listReadings(typed: string, field: StoredField | undefined): Scalar[] {
+  const isTime = typeof field === 'object' && field.time
+  const value = (isTime ? toTime(typed) : undefined) ?? maybeParse(typed)
   const isScalar = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)
   return isScalar ? [value as Scalar, typed] : [typed]
 }

@@ -118,7 +118,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   }
 
   retry(id: string): Promise<boolean> {
-    return this.#takeDead(id, async (draft, job) => {
+    return this.#takeDead(id, async (draft, [key, text]) => {
+      const job = parseJob(key, text)
       if (job.key !== undefined) await loadHolder(draft, this.#layout, job.key)
       this.#enqueue(this.#toEntry(id, job, 0))
     })
@@ -163,14 +164,14 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return group === undefined ? prefixRange(this.#layout.jobs) : this.#layout.pendingIn(group)
   }
 
-  #takeDead(id: string, use: (draft: Draft, job: Job) => unknown): Promise<boolean> {
+  #takeDead(id: string, use: (draft: Draft, dead: Found) => unknown): Promise<boolean> {
     return this.#context.read(async (draft) => {
       checkType('id', id, 'string')
       const key = this.#layout.deadJob(id)
       const text = await draft.get(key)
       if (text === undefined) return false
       this.#context.write(key, undefined)
-      await use(draft, parseJob(key, text))
+      await use(draft, [key, text])
       return true
     })
   }

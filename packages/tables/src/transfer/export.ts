@@ -13,6 +13,7 @@ import { parseRowKey } from '../tables/entries.ts'
 import { hasExpired } from '../tables/expiry.ts'
 import { skipPast } from '../tables/listing.ts'
 import { readCatalog } from '../tables/values.ts'
+import { formatLine } from './json-lines.ts'
 
 const PAGE_BYTES = 1 << 20
 const MAX_PAGE_ROWS = 1_000
@@ -51,7 +52,7 @@ export async function* formatRows(
     for (const { key: stored, value: text = '', keyBytes } of page) {
       if (keyBytes) throw new TablesError('UNREADABLE', `the key ${stored} is not UTF-8`)
       const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
-      if (!moment.hasExpired(row.value)) yield `${JSON.stringify(row)}\n`
+      if (!moment.hasExpired(row.value)) yield formatLine(row)
       bytes += stored.length + text.length
     }
     const last = page[limit - 1]

@@ -53,7 +53,7 @@ export class Import {
 
   /** Resolves with the number of rows. */
   async run(source: ImportSource): Promise<number> {
-    const lines = splitLines(source)
+    const lines = splitLines(source, this.#options.fromLine ?? 1)
     try {
       for (let hasMore = true; hasMore;) {
         const [read] = await Promise.allSettled([
@@ -76,12 +76,12 @@ export class Import {
 
   /** Resolves with false at the end of the source. */
   async #read(lines: AsyncIterator<Buffer>): Promise<boolean> {
-    const { convert = toEntry, fromLine = 1 } = this.#options
+    const { convert = toEntry } = this.#options
     for (let bytes = 0; bytes < MAX_WAITING_BYTES && this.#waiting.length < MAX_WAITING_ROWS;) {
       const { done, value: line } = await lines.next()
       if (done) return false
       bytes += line.length + 1
-      const parsed = this.#line < fromLine ? null : parseLine(line)
+      const parsed = parseLine(line)
       if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
       if (++this.#line % LINES_PER_TURN === 0) await this.#walker.store.pacer.rest()
     }

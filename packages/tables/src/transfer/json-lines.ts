@@ -1,4 +1,4 @@
-/** Reads JSON lines, and refuses what would silently arrive as something else. */
+/** Writes and reads JSON lines, and refuses what would silently arrive as something else. */
 import { isUtf8 } from 'node:buffer'
 import { formatError } from '../base/errors.ts'
 import { isPlainObject } from '../format/json.ts'
@@ -7,26 +7,41 @@ import type { ImportSource } from './definition.ts'
 const NEWLINE = 0x0a
 /** Twice the largest row of an embedded server. A file without line feeds must not fill the memory. */
 const MAX_LINE_BYTES = 32 << 20
-/** With fewer digits in a row, a number is never rounded. */
-const MANY_DIGITS = /[\d.]{16}/
+/** With fewer digits in a row and a shorter exponent, a number is never rounded. */
+const MANY_DIGITS = /[\d.]{16}|\de-\d{3}/i
 const ESCAPE = /\\./g
 /** In JSON without escapes. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
-/** Programs print a double with up to so many digits, of which the last may mean nothing. */
+/** Programs print a double with up to so many digits, where JavaScript takes as few as it can. */
 const DOUBLE_DIGITS = 17
+/** JSON allows these in a string, but Python's `splitlines` and newer versions of `readline` end a line there. */
+const OTHER_LINE_ENDS = /[\u0085\u2028\u2029]/g
 
-/** Each line is valid only until the next is asked for. Throws a RangeError for one that is too long. */
-export async function* splitLines(source: ImportSource): AsyncGenerator<Buffer, void> {
+export function formatLine(value: unknown): string {
+  const escape = (end: string): string => `\\u${end.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return `${JSON.stringify(value).replace(OTHER_LINE_ENDS, escape)}\n`
+}
+
+/**
+ * Each line is valid only until the next is asked for. Throws a RangeError for one that is too long. Those
+ * before `fromLine` come empty, whatever they have.
+ */
+export async function* splitLines(
+  source: ImportSource,
+  fromLine: number,
+): AsyncGenerator<Buffer, void> {
+  let line = 1
   let begun: Buffer[] = []
   let begunBytes = 0
   for await (const bytes of toBuffers(source)) {
     let from = 0
     for (let to; (to = bytes.indexOf(NEWLINE, from)) >= 0; from = to + 1) {
-      const rest = bytes.subarray(from, to)
+      const rest = bytes.subarray(line++ < fromLine ? to : from, to)
       yield begunBytes === 0 ? rest : Buffer.concat([...begun, rest])
       begun = []
       begunBytes = 0
     }
+    if (line < fromLine) continue
     // A copy, since a source may fill the same memory again.
     begun.push(Buffer.from(bytes.subarray(from)))
     begunBytes += bytes.length - from
@@ -64,9 +79,11 @@ function parse(text: string): unknown {
 }
 
 function isRounded(token: string): boolean {
-  const digits = toDigits(token)
+  const [digits, number] = [toDigits(token), Number(token)]
+  if (digits === toDigits(String(number))) return false
   const isInteger = /^\d+(?:\.0*)?$/.test(token)
-  return isInteger ? digits !== toDigits(String(Number(token))) : digits.length > DOUBLE_DIGITS
+  if (isInteger || digits.length > DOUBLE_DIGITS) return true
+  return digits !== toDigits(number.toPrecision(digits.length))
 }
 
 /** The significant ones. */
