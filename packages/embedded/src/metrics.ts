@@ -1,6 +1,7 @@
 /** One page of metrics for a process: those of its server, of its cluster, and of what the service adds. */
 import type { Log } from '@coracle/cluster'
 import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
+import type { Environment } from '@coracle/raft-core'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'
 
 /** Returns metrics in the text format of Prometheus, as `metrics` of a database of tables does. */
@@ -8,14 +9,18 @@ export type MetricsSource = () => string | Promise<string>
 
 /** What a line is about: the help or the type of a metric, or a series. */
 const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
+/** Half the time for which Prometheus waits by default. */
+const SOURCE_TIMEOUT_MS = 5_000
 
 export class MetricsPage {
   readonly ofServer: EtcdMetrics = { ...etcdMetrics(), addOthers: (own) => this.#addSources(own) }
   readonly #sources = new Set<MetricsSource>()
   readonly #log: Log
+  readonly #clock: Pick<Environment, 'every'>
 
-  constructor(log: Log) {
+  constructor(log: Log, clock: Pick<Environment, 'every'>) {
     this.#log = log
+    this.#clock = clock
   }
 
   readonly add = (source: MetricsSource): (() => void) => {
@@ -33,10 +38,10 @@ export class MetricsPage {
     return merge([own, ...texts])
   }
 
-  /** A source that fails must not hide the others. */
+  /** A source that fails or hangs must not hide the others. */
   async #ask(source: MetricsSource): Promise<string> {
     try {
-      const text = await source()
+      const text = await this.#waitFor(source)
       checkString('its result', text)
       return text
     } catch (error) {
@@ -44,6 +49,16 @@ export class MetricsPage {
       this.#log({ level: 'warn', type: 'metrics-failed', message })
       return ''
     }
+  }
+
+  #waitFor(source: MetricsSource): Promise<string> {
+    let cancel: () => void
+    return new Promise<string>((resolve, reject) => {
+      cancel = this.#clock.every(SOURCE_TIMEOUT_MS, () =>
+        reject(new Error(`it has not answered in ${SOURCE_TIMEOUT_MS} ms`)),
+      )
+      Promise.resolve(source()).then(resolve, reject)
+    }).finally(() => cancel())
   }
 }
 

@@ -14,6 +14,7 @@ import { type ClusteredServer, type EtcdServerOptions, startServer } from '@cora
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
+import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareRunner } from './backups/continuous.ts'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
@@ -56,8 +57,8 @@ export interface RunningEmbedded extends Embedded {
    */
   metrics(this: void): Promise<string>
   /**
-   * Adds a source to those metrics, until the returned function is called. Each scrape waits for it. If it
-   * fails, that is logged, and it is left out. So is, silently, a series that the server or an earlier source has.
+   * Adds a source to those metrics, until the returned function is called. If it fails, or takes over 5 s, that
+   * is logged, and it is left out. So is, silently, a series that the server or an earlier source has.
    *
    * @example
    * server.addMetrics(db.metrics)
@@ -122,7 +123,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const space = loggedDiskSpace(log)
   const keys = openKeys(member.location, space)
   const forwarding = new Forwarding()
-  const page = new MetricsPage(log)
+  const page = new MetricsPage(log, systemEnvironment())
   const metrics = page.ofServer
   try {
     const server = await startServer({
@@ -143,6 +144,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         forward: forwarding.forward,
         metrics,
         isDiskFull: space.isFull,
+        serverVersion: manifest.version,
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },

@@ -6,6 +6,7 @@ import { startServer } from '@coracle/etcd-api'
 import { fileStateFiles } from '@coracle/storage-file'
 import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import manifest from '../package.json' with { type: 'json' }
 import {
   type Embedded,
   type EmbeddedOptions,
@@ -112,7 +113,10 @@ test('a member reports on its peers, and a survivor can be recovered', async () 
   const [a, b] = (await Promise.all(options.map(start))) as [Embedded, Embedded]
   await eventually(() => fill(a))
   const id = (await b.client.raw.call('etcdserverpb.Maintenance/Status', {})).header!.member_id
-  const { status } = await a.client.raw.call('coracle.Inspection/Report', { member_id: id })
+  const { status, version } = await a.client.raw.call('coracle.Inspection/Report', {
+    member_id: id,
+  })
+  expect(version).toBe(manifest.version)
   expect(status?.header?.member_id).toEqual(id)
   await Promise.all([a.close(), b.close()])
   await recoverEmbedded({ location: locations[0]! })

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { startEmbedded } from '../src/index.ts'
+import { MetricsPage } from '../src/metrics.ts'
 import { newDirectory, QUIET } from './support.ts'
 
 const countOf = (name: string) => (): string => `# TYPE count gauge\ncount{name="${name}"} 1\n`
@@ -44,4 +45,23 @@ test('a source that fails is logged, and hides no other', async () => {
   expect(await server.metrics()).toContain('count{name="a"} 1')
   expect(types.filter((type) => type === 'metrics-failed')).toHaveLength(2)
   expect(() => server.addMetrics(7 as never)).toThrow('source must be a function')
+})
+
+test('a source that hangs is left out when its time is over, and no timer stays', async () => {
+  const timers = new Set<() => void>()
+  const messages: string[] = []
+  const page = new MetricsPage(({ message }) => messages.push(message), {
+    every(_, beat) {
+      timers.add(beat)
+      return () => timers.delete(beat)
+    },
+  })
+  page.add(() => new Promise(() => {}))
+  page.add(countOf('a'))
+  const text = page.format()
+  await vi.waitFor(() => expect(timers.size).toBe(1))
+  for (const beat of timers) beat()
+  expect(await text).toContain('count{name="a"} 1')
+  expect(messages).toEqual([expect.stringContaining('has not answered in 5000 ms')])
+  expect(timers.size).toBe(0)
 })

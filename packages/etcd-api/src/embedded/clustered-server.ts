@@ -46,7 +46,7 @@ export interface ClusteredServerOptions<Started extends StartedMember>
    */
   readonly parts?: Pick<
     EtcdServerOptions,
-    'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull'
+    'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
   > & {
     /** In the member list. Default: the id. */
     readonly name: string | undefined
