@@ -2,21 +2,17 @@
  * The keys of every release are read, and written on, by this version. All samples are checked against
  * the values here, so change none of them.
  */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { type Database, type Key, queue, table, typed } from '../src/index.ts'
 import { fetchContents, fetchJobs, fetchRows, Reader } from '../src/inspect.ts'
+import { HOUR_MS, NOW, useSampleFolder } from './key-samples.ts'
 import { useServer } from './support.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()
-
-/** Jobs are due by the wall clock, so it stands still at this time. */
-const NOW = 1_000_000_000_000
-const HOUR_MS = 3_600_000
+const sample = useSampleFolder()
 
 /** In their order. */
 const KEYS: readonly Key[] = [
@@ -49,21 +45,9 @@ const INDEXED_TAGS = {
 }
 
 type Db = Database<typeof TABLES>
-/** A key, its value, and whether it has a lease. */
-type Sample = [string, string, boolean][]
 
-let directory: string
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'coracle-tables-'))
-  vi.setSystemTime(NOW)
-})
-afterEach(async () => {
-  vi.useRealTimers()
-  await rm(directory, { recursive: true })
-})
-
-/** Takes the keys while the database is open and a handler runs, as a crash leaves them. */
-async function write(): Promise<Sample> {
+/** Saves the keys while the database is open and a handler runs, as a crash leaves them. */
+async function write(): Promise<string[]> {
   await using db = server.open(TABLES)
   await db.transaction(({ rows, users, tags }) => {
     for (const { key, value } of ROWS) rows.put(key, value)
@@ -92,8 +76,7 @@ async function write(): Promise<Sample> {
     jobs.add({ fate: 'waiting' }, { delayMs: 1 })
     jobs.add({ fate: 'delayed' }, { delayMs: 2 * HOUR_MS })
   })
-  const { pairs } = await server.etcd.range({ prefix: '' })
-  return pairs.map(({ keyText, text, lease }) => [keyText, text, lease !== 0n])
+  return await sample.save(server.etcd)
 }
 
 async function failOnce(db: Db, fate: string, options: object): Promise<void> {
@@ -107,19 +90,15 @@ async function failOnce(db: Db, fate: string, options: object): Promise<void> {
   await working
 }
 
-/** Checks the sample in the directory on an empty server. */
+/** Checks the sample on an empty server. */
 async function check(): Promise<void> {
-  const sample = JSON.parse(await readFile(join(directory, 'keys.json'), 'utf8')) as Sample
-  const lease = await server.etcd.leases.grant(3_600)
-  await Promise.all(
-    sample.map(([key, value, hasLease]) => server.etcd.put(key, value, hasLease ? { lease } : {})),
-  )
+  const endLeases = await sample.load(server.etcd)
   await checkInspection()
   await using db = server.open(TABLES)
   expect(await db.transaction(() => 'ran again', { idempotencyKey: 'call 1' })).toEqual(['result'])
   await checkRows(db)
   await checkIndexes(db)
-  await checkJobs(db, () => server.etcd.leases.revoke(lease.id))
+  await checkJobs(db, endLeases)
   await checkFilling()
 }
 
@@ -206,14 +185,13 @@ async function checkFilling(): Promise<void> {
 }
 
 test('this version writes keys for the tests of later versions', async () => {
-  const sample = await write()
+  const keys = await write()
   for (const kind of ['.deleted', '.filled', '.results', '.sessions', 'jobs.claims'])
     expect(
-      sample.some(([key]) => key.startsWith(`db/${kind}/`)),
+      keys.some((key) => key.startsWith(`db/${kind}/`)),
       kind,
     ).toBe(true)
-  await writeFile(join(directory, 'keys.json'), JSON.stringify(sample))
-  await released.maybeRecord(directory, null)
+  await released.maybeRecord(sample.directory, null)
   await server.etcd.delete({ prefix: '' })
   await check()
 })
@@ -221,7 +199,7 @@ test('this version writes keys for the tests of later versions', async () => {
 test.each(released.releases())(
   'the rows, indexes, jobs and results of %s are read and changed',
   async (release) => {
-    await released.unpack(release, { into: directory })
+    await released.unpack(release, { into: sample.directory })
     await check()
   },
 )
