@@ -12,6 +12,16 @@ import { installedBy, projectWith, readPage, root } from './example-projects.ts'
 const PATIENTLY = { timeout: 60_000, interval: 200 }
 const LONG = { timeout: 240_000 }
 const MEMBERS = [0, 1, 2]
+/** A request that makes its call only after the signal to stop, and one that tells whether it has arrived. */
+const SLOW_ROUTES = `let arrived
+const routes = {
+  'GET /arrived': () => arrived.toString(),
+  async 'POST /slow'() {
+    arrived = true
+    await once(process, 'SIGTERM')
+    await new Promise(setImmediate)
+    return await db.transaction(placeOrder)
+  },`
 
 /** Writes the programs of the page into a new project. Their elections and backups are quicker than by default. */
 async function prepare(page: string, files: readonly string[]): Promise<string> {
@@ -114,7 +124,7 @@ test(
   LONG,
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
-    const page = readPage('apps/docs/operate/service.md')
+    const page = readPage('apps/docs/operate/service.md').replace('const routes = {', SLOW_ROUTES)
     const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
     const founders = peers.map((port) => `127.0.0.1:${port}`)
     const optionsOf = (at: number) => ({
@@ -137,9 +147,12 @@ test(
     for (const port of web) await ask(port, 'GET /ready')
     const id = await order(0, 'first')
 
+    const slow = fetch(`http://127.0.0.1:${web[0]}/slow`, { method: 'POST' })
+    await ask(web[0]!, 'GET /arrived')
     expect(await stop(processes[0]!, 'SIGTERM')).toBe(0)
+    const { status, headers } = await slow
+    expect([status, headers.get('connection')]).toEqual([200, 'close'])
     expect(await order(1, 'first')).toBe(id)
-    await order(2, 'second')
     processes[0] = startMember(0)
     expect(await ask(web[0]!, 'GET /orders')).toBe('2')
     await awaitBackup(clients[0]!, 'shop')
