@@ -1,6 +1,6 @@
 /** The cluster that is followed. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
-import { toSafeInteger } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, toSafeInteger } from '@coracle/etcd-protocol'
 
 export interface Source {
   readonly client: EtcdClient
@@ -11,7 +11,8 @@ export const ANY_KEY: Uint8Array = Uint8Array.of(0)
 
 /** Linearizable: afterwards, the member has applied everything up to the result. */
 export async function fetchRevision({ client }: Source, signal?: AbortSignal): Promise<number> {
-  const request = { key: ANY_KEY, count_only: true }
+  // Any key would do. With this one, the console's statistics tell who asks.
+  const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)
 }
