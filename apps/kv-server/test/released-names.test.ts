@@ -20,7 +20,8 @@ function released(kind: string): readonly string[] {
 let cluster: TestCluster
 let member: TestMember
 beforeAll(async () => {
-  cluster = await startCluster({ size: 1 })
+  // The audit log has metrics of its own.
+  cluster = await startCluster({ size: 1, options: () => ({ flags: ['--audit-log-path=stdout'] }) })
   member = cluster.members[0] as TestMember
   if (PROMISED_VERSION !== undefined) await recordNames()
 })
