@@ -14,21 +14,27 @@ test('old machines that close at once leave all votes to the new ones', async ()
   expect(votersAt(e)).toBe('def')
 })
 
-test('a member that has heard nobody for a while still hands its vote over', async () => {
-  const { machines, transports } = await startFleet()
-  const [a, b, c, d] = machines
-  await d.start(JOIN)
-  transports.partition(
-    [a.member.node.id],
-    [b, c, d].map(({ member }) => member.node.id),
-  )
-  await pass(1_200)
-  const closed = a.member.close()
-  transports.heal()
-  await closed
-  await d.member.node.read()
-  expect(votersAt(d)).toBe('bcd')
-})
+test.for(['leader', 'follower'])(
+  'a %s that has heard nobody for a while still hands its vote over',
+  async (role) => {
+    const { machines, transports } = await startFleet()
+    const [a, b, c, d] = machines
+    await d.start(JOIN)
+    const leader = await findLeader([a, b, c])
+    const closing = [a, b, c].find((each) => (each === leader) === (role === 'leader'))!
+    const others = [a, b, c, d].filter((each) => each !== closing)
+    transports.partition(
+      [closing.member.node.id],
+      others.map(({ member }) => member.node.id),
+    )
+    await pass(1_200)
+    const closed = closing.member.close()
+    transports.heal()
+    await closed
+    await d.member.node.read()
+    expect(votersAt(d)).toBe(others.map(({ address }) => address).join(''))
+  },
+)
 
 test('a hand-over waits for a successor that catches up slowly', async () => {
   const { machines, transports } = await startFleet({ maxPromotionLag: 1, maxMessageBytes: 1 })

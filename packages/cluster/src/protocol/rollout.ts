@@ -7,6 +7,7 @@ import { DEFAULT_VOTERS } from '../options.ts'
 import { nextRepair, type Policy } from './healing.ts'
 import type { Roster, Standing } from './roster.ts'
 import {
+  hasMajority,
   hasOutlasted,
   isBesideVoter,
   isClosing,
@@ -27,12 +28,13 @@ export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): st
 function awaitedByClose(member: Standing, roster: Roster, policy: Policy): string | undefined {
   if (!member.isVoter) return undefined
   if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
-  // A leader that was just elected does not know yet which learners run, and which voters are gone.
+  const voters = listVoters(roster)
+  // A leader that was just elected does not know yet which learners run, and which voters are gone. One that
+  // hears no majority may be cut off itself.
   const mayRun = (each: Standing): boolean =>
-    !each.isResponsive && each.silentMs < policy.electionMs
+    !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
     return 'a learner to answer'
-  const voters = listVoters(roster)
   const others = voters.filter((voter) => !isClosing(voter))
   const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
   const answering = others.filter((voter) => hasOutlasted(voter, member, policy))
