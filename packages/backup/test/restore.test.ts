@@ -1,10 +1,12 @@
 import { cp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import type { Event } from '@coracle/etcd-protocol/wire'
+import type { AuthState, KvStateMachine } from '@coracle/kv-state-machine'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
-import { encodeBatch } from '../src/archive/records.ts'
+import { type ChangeRecord, encodeBatch } from '../src/archive/records.ts'
 import {
   type BackupError,
   listBackups,
@@ -13,6 +15,7 @@ import {
   verifyBackups,
 } from '../src/index.ts'
 import { decodeChanges, readChanges, revisionOf } from '../src/restore/files.ts'
+import { Ledger } from '../src/restore/ledger.ts'
 import {
   fetchPairs,
   fetchStatus,
@@ -50,6 +53,12 @@ function failureOf(options: MomentOptions): Promise<BackupError> {
     () => expect.unreachable('it was restored'),
     (error: BackupError) => error,
   )
+}
+
+/** Without the short lease of the runner. */
+function listTtls(state: KvStateMachine): number[] {
+  const ttls = state.leases().map(({ ttl }) => ttl)
+  return ttls.filter((ttl) => ttl > 60).sort((a, b) => a - b)
 }
 
 function useFakeDate(): (time: string) => void {
@@ -161,28 +170,63 @@ test('the changes lead past a damaged full backup, which is named', async () => 
   expect((await verifyBackups({ from })).problems).toEqual([expect.stringContaining(newest)])
 })
 
-test.for(['agree', 'disagree'])('files of two runners overlap, and %s', async (how) => {
-  const { client, from, revisions, middle } = await newArchive()
+/** Saves the revisions of some files again as one, as a runner does that was paused. It has nothing else. */
+async function writeOverlap(
+  from: string,
+  { first, count }: { first: string; count: number },
+  change: (event: Event) => void = () => {},
+): Promise<void> {
   using archive = await openArchive(from, {})
-  const files = (await archive.list(NEVER)).timelines[0]!.changes
-  const both = files.slice(files.findIndex(({ name }) => name === middle)).slice(0, 2)
-  const read = await Promise.all(both.map((file) => readChanges(archive, file, { signal: NEVER })))
-  const events = both.flatMap((file, i) =>
+  const all = (await archive.list(NEVER)).timelines[0]!.changes
+  const files = all.slice(all.findIndex(({ name }) => name === first)).slice(0, count)
+  const read = await Promise.all(files.map((file) => readChanges(archive, file, { signal: NEVER })))
+  const events = files.flatMap((file, i) =>
     decodeChanges(file, read[i]!).flatMap((record) => record.events),
   )
-  if (how === 'disagree')
-    Object.assign(events.find((each) => revisionOf(each) === revisions[1])!.kv!, {
-      value: Buffer.from('x'),
-    })
-  const { time } = both[1]!
-  const body = [
-    await encodeBatch({ revisions: [{ number: 0, events, bytes: 0 }] }, { since: time, time }),
-  ]
-  await archive.write(
-    { ...both[1]!, after: both[0]!.after },
-    { header: read[0]!.header, body },
-    NEVER,
-  )
+  events.forEach(change)
+  const last = files.at(-1)!
+  const times = { since: last.time, time: last.time }
+  const body = [await encodeBatch({ revisions: [{ number: 0, events, bytes: 0 }] }, times)]
+  await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
+}
+
+test('users and leases count although another runner has overtaken their revisions', async () => {
+  const { client, to: from, runner } = await newBackedUp()
+  const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
+  const untilSaved = (...ttls: number[]) =>
+    until(async () => `${listTtls(await restore({ from }))}` === `${ttls}`)
+  await untilSaved(500, 600)
+  const first = await findFile(from, await saved(client, 'a'))
+  await saved(client, 'b')
+  await client.users.add({ name: 'ada', password: null })
+  await Promise.all([client.leases.revoke(ended), client.leases.revoke(reused)])
+  await client.leases.grant(700)
+  await untilSaved(700)
+  await until(async () => (await restore({ from })).auth.user('ada') !== null)
+  await client.put('c', '', { lease: await client.leases.grant(800, { id: reused.id }) })
+  await saved(client, 'd')
+  await runner.close()
+  await writeOverlap(from, { first, count: Infinity })
+  const state = await restore({ from })
+  expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
+})
+
+test('a lease that has got a key stays, although a record from before says that its id has ended', () => {
+  const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
+  const ledger = new Ledger({} as AuthState, [])
+  ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
+  ledger.applyRest({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
+  expect(ledger.leases()).toMatchObject([{ id: 7n }])
+  ledger.applyRest({ ...record, ended: [{ ID: 7 }] }, 11)
+  expect(ledger.leases()).toEqual([])
+})
+
+test.for(['agree', 'disagree'])('files of two runners overlap, and %s', async (how) => {
+  const { client, from, revisions, middle } = await newArchive()
+  await writeOverlap(from, { first: middle, count: 2 }, (event) => {
+    if (how === 'disagree' && revisionOf(event) === revisions[1])
+      Object.assign(event.kv!, { value: Buffer.from('x') })
+  })
   const revision = revisions[2]
   if (how === 'disagree') {
     expect(await failureOf({ from })).toMatchObject({

@@ -8,6 +8,8 @@ import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
 export class Ledger {
   auth: AuthState
   readonly #ttls: Map<bigint, number>
+  /** The last revision at which each lease has got a key. */
+  readonly #usedAt = new Map<bigint, number>()
 
   constructor(auth: AuthState, leases: readonly Lease[]) {
     this.auth = auth
@@ -26,17 +28,27 @@ export class Ledger {
     const ttls = new Map(granted.map(({ ID, TTL }) => [toBigInt(ID), toSafeInteger(TTL)]))
     for (const { kv } of events) {
       const id = toBigInt(kv?.lease)
-      if (id !== 0n) this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FORMER_TTL_SECONDS)
+      if (id === 0n) continue
+      this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FORMER_TTL_SECONDS)
+      this.#usedAt.set(id, toSafeInteger(kv?.mod_revision))
     }
   }
 
-  /** Takes the rest of a record that is not before the state. */
-  applyRest({ granted, ended, leases, auth }: ChangeRecord): void {
+  /**
+   * Takes the rest of a record that ends at this revision. The state may be ahead of it, by the file of another
+   * runner: a lease that has got keys since then may be a new one with the same id, and stays.
+   */
+  applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
+    const end = (id: bigint): void => {
+      if ((this.#usedAt.get(id) ?? 0) > revision) return
+      this.#ttls.delete(id)
+      this.#usedAt.delete(id)
+    }
     for (const { ID, TTL } of granted) this.#ttls.set(toBigInt(ID), toSafeInteger(TTL))
-    for (const { ID } of ended) this.#ttls.delete(toBigInt(ID))
+    for (const { ID } of ended) end(toBigInt(ID))
     if (leases !== undefined) {
       const alive = new Set(leases.map(BigInt))
-      for (const id of this.#ttls.keys()) if (!alive.has(id)) this.#ttls.delete(id)
+      for (const id of this.#ttls.keys()) if (!alive.has(id)) end(id)
     }
     if (auth !== undefined && !isBefore(auth, this.auth)) this.auth = auth
   }

@@ -103,7 +103,10 @@ export class Replay {
     for (const record of records) {
       const last = record.events.at(-1)
       position = last === undefined ? position : revisionOf(last)
-      if (this.#end === null && position >= this.revision) this.#applyRecord(record, position)
+      if (this.#end !== null || position < this.#full.revision) continue
+      if (position >= this.revision) this.#applyRecord(record, position)
+      // Another runner has saved these revisions, but perhaps not the leases and users between them.
+      else if (record.time <= this.#target.time) this.#ledger.applyRest(record, position)
     }
   }
 
@@ -121,7 +124,7 @@ export class Replay {
       revisionOf(event) > this.revision && revisionOf(event) <= reached
     this.#ledger.applyEvents(record, record.events.filter(isNew))
     if (position > revision) this.#end = 'target'
-    else this.#ledger.applyRest(record)
+    else this.#ledger.applyRest(record, position)
     if (reached > this.revision || position <= revision)
       this.time = Math.max(this.time, record.time)
     this.revision = reached
