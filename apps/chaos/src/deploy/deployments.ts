@@ -74,6 +74,10 @@ export const DEPLOYMENTS: Readonly<Record<string, Deployment>> = {
     await fleet.awaitReady(machine)
     await fleet.stopAll([machine])
     await expectRefusal(fleet, machine, 'belongs to another cluster')
+    // The members warn of it until it takes the way out.
+    await rm(machine.data, { recursive: true })
+    await fleet.start(machine)
+    await fleet.stopAll([machine])
   }),
 
   async 'back up and restore'(fleet, chosen) {
