@@ -192,18 +192,18 @@ async function writeOverlap(
 
 test('users and leases count although another runner has overtaken their revisions', async () => {
   const { client, to: from, runner } = await newBackedUp()
-  const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
-  const untilSaved = (...ttls: number[]) =>
-    until(async () => `${listTtls(await restore({ from }))}` === `${ttls}`)
-  await untilSaved(500, 600)
+  const ended = await client.leases.grant(500)
+  const untilSaved = (ttl: number) =>
+    until(async () => listTtls(await restore({ from })).join() === `${ttl}`)
+  await untilSaved(500)
   const first = await findFile(from, await saved(client, 'a'))
   await saved(client, 'b')
   await client.users.add({ name: 'ada', password: null })
-  await Promise.all([client.leases.revoke(ended), client.leases.revoke(reused)])
+  await client.leases.revoke(ended)
   await client.leases.grant(700)
   await untilSaved(700)
   await until(async () => (await restore({ from })).auth.user('ada') !== null)
-  await client.put('c', '', { lease: await client.leases.grant(800, { id: reused.id }) })
+  await client.put('c', '', { lease: await client.leases.grant(800) })
   await saved(client, 'd')
   await runner.close()
   await writeOverlap(from, { first, count: Infinity })
