@@ -35,6 +35,8 @@ export interface Surroundings {
   readonly db: Pick<OpenDatabase<Tables>, 'transaction' | 'read'>
   /** What a step of that type waits for. */
   readonly pause: () => Promise<void>
+  /** Of a helper's query. A linearizable one is no part of a local one, and may see a later revision. */
+  readonly consistency?: 'local' | 'linearizable'
 }
 
 class Thrown extends Error {
@@ -84,7 +86,8 @@ export function toOutput(error: unknown): Output {
 function runHelper(steps: readonly Step[], around: Surroundings): Promise<Output> {
   const body = (tables: object): Promise<Output> =>
     runSteps(tables as TransactionTables<Tables>, steps, around)
-  return (mayWrite(steps) ? around.db.transaction(body) : around.db.read(body)).catch(toOutput)
+  const { db, consistency = 'linearizable' } = around
+  return (mayWrite(steps) ? db.transaction(body) : db.read(body, { consistency })).catch(toOutput)
 }
 
 function debit(key: number, { db }: Surroundings): Promise<void> {

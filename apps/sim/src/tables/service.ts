@@ -172,13 +172,17 @@ export class Service {
   }
 
   #toBody(
-    { id, steps }: Operation,
+    { id, steps, isLocal }: Operation,
     isLarge: boolean,
     held: Held | undefined,
   ): (tables: TransactionTables<typeof TABLES>) => Promise<Output> {
     const hasJob = this.#world.plan.hasFollowers && this.#world.random.chance(0.2)
     return async (tables) => {
-      const output = await runSteps(tables, steps, { db: this.db, pause: () => this.#pause() })
+      const output = await runSteps(tables, steps, {
+        db: this.db,
+        pause: () => this.#pause(),
+        consistency: isLocal ? 'local' : 'linearizable',
+      })
       if (!mayWrite(steps)) return output
       tables.log.put(id, { id, output, held: held?.createRevision, hasJob })
       if (isLarge) tables.padding.put(id, 'x'.repeat(MAX_REQUEST_BYTES / 2))
