@@ -22,7 +22,8 @@ export type { Product }
 export const CORACLE: Product = {
   name: 'Coracle',
   get command() {
-    return coracle().command
+    // As the image and the archives start it.
+    return coracle().command.toSpliced(1, 0, '--max-semi-space-size=8')
   },
 }
 

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { figure, type Row } from '../report.ts'
 import { median } from '../statistics.ts'
 import { type Load, measureInTurns, MEMBER, startTrio, type Trio } from '../trio.ts'
+import { measureLargeState } from './large-state.ts'
 
 const PYSYNCOBJ = fileURLToPath(new URL('../pysyncobj-member.py', import.meta.url))
 
@@ -12,8 +13,13 @@ const LOADS: readonly Load[] = [
   { inFlight: 1, pace: 'together' },
 ]
 
-/** A replica beside bare `propose`: three processes, on files with fsync and TCP with a secret. */
 export async function* benchReplica(progress: (what: string) => void): AsyncGenerator<Row> {
+  yield* measureCalls(progress)
+  yield* measureLargeState()
+}
+
+/** A replica beside bare `propose`: three processes, on files with fsync and TCP with a secret. */
+async function* measureCalls(progress: (what: string) => void): AsyncGenerator<Row> {
   const peer = await pySyncObjRates(progress)
   await using replica = await startTrio(process.execPath, [MEMBER, 'replica'])
   await using bare = await startTrio(process.execPath, [MEMBER, 'bare'])

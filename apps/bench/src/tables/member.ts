@@ -1,11 +1,9 @@
 /** A process with an embedded member. It answers each `Order` with one message, and sends one when it serves. */
 import { on } from 'node:events'
-import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { type EmbeddedOptions, startEmbedded } from '@coracle/embedded'
+import { watchStalls, type WithStall } from '../stalls.ts'
 import { type CallLoad, type Consistency, openShop, timeCalls, type Timing } from './calls.ts'
 import { fill, increment, type Load, measure, openAccounts, type Usage } from './workload.ts'
-
-type WithStall<Result> = Result & { readonly longestStallMs: number }
 
 export interface Orders {
   fill(size: { readonly rows: number; readonly rowBytes: number }): Promise<null>
@@ -34,14 +32,6 @@ const orders: Orders = {
     const endpoint = server.addresses[0] ?? ''
     return { isLeader: role === 'leader', voters: membership.voters.length, endpoint }
   },
-}
-
-async function watchStalls<Result>(work: () => Promise<Result>): Promise<WithStall<Result>> {
-  const delays = monitorEventLoopDelay({ resolution: 5 })
-  delays.enable()
-  const result = await work()
-  delays.disable()
-  return { ...result, longestStallMs: delays.max / 1e6 }
 }
 
 process.send?.('serving')
