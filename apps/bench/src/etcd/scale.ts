@@ -15,6 +15,8 @@ const LOAD = { connections: 4, clients: 64 }
 const BYTES_PER_COMPACTION = 51_200_000
 export const FLAGS: readonly string[] = [`--quota-backend-bytes=${2 ** 35}`]
 export const MAX_SECONDS = 1_800
+/** With 5 GB, a new member of etcd 3.7 does not catch up with this load in 45 minutes on two cores. */
+const MAX_MEGABYTES_UNDER_LOAD = 1_000
 
 type Run = (cluster: Cluster, load: Partial<DataSetLoad>) => Promise<Measured>
 type Written = Measured & { readonly writtenBytes: number }
@@ -51,6 +53,8 @@ export async function* measureScale(
   if (megabytes >= 100) {
     const idle = await inTurn(all, 1, (cluster) => transfer(cluster, megabytes))
     yield row(['transfer to a new member', 'MB/s'], idle, (seconds) => megabytes / seconds)
+  }
+  if (megabytes >= 100 && megabytes <= MAX_MEGABYTES_UNDER_LOAD) {
     const busy = await inTurn(all, 1, (cluster) =>
       transferUnderLoad(cluster, megabytes, (seconds) => run(cluster, { seconds })),
     )

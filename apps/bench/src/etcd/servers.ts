@@ -43,6 +43,8 @@ export interface Learner extends AsyncDisposable {
 
 /** Running members with data on the disk and fsync. */
 export interface Cluster extends AsyncDisposable {
+  /** That of the product. */
+  readonly name: string
   /** The client addresses. */
   readonly addresses: readonly string[]
   /** The first member, which leads after the start. */
@@ -89,6 +91,7 @@ export async function startCluster(
     throw error
   }
   return {
+    name: product.name,
     addresses,
     leader: first.address,
     cpuMs: ofEach(cpuMsOf),

@@ -26,7 +26,9 @@ export async function transfer(
   if (leader === null) throw new Error('the leader does not respond')
   await using learner = await cluster.join()
   const failure = (why: string): Error =>
-    new Error(`the new member did not catch up: ${why}\n${learner.process.output}`)
+    new Error(
+      `the new member of ${cluster.name} did not catch up: ${why}\n${learner.process.output}`,
+    )
   const exited = learner.process.exited.then((exit) => failure(describeExit(exit)))
   const began = performance.now()
   for (;;) {
