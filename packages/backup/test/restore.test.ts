@@ -1,5 +1,6 @@
 import { cp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, KvStateMachine } from '@coracle/kv-state-machine'
 import { until } from '@coracle/tooling-test-support'
@@ -192,18 +193,19 @@ async function writeOverlap(
 
 test('users and leases count although another runner has overtaken their revisions', async () => {
   const { client, to: from, runner } = await newBackedUp()
-  const ended = await client.leases.grant(500)
-  const untilSaved = (ttl: number) =>
-    until(async () => listTtls(await restore({ from })).join() === `${ttl}`)
-  await untilSaved(500)
+  const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
+  const untilSaved = (...ttls: number[]) =>
+    until(async () => listTtls(await restore({ from })).join() === ttls.join())
+  await untilSaved(500, 600)
   const first = await findFile(from, await saved(client, 'a'))
   await saved(client, 'b')
   await client.users.add({ name: 'ada', password: null })
-  await client.leases.revoke(ended)
+  await Promise.all([client.leases.revoke(ended), client.leases.revoke(reused)])
   await client.leases.grant(700)
   await untilSaved(700)
   await until(async () => (await restore({ from })).auth.user('ada') !== null)
-  await client.put('c', '', { lease: await client.leases.grant(800) })
+  await client.raw.call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(reused.id), TTL: 800 })
+  await client.put('c', '', { lease: reused })
   await saved(client, 'd')
   await runner.close()
   await writeOverlap(from, { first, count: Infinity })
