@@ -7,7 +7,7 @@ import { run, vitest } from './steps.js'
 
 // All packages share one version.
 const { version } = JSON.parse(readFileSync('packages/raft-core/package.json', 'utf8'))
-const projects = ['kv-server', 'replica', 'tables', 'embedded', 'backup']
+const projects = ['kv-server', 'cluster', 'replica', 'tables', 'embedded', 'backup']
 const testData = () => vitest([...projects.map((name) => `--project=${name}`), 'test/released-'])
 
 const names = await run(process.execPath, ['tooling/tasks/api.js', '--release'], 'inherit')

@@ -1,20 +1,19 @@
 /** Commands, flags, environment variables, routes, gRPC methods and metrics of a release still exist. */
-import { appendFileSync, readFileSync } from 'node:fs'
 import { METHODS } from '@coracle/etcd-protocol'
-import { PROMISED_VERSION } from '@coracle/tooling-test-support'
+import { ReleasedNames } from '@coracle/tooling-test-support'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { COMMANDS } from '../src/commands.ts'
 import { FLAGS, parseCommandLine, toVariableName } from '../src/member/flags/parse.ts'
 import { startCluster, type TestCluster, type TestMember } from './members.ts'
 
-const FILE = new URL('released/names.txt', import.meta.url)
-const names = readFileSync(FILE, 'utf8')
-  .split('\n')
-  .filter((line) => line !== '' && !line.startsWith('#'))
+const names = new ReleasedNames(new URL('released/names.txt', import.meta.url))
 
 function released(kind: string): readonly string[] {
-  return names.filter((line) => line.startsWith(`${kind} `)).map((line) => line.split(' ')[1] ?? '')
+  return names
+    .list()
+    .filter((line) => line.startsWith(`${kind} `))
+    .map((line) => line.split(' ')[1] ?? '')
 }
 
 let cluster: TestCluster
@@ -23,7 +22,7 @@ beforeAll(async () => {
   // The audit log has metrics of its own.
   cluster = await startCluster({ size: 1, options: () => ({ flags: ['--audit-log-path=stdout'] }) })
   member = cluster.members[0] as TestMember
-  if (PROMISED_VERSION !== undefined) await recordNames()
+  names.maybeRecord(await listPresent())
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
@@ -33,8 +32,8 @@ async function metrics(): Promise<string[]> {
   return text.match(/(?<=^# TYPE )\S+/gm) ?? []
 }
 
-async function recordNames(): Promise<void> {
-  const present = [
+async function listPresent(): Promise<string[]> {
+  return [
     ...[...COMMANDS.keys()].map((name) => `command ${name}`),
     ...Object.keys(FLAGS).map((name) => `flag --${name}`),
     ...METHODS.map(({ service, method }) => `grpc /${service}/${method}`),
@@ -43,9 +42,6 @@ async function recordNames(): Promise<void> {
       .filter((name) => /^(coracle|etcd|grpc)_/.test(name))
       .map((name) => `metric ${name}`),
   ]
-  const added = present.filter((line) => !names.includes(line)).sort()
-  names.push(...added)
-  appendFileSync(FILE, added.map((line) => `${line}\n`).join(''))
 }
 
 /** Those of a kind that the question finds unknown. */

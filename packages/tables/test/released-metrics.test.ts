@@ -1,0 +1,13 @@
+import { ReleasedNames } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { queue } from '../src/index.ts'
+import { startBench } from './virtual.ts'
+
+const released = new ReleasedNames(new URL('released/metrics.txt', import.meta.url))
+
+test('every metric of a release exists, with its type', async () => {
+  const db = (await startBench()).open({ jobs: queue<string>() })
+  const present = (await db.metrics()).match(/(?<=^# TYPE ).*/gm) ?? []
+  released.maybeRecord(present)
+  expect(released.findLost(present)).toEqual([])
+})
