@@ -4,11 +4,12 @@
  *
  * @packageDocumentation
  */
-export { type RaftNode, startNode, type StartOptions } from './node/node.ts'
+export { type RaftNode, type StartedNode, startNode, type StartOptions } from './node/node.ts'
 export type { Applied, ProposeOptions, ReadOptions, Waiting } from './node/requests.ts'
-export type { Replacement } from './node/replace-member.ts'
+export type { Replacement } from './node/add-member.ts'
 export type { NodeStatus, PeerProgress, SnapshotProgress } from './node/status.ts'
 export { recoverCluster, type Recovery, type RecoveryOptions } from './node/recover-cluster.ts'
+export { copyStorage } from './node/copy-storage.ts'
 export type { Consistency } from './node/consistency.ts'
 export type { PeerStatus } from './protocol/progress.ts'
 export type { Closable } from './contracts/closable.ts'

@@ -35,7 +35,7 @@ import {
   textFrom,
 } from './arguments.ts'
 import { checkOwner } from './owner.ts'
-import type { Replacement } from './replace-member.ts'
+import type { Replacement } from './add-member.ts'
 import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
 import { restoreState } from './restore-state.ts'
 import { RunLoop } from './run-loop.ts'
@@ -143,6 +143,20 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
   readonly stopped: Promise<Error | null>
 }
 
+/** The node that {@link startNode} returns. */
+export interface StartedNode<Result = unknown> extends RaftNode<Result>, Closable {
+  /**
+   * Adds a voter: adds the node as a learner, waits until it has caught up, and promotes it. Call it
+   * on the leader, after starting the new node with `contacts` and an empty storage. If the call
+   * fails, the node may remain a learner: retry to resume, or remove it. Adding an existing voter
+   * has no effect.
+   *
+   * Rejects as `changeMembership` does, and with `OUTCOME_UNKNOWN` if the new node did not respond
+   * for `requestTimeoutTicks`. Only the signal limits the time for catching up.
+   */
+  addMember(peer: Peer, options?: Waiting): Promise<Membership>
+}
+
 export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   readonly id: NodeId
   readonly storage: Storage
@@ -204,9 +218,7 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  * })
  * const { result } = await node.propose(increment)
  */
-export async function startNode<Result>(
-  parts: StartOptions<Result>,
-): Promise<RaftNode<Result> & Closable> {
+export async function startNode<Result>(parts: StartOptions<Result>): Promise<StartedNode<Result>> {
   checkParts(parts)
   const contacts = peersFrom('contacts', parts.contacts ?? [])
   const { id, storage, transport, stateMachine } = parts
@@ -265,10 +277,7 @@ function checkParts<Result>(parts: StartOptions<Result>): void {
 }
 
 /** The public face of a run loop: only checked arguments go in, and no state of its own comes out. */
-function nodeOf<Result>(
-  loop: RunLoop<Result>,
-  parts: StartOptions<Result>,
-): RaftNode<Result> & Closable {
+function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): StartedNode<Result> {
   const { operations, lifetime } = loop
   const copyCommands = parts.copyCommands ?? true
   const handOver = parts.handOver ?? !parts.environment
@@ -311,6 +320,10 @@ function nodeOf<Result>(
         checkInteger('expectedIndex', options.expectedIndex ?? 0)
         return exposed(await operations.changeMembership(changesFrom(changes), options))
       }),
+    addMember: (peer, options = {}) =>
+      request(options, async () =>
+        exposed(await operations.addMember(peerFrom('peer', peer), options)),
+      ),
     replaceMember: (members, options = {}) =>
       request(options, async () => {
         checkObject('{ old, replacement }', members)

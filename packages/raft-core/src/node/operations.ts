@@ -1,8 +1,8 @@
 import { RaftError } from '../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
-import type { LogIndex, Membership, MembershipChange, NodeId, Term } from '../types.ts'
-import { replaceMember, type Replacement } from './replace-member.ts'
+import type { LogIndex, Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
+import { type Access, addMember, replaceMember, type Replacement } from './add-member.ts'
 import type { Waiting } from './requests.ts'
 import type { Ticking } from './ticking.ts'
 import type { Turns } from './turns.ts'
@@ -110,14 +110,22 @@ export class Operations {
     return this.count(() => this.#changeMembership(changes, waiting))
   }
 
+  addMember(peer: Peer, waiting: Waiting): Promise<Membership> {
+    return this.count(() => addMember(peer, this.#access(waiting), waiting))
+  }
+
   replaceMember(replacement: Replacement, waiting: Waiting): Promise<Membership> {
-    const access = {
+    return this.count(() => replaceMember(replacement, this.#access(waiting), waiting))
+  }
+
+  #access(waiting: Waiting): Access {
+    return {
       raft: this.#raft,
       turns: this.#turns,
+      ticking: this.#ticking,
       options: this.#options,
       change: (changes: readonly MembershipChange[]) => this.#changeMembership(changes, waiting),
     }
-    return this.count(() => replaceMember(replacement, access, waiting))
   }
 
   async #changeMembership(

@@ -1,11 +1,10 @@
 import { expect } from 'vitest'
-import type { Closable } from '../../src/contracts/closable.ts'
 import type { Command, StateMachine } from '../../src/contracts/state-machine.ts'
 import type { AppendBatch, Storage, Stored, StoredSnapshot } from '../../src/contracts/storage.ts'
 import type { Transport, TransportHandlers } from '../../src/contracts/transport.ts'
 import type { Environment } from '../../src/environment.ts'
 import type { InstallSnapshot, Message } from '../../src/messages.ts'
-import { type RaftNode, startNode, type StartOptions } from '../../src/node/node.ts'
+import { type StartedNode, startNode, type StartOptions } from '../../src/node/node.ts'
 import type { RaftEvent } from '../../src/trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, Position, SnapshotMeta } from '../../src/types.ts'
 import { Disk } from './disk.ts'
@@ -164,7 +163,7 @@ export class ListMachine implements StateMachine<string> {
 }
 
 export interface Member {
-  readonly node: RaftNode<string> & Closable
+  readonly node: StartedNode<string>
   readonly storage: TestStorage
   readonly machine: ListMachine
   readonly events: RaftEvent[]

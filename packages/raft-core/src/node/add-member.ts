@@ -1,0 +1,118 @@
+/**
+ * Adds and replaces members. The new node is a learner until it has caught up (thesis 4.2.1), so it
+ * never delays commits. If a call fails, its completed steps remain, and a retry resumes from there.
+ */
+import { RaftError } from '../errors.ts'
+import type { NodeOptions } from '../options.ts'
+import type { Raft } from '../protocol/raft.ts'
+import type { Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
+import type { Waiting } from './requests.ts'
+import type { Ticking } from './ticking.ts'
+import type { Turns } from './turns.ts'
+
+export interface Replacement {
+  /** The member to remove. */
+  readonly old: NodeId
+  /** The new member: a node that was never a member, or is a learner already. */
+  readonly replacement: Peer
+}
+
+export interface Access {
+  readonly raft: Raft
+  readonly turns: Turns
+  readonly ticking: Ticking
+  readonly options: Pick<NodeOptions, 'requestTimeoutTicks'>
+  readonly change: (changes: readonly MembershipChange[]) => Promise<Membership>
+}
+
+export async function addMember(peer: Peer, access: Access, waiting: Waiting): Promise<Membership> {
+  const { id, address } = peer
+  const { role, leader, membership, membershipIndex, commitIndex } = access.raft
+  if (role !== 'leader')
+    throw new RaftError('NOT_LEADER', 'only the leader can add a member', { leader })
+  const existing = membership.peers.find((member) => member.id === id)
+  if (existing !== undefined && existing.address !== address)
+    throw new RaftError(
+      'MEMBERSHIP_CHANGE_REFUSED',
+      `${id} is already a member at ${existing.address}: move it, or use another id`,
+    )
+  // An uncommitted promotion can still be lost, so it must not be reported as a success.
+  if (membershipIndex > commitIndex || membership.outgoing.length > 0)
+    throw new RaftError('MEMBERSHIP_CHANGE_PENDING', 'another membership change is in progress', {
+      leader,
+    })
+  if (membership.voters.includes(id)) return membership
+  return changeAfterCatchUp(peer, () => [{ type: 'promote-learner', id }], access, waiting)
+}
+
+/** Promotes and removes in one joint change, so that the number of voters never drops. */
+export async function replaceMember(
+  { old, replacement }: Replacement,
+  access: Access,
+  waiting: Waiting,
+): Promise<Membership> {
+  const { id } = replacement
+  const { raft } = access
+  if (isMember(raft, id) && !isMember(raft, old)) return raft.membership
+  if (!isMember(raft, old))
+    throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${old} is not a member`)
+  const plan = ({ voters, learners }: Membership): readonly MembershipChange[] => {
+    const promotion: readonly MembershipChange[] =
+      voters.includes(old) && learners.includes(id) ? [{ type: 'promote-learner', id }] : []
+    return [...promotion, { type: 'remove', id: old }]
+  }
+  return changeAfterCatchUp(replacement, plan, access, waiting)
+}
+
+/** Adds `peer` as a learner unless it is a member, and makes the planned change when it has caught up. */
+async function changeAfterCatchUp(
+  peer: Peer,
+  plan: (current: Membership) => readonly MembershipChange[],
+  access: Access,
+  { signal }: Waiting,
+): Promise<Membership> {
+  const { raft, turns, change } = access
+  const start = { term: raft.term, tick: access.ticking.now }
+  if (!isMember(raft, peer.id)) await change([{ type: 'add-learner', peer }])
+  for (;;) {
+    await turns.eventually(() => pollCatchUp(peer.id, start, access), signal)
+    const changes = plan(raft.membership)
+    try {
+      return await change(changes)
+    } catch (error) {
+      // Under load, the learner can fall behind again before the promotion is appended.
+      const isRejected = error instanceof RaftError && error.code === 'MEMBERSHIP_CHANGE_REFUSED'
+      const isPromotion = changes.some(({ type }) => type === 'promote-learner')
+      if (!isRejected || !isPromotion || !raft.membership.learners.includes(peer.id)) throw error
+    }
+  }
+}
+
+/** Null while the member is catching up. That has no timeout, but the member must keep responding. */
+function pollCatchUp(
+  id: NodeId,
+  start: { readonly term: Term; readonly tick: number },
+  { raft, options, ticking }: Access,
+): true | null {
+  const { leader } = raft
+  if (raft.role !== 'leader' || raft.term !== start.term)
+    throw new RaftError('OUTCOME_UNKNOWN', `leadership changed before ${id} had caught up`, {
+      leader,
+    })
+  if (raft.hasCaughtUp(id)) return true
+  const progress = raft.peers.find((peer) => peer.id === id)
+  if (progress === undefined)
+    throw new RaftError('OUTCOME_UNKNOWN', `${id} is no longer a peer of the leader`, { leader })
+  // A retried call gets a full timeout, however long the member was unresponsive before.
+  const silentTicks = Math.min(progress.silentTicks, ticking.now - start.tick)
+  if (silentTicks < options.requestTimeoutTicks) return null
+  throw new RaftError(
+    'OUTCOME_UNKNOWN',
+    `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it`,
+    { leader },
+  )
+}
+
+function isMember(raft: Raft, id: NodeId): boolean {
+  return raft.membership.peers.some((peer) => peer.id === id)
+}

@@ -1,0 +1,60 @@
+import { expect, test, vi } from 'vitest'
+import { Raft } from '../../src/protocol/raft.ts'
+import { text } from '../support/messages.ts'
+import { watchOutcome, World } from '../support/world.ts'
+
+const ids = ['a', 'b', 'c']
+const d = { id: 'd', address: 'at-d' }
+
+/** a leads b and c. d has an empty storage, and is partitioned. */
+async function startWorld(): Promise<World> {
+  const world = await World.of(ids)
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.start('d', { contacts: [{ id: 'a', address: 'at-a' }] })
+  world.isolate('d')
+  return world
+}
+
+test('an unresponsive node remains a learner, and a retry promotes it', async () => {
+  await using world = await startWorld()
+  const { node } = world.at('a')
+  const first = watchOutcome(node.addMember(d))
+  await world.tick(80)
+  expect(first.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+  expect(node.status().membership).toMatchObject({ voters: ids, learners: ['d'] })
+  const second = watchOutcome(node.addMember(d))
+  await world.tick(3)
+  world.heal()
+  await world.tick(10)
+  expect(second.value()).toMatchObject({ voters: [...ids, 'd'], learners: [] })
+  expect(world.at('d').machine.state).toEqual(world.at('a').machine.state)
+  expect(await node.addMember(d)).toEqual(second.value())
+})
+
+test('the promotion is retried if the learner falls behind again', async () => {
+  await using world = await startWorld()
+  using _ = vi.spyOn(Raft.prototype, 'hasCaughtUp').mockReturnValueOnce(true)
+  const outcome = watchOutcome(world.at('a').node.addMember(d))
+  await world.tick(5)
+  world.heal()
+  await world.tick(10)
+  expect(outcome.value()?.voters).toEqual([...ids, 'd'])
+})
+
+test('an uncommitted voter is not reported as added', async () => {
+  await using world = await startWorld()
+  const { node } = world.at('a')
+  world.isolate('a')
+  watchOutcome(node.changeMembership([{ type: 'add-voter', peer: d }]))
+  await world.settle()
+  await expect(node.addMember(d)).rejects.toMatchObject({ code: 'MEMBERSHIP_CHANGE_PENDING' })
+})
+
+test.each([
+  ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
+  ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
+  ['a', 'd' as never, { name: 'TypeError' }],
+])('%s rejects adding %o with %o', async (id, peer, error) => {
+  await using world = await startWorld()
+  await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
+})
