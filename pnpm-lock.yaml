@@ -465,6 +465,37 @@ importers:
         specifier: workspace:*
         version: link:../../packages/transport-memory
 
+  apps/demo-kv:
+    dependencies:
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../../packages/kv-state-machine
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
+      '@coracle/storage-file':
+        specifier: workspace:*
+        version: link:../../packages/storage-file
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../../packages/storage-memory
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../../packages/transport-grpc
+      '@coracle/transport-tcp':
+        specifier: workspace:*
+        version: link:../../packages/transport-tcp
+    devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+
   apps/demo-scheduler:
     dependencies:
       '@coracle/coordination':
@@ -984,6 +1015,16 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
+    devDependencies:
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
+      '@coracle/tooling-virtual-time':
+        specifier: workspace:*
+        version: link:../../tooling/virtual-time
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
 
   packages/linearizability: {}
 

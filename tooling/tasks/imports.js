@@ -34,6 +34,8 @@ const ORDERS = {
     'snapshot',
     'machine',
     'salvage',
+    'maintenance',
+    'store',
     '.',
   ],
 }

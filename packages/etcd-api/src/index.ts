@@ -28,7 +28,7 @@ export {
 export type { InProcessClient } from './server/in-process/client.ts'
 export type { Bytes, Comparison, Keys } from '@coracle/etcd-client'
 export { createEtcdServices, type EtcdServices } from './services/services.ts'
-export type { AutoCompaction } from './services/options/auto-compaction.ts'
+export type { AutoCompaction } from '@coracle/kv-state-machine'
 export type { Call, DuplexCall, Receiver } from './services/call/call.ts'
 export type { Rpc } from './services/context/method.ts'
 export type { Forward, ForwardedAnswer, ForwardedCall } from './services/options/forwarding.ts'

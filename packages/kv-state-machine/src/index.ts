@@ -3,6 +3,11 @@
  *
  * @packageDocumentation
  */
+export { startKvStore } from './store/kv-store.ts'
+export type * from './store/contract.ts'
+export { KvError } from './store/kv-error.ts'
+export type { AutoCompaction } from './maintenance/compaction-policy.ts'
+export type { CommandInit } from './commands/inits.ts'
 export type { KvStateMachine, KvStateMachineOptions } from './machine/contract.ts'
 export { kvStateMachine } from './machine/state-machine.ts'
 export {

@@ -2,6 +2,7 @@
 import type { LocalMember } from '@coracle/etcd-client/carrier'
 import { METHODS } from '@coracle/etcd-protocol'
 import type { AlarmType } from '@coracle/kv-state-machine'
+import { autoCompactor } from '@coracle/kv-state-machine/maintenance'
 import type { Closable, NodeId } from '@coracle/raft-core'
 import { authService } from './auth/auth-service.ts'
 import { serviceContext } from './context/context.ts'
@@ -27,7 +28,6 @@ import { localMember } from './kv/local-member.ts'
 import { leaseService } from './lease/lease-service.ts'
 import { type RequestLogs, requestLogs } from './logs/request-logs.ts'
 import { raiseAlarm } from './context/alarms.ts'
-import { autoCompactor } from './maintenance/auto-compaction.ts'
 import { maintenanceService } from './maintenance/maintenance-service.ts'
 import { monitorQuota } from './context/quota.ts'
 import { etcdMetrics } from './metrics/etcd-metrics.ts'
@@ -98,7 +98,13 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const stopMeasuring = workMetrics(registry, context.options, logs.noteWork)
   const auth = authService(context)
   const { autoCompaction } = options
-  const compactor = autoCompaction === undefined ? null : autoCompactor(context, autoCompaction)
+  const compactorOptions = {
+    ...resolved,
+    timeOfDay: () => resolved.auth.environment.timeOfDay(),
+    propose: (command: Uint8Array) => context.proposeOwn(command),
+  }
+  const compactor =
+    autoCompaction === undefined ? null : autoCompactor(compactorOptions, autoCompaction)
   const rpcs = new Map<string, Rpc>()
   /** Methods for internal calls, which are not counted in the metrics, as in etcd. */
   const internal = new Map<string, Rpc>()

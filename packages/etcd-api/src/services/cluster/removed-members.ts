@@ -3,8 +3,8 @@
  * longer do it. The leader retries until it succeeds, whichever leader removed the member.
  */
 import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
+import { COMPACTION_NOTE_ID } from '@coracle/kv-state-machine/maintenance'
 import type { NodeId } from '@coracle/raft-core'
-import { COMPACTION_NOTE_ID } from '../context/compaction-note.ts'
 import type { ServiceContext } from '../context/context.ts'
 
 const NOT_MEMBERS: ReadonlySet<string> = new Set([

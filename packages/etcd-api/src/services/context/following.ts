@@ -28,12 +28,6 @@ export function checkRenewable(stateMachine: KvStateMachine): void {
       throw errors.leasesMoved
 }
 
-/** Whether the history must stay equal to that of another cluster. */
-export function isCopy(stateMachine: KvStateMachine): boolean {
-  const { phase } = migrationOf(stateMachine)
-  return phase === 'copied' || phase === 'following'
-}
-
 /**
  * What an operator must know of an unfinished migration into this cluster; null if there is none.
  *

@@ -2,6 +2,14 @@
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine'
+import {
+  leaseDeadlines,
+  type LeaseDeadlines,
+  leaseExpiry,
+  MAX_LEASE_TTL,
+  minLeaseTtl,
+  type TimedLease,
+} from '@coracle/kv-state-machine/maintenance'
 import type { Permit } from '../access/authorization.ts'
 import { respondInOrder } from '../call/respond-in-order.ts'
 import type { Call, Cancellable, DuplexCall } from '../call/call.ts'
@@ -11,8 +19,6 @@ import { duplex, type Method, unary } from '../context/method.ts'
 import { outcome } from '../call/outcome.ts'
 import { quota } from '../context/quota.ts'
 import * as errors from '../../protocol/errors.ts'
-import { leaseDeadlines, type LeaseDeadlines, type TimedLease } from './lease-deadlines.ts'
-import { leaseExpiry } from './lease-expiry.ts'
 import { keepAliveBatches, type KeepAliveBatches } from './keep-alive-batches.ts'
 import { leaseIds, type LeaseIds } from './lease-ids.ts'
 
@@ -48,19 +54,14 @@ export function leaseService(context: ServiceContext): LeaseService {
   }
 }
 
-/** In seconds. etcd's limit, with which the nanoseconds of a lease fit into 63 bits. */
-const MAX_TTL = 9_000_000_000
 /** The size of a lease in etcd's quota calculation. */
 const LEASE_COST_BYTES = 64
 
-/**
- * As in etcd, short TTLs are raised to a minimum: a lease must outlive a leader election, or its
- * client could not renew it.
- */
+/** As in etcd, short TTLs are raised to the minimum. */
 function grant(context: ServiceContext, ids: LeaseIds) {
   const { electionTimeoutMs } = context.options
   const backendQuota = quota(context)
-  const minTtl = Math.ceil((1.5 * electionTimeoutMs) / 1_000)
+  const minTtl = minLeaseTtl(electionTimeoutMs)
   return async (
     request: wire.LeaseGrantRequest,
     call: Call,
@@ -68,7 +69,7 @@ function grant(context: ServiceContext, ids: LeaseIds) {
     checkWritable(context, call)
     backendQuota.check(LEASE_COST_BYTES)
     const requestedTtl = toSafeInteger(request.TTL)
-    if (requestedTtl > MAX_TTL) throw errors.leaseTtlTooLarge
+    if (requestedTtl > MAX_LEASE_TTL) throw errors.leaseTtlTooLarge
     const ttl = Math.max(requestedTtl, minTtl)
     const requestedId = toBigInt(request.ID)
     for (;;) {

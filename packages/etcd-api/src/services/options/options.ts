@@ -1,10 +1,10 @@
 /** The options of the services, and their defaults. */
-import type { KvStateMachine } from '@coracle/kv-state-machine'
+import type { AutoCompaction, KvStateMachine } from '@coracle/kv-state-machine'
+import { checkAutoCompaction } from '@coracle/kv-state-machine/maintenance'
 import { type Environment, type Peer, systemEnvironment } from '@coracle/raft-core'
 import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { checkId, type EtcdId } from '../../protocol/ids.ts'
 import { type EtcdAuthOptions, resolveAuth } from './auth.ts'
-import { type AutoCompaction, checkAutoCompaction } from './auto-compaction.ts'
 import type { Forward } from './forwarding.ts'
 import { type EtcdLimits, resolveLimits } from './limits.ts'
 import type { EtcdMetrics } from './metrics.ts'

@@ -1,6 +1,6 @@
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
-import { dueQueue } from '../src/services/lease/due-queue.ts'
+import { dueQueue } from '../src/maintenance/due-queue.ts'
 
 test('matches a sorted list, with changed and deleted items', () => {
   for (let seed = 1; seed <= 50; seed++) {

@@ -3,7 +3,8 @@
  * form of the attributes of a member that does not exist, so every release applies it alike. A leader
  * of release 0.3.0 removes it, which only delays a compaction.
  */
-import { encodeCommand, type KvStateMachine } from '@coracle/kv-state-machine'
+import { encodeCommand } from '../commands/command-codec.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
 
 export interface CompactionNote {
   readonly revision: number

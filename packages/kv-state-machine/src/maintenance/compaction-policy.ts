@@ -1,5 +1,4 @@
 /** The option of automatic compaction. */
-import { checkWholeNumber } from './whole-number.ts'
 
 /** The history to retain: a period, or a number of revisions. */
 export type AutoCompaction =
@@ -17,7 +16,12 @@ export const CHECKS_PER_RETENTION = 10
 /** Throws a TypeError for an unknown mode, and a RangeError for an invalid retention. */
 export function checkAutoCompaction(policy: AutoCompaction): void {
   if (policy?.mode === 'periodic')
-    checkWholeNumber('retentionMs', policy.retentionMs, CHECKS_PER_RETENTION)
-  else if (policy?.mode === 'revision') checkWholeNumber('retention', policy.retention, 1)
+    checkRetention('retentionMs', policy.retentionMs, CHECKS_PER_RETENTION)
+  else if (policy?.mode === 'revision') checkRetention('retention', policy.retention, 1)
   else throw new TypeError("autoCompaction.mode must be 'periodic' or 'revision'")
+}
+
+function checkRetention(name: string, value: number, minimum: number): void {
+  if (!Number.isSafeInteger(value) || value < minimum)
+    throw new RangeError(`${name} must be a whole number of at least ${minimum}, not ${value}`)
 }

@@ -1,14 +1,26 @@
 /**
  * Auto-compaction of the key-value history, as with etcd's `--auto-compaction-mode`: the leader
  * proposes compactions through the log, like any client. Every member keeps track of the target
- * revision, so that a new leader continues where the last one stopped. One that has not lived for the
- * retention cannot know that revision, and goes by a note that leaders leave for each other.
+ * revision, so that a new leader continues where the last one stopped. A leader whose uptime is shorter
+ * than the retention cannot know that revision, and uses the replicated compaction note instead.
  */
-import { encodeCommand, isFromEtcd, type KvStateMachine } from '@coracle/kv-state-machine'
-import { encodeNote, readNote } from '../context/compaction-note.ts'
-import type { ServiceContext } from '../context/context.ts'
-import { isCopy } from '../context/following.ts'
-import { type AutoCompaction, CHECKS_PER_RETENTION } from '../options/auto-compaction.ts'
+import type { Environment, RaftNode } from '@coracle/raft-core'
+import { encodeCommand } from '../commands/command-codec.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import { isFromEtcd } from '../migration/from-etcd.ts'
+import { migrationOf } from '../migration/migration-state.ts'
+import { encodeNote, readNote } from './compaction-note.ts'
+import { type AutoCompaction, CHECKS_PER_RETENTION } from './compaction-policy.ts'
+
+export interface CompactorOptions {
+  readonly node: Pick<RaftNode, 'read' | 'status' | 'watch'>
+  readonly stateMachine: KvStateMachine
+  readonly environment: Pick<Environment, 'now' | 'every'>
+  /** Wall-clock time, in milliseconds since 1970. */
+  readonly timeOfDay: () => number
+  /** Replicates a command, with the permission to compact. */
+  readonly propose: (command: Uint8Array) => Promise<unknown>
+}
 
 /** The interval of etcd's revision mode. */
 const REVISION_INTERVAL_MS = 300_000
@@ -16,22 +28,21 @@ const REVISION_INTERVAL_MS = 300_000
 const RETENTIONS_PER_NOTE = 2
 
 /** Compacts periodically, and when this member becomes the leader, until disposal. */
-export function autoCompactor(context: ServiceContext, policy: AutoCompaction): Disposable {
-  const { environment, stateMachine, node } = context.options
+export function autoCompactor(options: CompactorOptions, policy: AutoCompaction): Disposable {
+  const { environment, stateMachine, node, timeOfDay, propose } = options
   const target = policy.mode === 'periodic' ? byAge(policy.retentionMs) : byCount(policy.retention)
   let isRunning = false
   const check = async ({ isNewLeader }: { readonly isNewLeader: boolean }): Promise<void> => {
     const revision = target.next(environment.now(), stateMachine.revision)
-    const { leader } = context.leadership
-    if (leader === null || leader !== node.status().id || isRunning || isCopy(stateMachine)) return
+    if (node.status().role !== 'leader' || isRunning || isCopy(stateMachine)) return
     if (policy.mode === 'periodic' && policy.unlessFromEtcd && isFromEtcd(stateMachine)) return
     const isTooYoung = isNewLeader && revision === 0 && policy.mode === 'periodic'
     const commands = isTooYoung
-      ? planByNote(stateMachine, context.options.auth.environment.timeOfDay(), policy.retentionMs)
+      ? planByNote(stateMachine, timeOfDay(), policy.retentionMs)
       : planCompaction(stateMachine, revision)
     isRunning = true
     // If it fails, the next check compacts as much and more.
-    await Promise.allSettled(commands.map(async (command) => context.proposeOwn(command)))
+    await Promise.allSettled(commands.map(async (command) => propose(command)))
     isRunning = false
   }
   const ended = new AbortController()
@@ -42,7 +53,7 @@ export function autoCompactor(context: ServiceContext, policy: AutoCompaction): 
       if (role !== 'leader' || term === checkedTerm) continue
       checkedTerm = term
       // It must see the note of the last leader (§8).
-      const [barrier] = await Promise.allSettled([context.readBarrier({ cancelled: false })])
+      const [barrier] = await Promise.allSettled([node.read()])
       if (barrier.status === 'fulfilled') await check({ isNewLeader: true })
     }
   }
@@ -57,6 +68,12 @@ export function autoCompactor(context: ServiceContext, policy: AutoCompaction): 
       ended.abort()
     },
   }
+}
+
+/** Whether a migration requires the history to stay equal to that of the source cluster. */
+function isCopy(stateMachine: KvStateMachine): boolean {
+  const { phase } = migrationOf(stateMachine)
+  return phase === 'copied' || phase === 'following'
 }
 
 function planCompaction(

@@ -1,12 +1,13 @@
-import { encodeCommand, kvStateMachine, type KvStateMachine } from '@coracle/kv-state-machine'
+import { virtualWorld } from '@coracle/tooling-virtual-time'
 import { describe, expect, test } from 'vitest'
-import { autoCompactor } from '../src/services/maintenance/auto-compaction.ts'
 import {
   type AutoCompaction,
-  checkAutoCompaction,
-} from '../src/services/options/auto-compaction.ts'
-import type { ServiceContext } from '../src/services/context/context.ts'
-import { stagedTime } from './staged-time.ts'
+  encodeCommand,
+  kvStateMachine,
+  type KvStateMachine,
+} from '../src/index.ts'
+import { autoCompactor, type CompactorOptions } from '../src/maintenance/auto-compaction.ts'
+import { checkAutoCompaction } from '../src/maintenance/compaction-policy.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -23,30 +24,32 @@ interface Stage extends Disposable {
 }
 
 function stage(policy: AutoCompaction): Stage {
-  const environment = stagedTime()
+  const { environment, clock } = virtualWorld()
   const stateMachine = kvStateMachine()
   let index = 0
   const apply = (data: Uint8Array): unknown =>
     stateMachine.apply([{ index: ++index, term: 1, data }])
   const leadership = { leader: 'a' as string | null }
   let totalDownMs = 0
-  const auth = { environment: { timeOfDay: () => environment.now() + totalDownMs } }
+  const status = () => ({ role: leadership.leader === 'a' ? 'leader' : 'follower', term: 1 })
   const node = {
-    status: () => ({ id: 'a' }),
+    status,
+    read: () => clock.sleep(1),
     async *watch() {
-      yield { role: leadership.leader === 'a' ? 'leader' : 'follower', term: 1 }
+      yield status()
     },
   }
-  const context = {
-    options: { environment, stateMachine, node, auth },
-    leadership,
-    readBarrier: async () => {},
-    proposeOwn: async (command: Uint8Array) => {
+  const options = {
+    environment,
+    stateMachine,
+    node: node as unknown as CompactorOptions['node'],
+    timeOfDay: () => environment.now() + totalDownMs,
+    propose: async (command: Uint8Array) => {
       if (!staged.isUp) throw new Error('no majority')
       apply(command)
     },
   }
-  const start = (): Disposable => autoCompactor(context as unknown as ServiceContext, policy)
+  const start = (): Disposable => autoCompactor(options, policy)
   let compactor = start()
   const staged: Stage = {
     stateMachine,
@@ -66,13 +69,12 @@ function stage(policy: AutoCompaction): Stage {
       compactor[Symbol.dispose]()
       totalDownMs += downMs
       compactor = start()
-      await new Promise(setImmediate)
+      await clock.sleep(2)
     },
     async pass(ms) {
-      for (let passed = 0; passed < ms; passed += HOUR_MS / 60) {
-        environment.advance(HOUR_MS / 60)
-        await new Promise(setImmediate)
-      }
+      await clock.sleep(ms)
+      // Lets the timers that are due at the same instant run.
+      await clock.sleep(0)
     },
     [Symbol.dispose]: () => compactor[Symbol.dispose](),
   }

@@ -7,8 +7,10 @@
  * For renewals before this member started, only an upper bound is known: the last checkpoint, or the
  * full TTL.
  */
-import type { KvStateMachine, Lease, LeaseObserver } from '@coracle/kv-state-machine'
 import type { Environment } from '@coracle/raft-core'
+import type { Lease } from '../commands/types.ts'
+import type { LeaseObserver } from '../lease/lease-commands.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
 
 export interface TimedLease {
   readonly lease: Lease

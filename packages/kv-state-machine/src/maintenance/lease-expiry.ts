@@ -7,23 +7,28 @@
  * renewed before its revocation is applied stays. A client whose renewal was acknowledged therefore
  * never loses the lease early.
  */
-import {
-  encodeCommand,
-  isLeaseHeld,
-  type KvCommand,
-  type KvResult,
-  type LeaseCheckpoint,
-  migrationOf,
-} from '@coracle/kv-state-machine'
-import type { Term } from '@coracle/raft-core'
-import type { ResolvedOptions } from '../options/options.ts'
+import type { Environment, RaftNode, Term } from '@coracle/raft-core'
+import { encodeCommand } from '../commands/command-codec.ts'
+import type { KvCommand, KvResult, LeaseCheckpoint } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import { isLeaseHeld, migrationOf } from '../migration/migration-state.ts'
 import { type DueQueue, dueQueue } from './due-queue.ts'
 import type { LeaseDeadlines, TimedLease } from './lease-deadlines.ts'
 
-export type LeaseExpiryOptions = Pick<
-  ResolvedOptions,
-  'node' | 'stateMachine' | 'environment' | 'electionTimeoutMs'
->
+export interface LeaseExpiryOptions {
+  readonly node: Pick<RaftNode<KvResult>, 'propose' | 'read' | 'status'>
+  readonly stateMachine: KvStateMachine
+  readonly environment: Environment
+  readonly electionTimeoutMs: number
+}
+
+/** In seconds. etcd's limit, with which the nanoseconds of a lease fit into 63 bits. */
+export const MAX_LEASE_TTL = 9_000_000_000
+
+/** In seconds. As in etcd, a lease must outlive a leader election, or its client could not renew it. */
+export function minLeaseTtl(electionTimeoutMs: number): number {
+  return Math.ceil((1.5 * electionTimeoutMs) / 1_000)
+}
 
 /** The interval between checks. TTLs are in seconds. */
 const CHECK_INTERVAL_MS = 200

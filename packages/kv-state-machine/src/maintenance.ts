@@ -1,0 +1,15 @@
+/**
+ * Lease expiry and automatic compaction, which the etcd API shares with `startKvStore`.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+export { autoCompactor } from './maintenance/auto-compaction.ts'
+export { COMPACTION_NOTE_ID } from './maintenance/compaction-note.ts'
+export { checkAutoCompaction } from './maintenance/compaction-policy.ts'
+export {
+  leaseDeadlines,
+  type LeaseDeadlines,
+  type TimedLease,
+} from './maintenance/lease-deadlines.ts'
+export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'

@@ -1,0 +1,140 @@
+/** The typed key-value API. Its names and request shapes follow `@coracle/etcd-client`. */
+import type { Closable, Environment, RaftNode, ReadOptions, Waiting } from '@coracle/raft-core'
+import type { KeyValue, KvResult } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
+
+export interface KvStoreOptions {
+  readonly node: RaftNode<KvResult>
+  /** The state machine that `node` was started with. */
+  readonly stateMachine: KvStateMachine
+  /** The history to retain for watches and past reads; `false` retains all. Default: five minutes. */
+  readonly autoCompaction?: AutoCompaction | false | undefined
+  /** Time, randomness and scheduling: the same as the node's. Default: the system's. */
+  readonly environment?: Environment | undefined
+}
+
+/**
+ * A replicated key-value store. Every method works on every member.
+ *
+ * Invalid arguments are rejected with a TypeError or RangeError, and requests that the state machine
+ * rejects with a {@link KvError}; neither takes effect. Replication failures are `RaftError`s, whose
+ * code says whether a write may have taken effect. An aborted write may still take effect.
+ */
+export interface KvStore extends Closable {
+  /** Sets a key. With `lease`, the key is deleted when that lease expires or is revoked. */
+  put(
+    key: KvBytes,
+    value: KvBytes,
+    options?: Waiting & { readonly lease?: KvLease | bigint | undefined },
+  ): Promise<{ readonly revision: number }>
+  /** Reads a key; null if it does not exist. Linearizable unless `consistency` is set. */
+  get(key: KvBytes, options?: Omit<KvRangeOptions, 'limit' | 'after'>): Promise<KvPair | null>
+  /** Reads keys in byte order, at a single revision. Linearizable unless `consistency` is set. */
+  range(keys: KvKeys, options?: KvRangeOptions): Promise<KvRange>
+  /** Deletes keys atomically, and returns their number. */
+  delete(
+    keys: KvKeys,
+    options?: Waiting,
+  ): Promise<{ readonly deleted: number; readonly revision: number }>
+  /** Atomically executes `success` if all comparisons hold, and `failure` otherwise. */
+  txn(txn: KvTxn, options?: Waiting): Promise<KvTxnOutcome>
+  /**
+   * Yields every change of the keys once, in order, from `startRevision` on. By default it starts
+   * after the last revision that this member has applied. A slow consumer reads from the history,
+   * and gets `COMPACTED` if it falls behind the retention. The iteration completes when the store or
+   * the node is closed, and throws `STOPPED` if the node fails or is removed.
+   */
+  watch(
+    keys: KvKeys,
+    options?: Waiting & { readonly startRevision?: number | undefined },
+  ): AsyncIterableIterator<KvEvent>
+  readonly leases: {
+    /** Creates a lease. The TTL is a positive integer, and is raised to 1.5 election timeouts. */
+    grant(ttlSeconds: number, options?: Waiting): Promise<KvLease>
+    /** Restarts the TTL, and returns it. Rejects with `LEASE_NOT_FOUND` after expiry. */
+    renew(lease: KvLease | bigint, options?: Waiting): Promise<number>
+    /** Deletes the lease and its keys. Also resolves if the lease no longer exists. */
+    revoke(lease: KvLease | bigint, options?: Waiting): Promise<void>
+  }
+  /** Stops watches, lease expiry and compaction, but not the node. Closing the node implies it. */
+  close(): Promise<void>
+}
+
+/** A key or a value. Strings are encoded as UTF-8. A key must not be empty. */
+export type KvBytes = string | Uint8Array
+
+/** A single key, or all keys with a prefix. The empty prefix selects every key. */
+export type KvKeys = KvBytes | { readonly prefix: KvBytes }
+
+/** A key with its value and revisions. The bytes are copies. */
+export interface KvPair extends KeyValue {
+  /** The key, decoded as UTF-8. */
+  readonly keyText: string
+  /** The value, decoded as UTF-8. */
+  readonly text: string
+}
+
+export interface KvRangeOptions extends ReadOptions {
+  /** The maximum number of pairs, at least 1. Default: no limit. */
+  readonly limit?: number | undefined
+  /** Returns only greater keys. For pagination, pass the last key of the previous page. */
+  readonly after?: KvBytes | undefined
+  /** Reads at a past revision, at least 1. Rejects with `COMPACTED` or `FUTURE_REVISION`. */
+  readonly revision?: number | undefined
+}
+
+export interface KvRange {
+  readonly pairs: readonly KvPair[]
+  /** Whether `limit` truncated the result. */
+  readonly more: boolean
+  /** The revision at which the pairs were read. A watch continues from `revision + 1`. */
+  readonly revision: number
+}
+
+/** Each list has at most 1,000 items. A branch must not write a key twice. */
+export interface KvTxn {
+  readonly compare?: readonly KvCondition[]
+  readonly success?: readonly KvOperation[]
+  readonly failure?: readonly KvOperation[]
+}
+
+/**
+ * Compares one attribute of a key; `is` defaults to `=`. A missing key has version and revisions 0,
+ * and fails every comparison of its value.
+ */
+export type KvCondition = { readonly key: KvBytes; readonly is?: '=' | '!=' | '<' | '>' } & (
+  | { readonly value: KvBytes }
+  | { readonly version: number }
+  | { readonly createRevision: number }
+  | { readonly modRevision: number }
+)
+
+export type KvOperation =
+  | {
+      readonly put: KvBytes
+      readonly value: KvBytes
+      readonly lease?: KvLease | bigint | undefined
+    }
+  | { readonly delete: KvKeys }
+  | { readonly get: KvKeys }
+
+export interface KvTxnOutcome {
+  /** Whether all comparisons held. */
+  readonly succeeded: boolean
+  /** For each executed operation, the pairs that it read; empty for a write. */
+  readonly results: readonly (readonly KvPair[])[]
+  readonly revision: number
+}
+
+export interface KvEvent {
+  readonly type: 'put' | 'delete'
+  /** For a deletion, only the key and `modRevision` are set. */
+  readonly pair: KvPair
+}
+
+export interface KvLease {
+  readonly id: bigint
+  /** The granted time to live, in seconds. */
+  readonly ttl: number
+}

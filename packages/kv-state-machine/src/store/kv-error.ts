@@ -1,0 +1,24 @@
+import { recognizeCopies } from '@coracle/raft-core'
+import type { KvErrorCode } from '../commands/types.ts'
+
+const MESSAGES: Partial<Record<KvErrorCode, string>> = {
+  COMPACTED: 'the revision was compacted: read the current keys, and continue from their revision',
+  FUTURE_REVISION: 'the revision does not exist yet: request an earlier revision',
+  LEASE_NOT_FOUND:
+    'the lease expired or does not exist, and nothing was changed: grant a new lease',
+}
+
+/** A request that the state machine rejected. It had no effect. */
+export class KvError extends Error {
+  static {
+    recognizeCopies(this, 'KvError')
+  }
+
+  override readonly name = 'KvError'
+  readonly code: KvErrorCode
+
+  constructor(code: KvErrorCode) {
+    super(MESSAGES[code] ?? `the request was rejected with ${code}, and had no effect`)
+    this.code = code
+  }
+}

@@ -1,0 +1,153 @@
+/** Validates the arguments of the typed API, and converts them to requests of the state machine. */
+import type { Waiting } from '@coracle/raft-core'
+import {
+  checkArray,
+  checkBytes,
+  checkInteger,
+  checkObject,
+  checkSignal,
+  wrongType,
+} from '@coracle/raft-core/checks'
+import { compareBytes } from '../bytes/compare.ts'
+import { completeTxn, requireOneOf } from '../commands/arguments.ts'
+import { checkTxn } from '../commands/checks.ts'
+import type { CompareInit, OperationInit, PutInit, RangeInit } from '../commands/inits.ts'
+import type { CompareTarget, KeyInterval, TxnRequest } from '../commands/types.ts'
+import type {
+  KvBytes,
+  KvCondition,
+  KvKeys,
+  KvLease,
+  KvOperation,
+  KvRangeOptions,
+  KvTxn,
+} from './contract.ts'
+
+const MAX_TXN_ITEMS = 1_000
+const OPERATORS = { '=': 'equal', '!=': 'not-equal', '<': 'less', '>': 'greater' } as const
+const TARGETS = ['value', 'version', 'createRevision', 'modRevision']
+/** As a key, the smallest key; as a range end, no upper bound. */
+const ZERO = Uint8Array.of(0)
+const EMPTY = new Uint8Array(0)
+
+const encoder = new TextEncoder()
+
+/** Rejects unknown fields: a misspelled `compare` or `lease` would silently change a write. */
+export function checkFields(name: string, value: object, known: readonly string[]): void {
+  checkObject(name, value)
+  for (const field in value)
+    if (!known.includes(field))
+      throw new TypeError(
+        `unknown field ${JSON.stringify(field)} in ${name}: expected ${known.join(', ')}`,
+      )
+}
+
+export function checkOptions(options: Waiting, ...known: readonly string[]): void {
+  checkFields('options', options, [...known, 'signal'])
+  checkSignal('signal', options.signal)
+}
+
+/** Returns a copy, because reads use the key only after the read barrier. */
+export function encodeKey(key: KvBytes): Uint8Array {
+  const bytes = encode('key', key)
+  if (bytes.length === 0) throw new RangeError('key must not be empty')
+  return new Uint8Array(bytes)
+}
+
+export function toInterval(keys: KvKeys): KeyInterval {
+  if (typeof keys !== 'object' || keys === null || ArrayBuffer.isView(keys))
+    return { key: encodeKey(keys), rangeEnd: EMPTY }
+  checkFields('keys', keys, ['prefix'])
+  const prefix = new Uint8Array(encode('prefix', keys.prefix))
+  const last = prefix.findLastIndex((byte) => byte < 0xff)
+  const end = prefix.subarray(0, last + 1).map((byte, at) => (at === last ? byte + 1 : byte))
+  return { key: prefix.length > 0 ? prefix : ZERO, rangeEnd: end.length > 0 ? end : ZERO }
+}
+
+export function toRange(keys: KvKeys, { limit, after, revision }: KvRangeOptions): RangeInit {
+  if (limit !== undefined) checkInteger('limit', limit, 1)
+  if (revision !== undefined) checkInteger('revision', revision, 1)
+  const request = { ...toInterval(keys), limit: limit ?? 0, revision: revision ?? 0 }
+  if (after === undefined) return request
+  if (request.rangeEnd.length === 0) throw new TypeError('after requires { prefix }')
+  const previous = encode('after', after)
+  const next = new Uint8Array(previous.length + 1)
+  next.set(previous)
+  return compareBytes(next, request.key) > 0 ? { ...request, key: next } : request
+}
+
+export function toPut(key: KvBytes, value: KvBytes, lease: KvLease | bigint = 0n): PutInit {
+  return { key: encodeKey(key), value: encode('value', value), lease: toLeaseId(lease) }
+}
+
+export function toLeaseId(lease: KvLease | bigint): bigint {
+  const id = typeof lease === 'bigint' ? lease : lease?.id
+  if (typeof id !== 'bigint') throw wrongType('lease', 'a granted lease or its bigint id', lease)
+  return id
+}
+
+export function toTxn(txn: KvTxn): TxnRequest {
+  checkFields('the transaction', txn, ['compare', 'success', 'failure'])
+  // An explicit `compare: undefined` is rejected, so that it cannot make the writes unconditional.
+  const lists = { compare: [], success: [], failure: [], ...txn }
+  for (const [name, list] of Object.entries(lists)) {
+    checkArray(name, list)
+    if (list.length > MAX_TXN_ITEMS)
+      throw new RangeError(`${name} must have at most ${MAX_TXN_ITEMS} items, not ${list.length}`)
+  }
+  const request = completeTxn({
+    compare: Array.from(lists.compare, toCompare),
+    success: Array.from(lists.success, toOperation),
+    failure: Array.from(lists.failure, toOperation),
+  })
+  if (checkTxn(request, { maxOps: MAX_TXN_ITEMS }) === 'DUPLICATE_KEY')
+    throw new RangeError('a branch of a transaction must not write a key twice')
+  return request
+}
+
+function toCompare(condition: KvCondition): CompareInit {
+  checkFields('a comparison', condition, ['key', 'is', ...TARGETS])
+  if (TARGETS.filter((name) => name in condition).length !== 1)
+    throw new TypeError(`a comparison must have exactly one of ${TARGETS.join(', ')}`)
+  const { key, is = '=' } = condition
+  requireOneOf('is', is, Object.keys(OPERATORS))
+  return { key: encodeKey(key), operator: OPERATORS[is], target: toTarget(condition) }
+}
+
+function toTarget(condition: KvCondition): CompareTarget {
+  const integer = (name: string, value: number): number => {
+    checkInteger(name, value)
+    return value
+  }
+  if ('value' in condition) return { type: 'value', value: encode('value', condition.value) }
+  if ('version' in condition)
+    return { type: 'version', value: integer('version', condition.version) }
+  if ('modRevision' in condition)
+    return { type: 'mod', value: integer('modRevision', condition.modRevision) }
+  return { type: 'create', value: integer('createRevision', condition.createRevision) }
+}
+
+function toOperation(operation: KvOperation): OperationInit {
+  checkObject('an operation', operation)
+  if ('put' in operation) {
+    checkFields('a put', operation, ['put', 'value', 'lease'])
+    return { type: 'put', request: toPut(operation.put, operation.value, operation.lease) }
+  }
+  if ('delete' in operation) {
+    checkFields('a delete', operation, ['delete'])
+    return { type: 'delete-range', request: toInterval(operation.delete) }
+  }
+  checkFields('an operation', operation, ['put', 'delete', 'get'])
+  return { type: 'range', request: toInterval(operation.get) }
+}
+
+function encode(name: string, value: KvBytes): Uint8Array {
+  if (typeof value === 'string') {
+    // UTF-8 would replace it, so that different strings became the same key.
+    if (/\p{Surrogate}/u.test(value)) throw new RangeError(`${name} contains a lone surrogate`)
+    return encoder.encode(value)
+  }
+  if (!ArrayBuffer.isView(value)) throw wrongType(name, 'a string or a Uint8Array', value)
+  checkBytes(name, value)
+  return value
+}

@@ -1,0 +1,111 @@
+/** Watch streams as async iterators, with backpressure. */
+import type { Environment } from '@coracle/raft-core'
+import type { KeyInterval } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import type { WatchEvent } from '../watch/watch.ts'
+import type { KvEvent } from './contract.ts'
+import { KvError } from './kv-error.ts'
+import { toPair } from './pair.ts'
+
+/** Above this size, a watch pauses and later reads the history. A revision is never split. */
+const MAX_BUFFERED_BYTES = 256 << 10
+const EVENT_OVERHEAD_BYTES = 256
+
+type Request = KeyInterval & { readonly startRevision: number }
+
+interface Consumer {
+  readonly signal: AbortSignal | undefined
+  hasReturned: boolean
+  wake: () => void
+}
+
+/** The watches of one store. A watch holds no resources before its first `next()`. */
+export class Watches {
+  readonly #stateMachine: KvStateMachine
+  readonly #environment: Environment
+  readonly #consumers = new Set<Consumer>()
+  #isClosed = false
+  #error: Error | null = null
+
+  constructor(stateMachine: KvStateMachine, environment: Environment) {
+    this.#stateMachine = stateMachine
+    this.#environment = environment
+  }
+
+  open(request: Request, signal: AbortSignal | undefined): AsyncIterableIterator<KvEvent> {
+    const consumer: Consumer = { signal, hasReturned: false, wake: () => {} }
+    const events = this.#events(request, consumer)
+    return {
+      next: () => events.next(),
+      // A generator's own `return` would wait for a pending `next`, and thus for another event.
+      return() {
+        consumer.hasReturned = true
+        consumer.wake()
+        return events.return()
+      },
+      [Symbol.asyncIterator]() {
+        return this
+      },
+    }
+  }
+
+  /** All watches throw `error`, or complete if it is null. */
+  close(error: Error | null): void {
+    this.#isClosed = true
+    this.#error = error
+    for (const consumer of this.#consumers) consumer.wake()
+  }
+
+  #shouldContinue({ signal, hasReturned }: Consumer): boolean {
+    signal?.throwIfAborted()
+    if (this.#error !== null) throw this.#error
+    return !this.#isClosed && !hasReturned
+  }
+
+  async *#events(request: Request, consumer: Consumer): AsyncGenerator<KvEvent, void> {
+    const buffer: WatchEvent[] = []
+    const errors: unknown[] = []
+    let bufferedBytes = 0
+    const wake = (): void => consumer.wake()
+    const failed = (error: unknown): void => {
+      errors.push(error)
+      wake()
+    }
+    const stream = this.#stateMachine.watchStream({
+      schedule: (turn) => this.#environment.schedule(turn),
+    })
+    this.#consumers.add(consumer)
+    consumer.signal?.addEventListener('abort', wake)
+    try {
+      stream.watch(request, {
+        events({ events }) {
+          for (const event of events) {
+            buffer.push(event)
+            bufferedBytes += event.kv.key.length + event.kv.value.length + EVENT_OVERHEAD_BYTES
+          }
+          if (bufferedBytes > MAX_BUFFERED_BYTES) stream.pause()
+          wake()
+        },
+        compacted: () => failed(new KvError('COMPACTED')),
+        failed,
+      })
+      while (this.#shouldContinue(consumer)) {
+        if (buffer.length === 0) {
+          if (errors.length > 0) throw errors[0]
+          await new Promise<void>((resolve) => (consumer.wake = resolve))
+        }
+        const events = buffer.splice(0)
+        bufferedBytes = 0
+        stream.resume()
+        for (const { type, kv } of events) {
+          if (!this.#shouldContinue(consumer)) return
+          yield { type, pair: toPair(kv) }
+        }
+      }
+    } finally {
+      stream[Symbol.dispose]()
+      this.#consumers.delete(consumer)
+      consumer.signal?.removeEventListener('abort', wake)
+    }
+  }
+}

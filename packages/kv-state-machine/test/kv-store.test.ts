@@ -1,0 +1,282 @@
+import { bootstrapMembership, memoryStateFiles, startNode } from '@coracle/raft-core'
+import { memoryStorage } from '@coracle/storage-memory'
+import { until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import {
+  durableKvStateMachine,
+  type KvEvent,
+  type KvStateMachine,
+  kvStateMachine,
+  type KvStore,
+  type KvStoreOptions,
+  startKvStore,
+} from '../src/index.ts'
+
+const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
+const SHORT_HISTORY = { autoCompaction: { mode: 'periodic', retentionMs: 1_000 } } as const
+
+/** Three members on virtual time, with an election timeout of 2 s. `kv` belongs to a follower. */
+async function startCluster(
+  options: Partial<KvStoreOptions> = {},
+  create: () => KvStateMachine = kvStateMachine,
+) {
+  const { environment } = virtualWorld()
+  const network = memoryNetwork({ environment })
+  const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))
+  const members = await Promise.all(
+    membership.voters.map(async (id) => {
+      const stateMachine = create()
+      const layers = { stateMachine, storage: memoryStorage(), transport: network.transport(id) }
+      const node = await startNode({
+        id,
+        membership,
+        environment,
+        tickMs: 200,
+        keepEntries: 0,
+        ...layers,
+      })
+      onTestFinished(() => node.close())
+      return {
+        id,
+        node,
+        stateMachine,
+        kv: await startKvStore({ node, stateMachine, environment, ...options }),
+      }
+    }),
+  )
+  await members[0]!.node.read()
+  const leader = members.find(({ node }) => node.status().role === 'leader')!
+  const follower = members.find((member) => member !== leader)!
+  const isolate = (id: string): void =>
+    network.partition(
+      [id],
+      membership.voters.filter((other) => other !== id),
+    )
+  return { ...follower, leader, network, isolate }
+}
+
+async function take(watch: AsyncIterator<KvEvent>, count: number): Promise<string[]> {
+  const events: string[] = []
+  while (events.length < count) {
+    const { type, pair } = (await watch.next()).value as KvEvent
+    events.push(`${type} ${pair.keyText}`)
+  }
+  return events
+}
+
+describe('reads and writes', () => {
+  test('strings and bytes round-trip, and results are copies', async () => {
+    const { kv } = await startCluster()
+    expect(await kv.put('ä', '\uFEFF🚣')).toEqual({ revision: 2 })
+    const pair = await kv.get(Uint8Array.of(0xc3, 0xa4))
+    expect(pair).toMatchObject({ keyText: 'ä', modRevision: 2, version: 1 })
+    pair!.value.fill(0)
+    expect((await kv.get('ä'))?.text).toBe('\uFEFF🚣')
+    expect(await kv.delete('ä')).toEqual({ deleted: 1, revision: 3 })
+    expect(await kv.get('ä')).toBeNull()
+  })
+
+  test('a partitioned member serves a stale value only on request', async () => {
+    const { kv, id, leader, isolate } = await startCluster()
+    await kv.put('k', 'old')
+    isolate(id)
+    await leader.kv.put('k', 'new')
+    await expect(kv.get('k')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    expect((await kv.get('k', { consistency: { atLeast: 0 } }))?.text).toBe('old')
+  })
+
+  test('a prefix selects exactly the keys that start with it', async () => {
+    const { kv } = await startCluster()
+    const keys = [[0], [1], [1, 255], [1, 255, 0], [2], [255], [255, 255]]
+    for (const key of keys) await kv.put(Uint8Array.from(key), '')
+    for (const prefix of [[], ...keys]) {
+      const { pairs } = await kv.range({ prefix: Uint8Array.from(prefix) })
+      const expected = keys.filter((key) => prefix.every((byte, at) => key[at] === byte))
+      expect(pairs.map(({ key }) => [...key])).toEqual(expected)
+    }
+  })
+
+  test('pagination stays within the prefix and at one revision', async () => {
+    const { kv } = await startCluster()
+    for (const key of ['a1', 'b1', 'b2', 'c1']) await kv.put(key, '')
+    const first = await kv.range({ prefix: 'b' }, { limit: 1, after: 'a' })
+    expect(first).toMatchObject({ pairs: [{ keyText: 'b1' }], more: true })
+    expect(await kv.delete({ prefix: 'b' })).toMatchObject({ deleted: 2 })
+    const { revision } = first
+    const second = await kv.range({ prefix: 'b' }, { after: 'b1', revision })
+    expect(second).toMatchObject({ pairs: [{ keyText: 'b2' }], more: false, revision })
+  })
+
+  test('a large range is read completely from an on-disk state machine', async () => {
+    const create = () => durableKvStateMachine(memoryStateFiles(), { cacheBytes: 0 })
+    const { kv, node } = await startCluster({}, create)
+    const values = Array.from({ length: 1_000 }, (_, at) => `${1_000 + at}`.repeat(300))
+    await kv.txn({ success: values.map((value) => ({ put: value.slice(0, 4), value })) })
+    await node.snapshot()
+    expect((await kv.range({ prefix: '' })).pairs.map(({ text }) => text)).toEqual(values)
+  })
+
+  test('exactly one concurrent compare-and-swap succeeds', async () => {
+    const { kv, leader } = await startCluster()
+    const claim = (store: KvStore, value: string) =>
+      store.txn({
+        compare: [{ key: 'k', version: 0 }],
+        success: [{ put: 'k', value }],
+        failure: [{ get: 'k' }],
+      })
+    expect(await Promise.all([claim(leader.kv, 'first'), claim(kv, 'second')])).toMatchObject([
+      { succeeded: true, results: [[]] },
+      { succeeded: false, results: [[{ text: 'first' }]] },
+    ])
+  })
+
+  test.each([
+    [{ value: 'c' }, '='],
+    [{ version: 3 }, '='],
+    [{ createRevision: 2 }, '='],
+    [{ modRevision: 4 }, '='],
+    [{ value: 'd' }, '!= <'],
+    [{ version: 2 }, '!= >'],
+  ])('the comparison %o holds for %s', async (target, expected) => {
+    const { kv } = await startCluster()
+    for (const value of 'abc') await kv.put('k', value)
+    const holding: string[] = []
+    for (const is of ['=', '!=', '<', '>'] as const)
+      if ((await kv.txn({ compare: [{ key: 'k', is, ...target }] })).succeeded) holding.push(is)
+    expect(holding.join(' ')).toBe(expected)
+  })
+
+  const success = [{ put: 'k', value: '' }]
+  test.each([
+    ['put', ['', 'v'], 'must not be empty'],
+    ['put', ['k', 1], 'value must be a string or a Uint8Array'],
+    ['put', ['\uD800', ''], 'lone surrogate'],
+    ['put', ['k', '', { ttl: 5 }], 'unknown field "ttl"'],
+    ['put', ['k', '', { lease: 5 }], 'lease must be'],
+    ['get', [{ prefix: 'k' }], 'key must be'],
+    ['delete', [{ prefix: undefined }], 'prefix must be'],
+    ['delete', [{ prefix: 'a', to: 'b' }], 'unknown field "to"'],
+    ['range', [{ prefix: '' }, { limit: 0 }], 'limit must be'],
+    ['txn', [{ if: [], success }], 'unknown field "if"'],
+    ['txn', [{ compare: undefined, success }], 'compare must be'],
+    ['txn', [{ compare: [{ key: 'k', version: undefined }], success }], 'version must be'],
+    ['txn', [{ compare: [{ key: 'k', version: 0, value: '' }], success }], 'exactly one'],
+    ['txn', [{ success: [...success, { delete: 'k' }] }], 'twice'],
+  ] as const)('%s rejects %j before proposing', async (method, args, message) => {
+    const { kv, node } = await startCluster()
+    const before = await node.read()
+    await expect(Reflect.apply(kv[method], kv, args)).rejects.toThrow(message)
+    expect(await node.read()).toBe(before)
+  })
+
+  test("a state machine that is not the node's is reported", async () => {
+    const { kv } = await startCluster({ stateMachine: kvStateMachine() })
+    await expect(kv.put('k', '')).rejects.toThrow('pass the same instance')
+  })
+})
+
+describe('leases', () => {
+  test('a lease lives while it is renewed, and expires under the next leader', async () => {
+    const { kv, leader } = await startCluster()
+    const lease = await kv.leases.grant(1)
+    await kv.put('k', '', { lease })
+    for (let count = 0; count < 5; count++) {
+      await sleep(2_000)
+      expect(await kv.leases.renew(lease)).toBe(3)
+    }
+    expect((await kv.get('k'))?.lease).toBe(lease.id)
+    await leader.node.close()
+    await sleep(15_000)
+    expect(await kv.get('k')).toBeNull()
+    await expect(kv.leases.renew(lease)).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' })
+    await expect(kv.put('k', '', { lease })).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' })
+  })
+
+  test('revocation deletes the keys, and is idempotent', async () => {
+    const { kv } = await startCluster()
+    const { id } = await kv.leases.grant(60)
+    await kv.txn({ success: [{ put: 'k', value: '', lease: id }] })
+    await kv.leases.revoke(id)
+    await kv.leases.revoke(id)
+    expect(await kv.get('k')).toBeNull()
+  })
+
+  test('a grant skips an id that is in use', async () => {
+    const environment = { ...virtualWorld().environment, random: () => 0 }
+    const { kv, leader } = await startCluster({ environment })
+    expect([await kv.leases.grant(9), await leader.kv.leases.grant(9)]).toMatchObject([
+      { id: 1n },
+      { id: 2n },
+    ])
+  })
+})
+
+test.each([
+  [undefined, 3],
+  [false, -1],
+] as const)(
+  'with autoCompaction %s, the compacted revision after six minutes is %i',
+  async (autoCompaction, revision) => {
+    const { kv, stateMachine } = await startCluster({ autoCompaction })
+    for (const value of 'ab') await kv.put('k', value)
+    await sleep(299_000)
+    expect((await kv.get('k', { revision: 2 }))?.text).toBe('a')
+    await sleep(62_000)
+    expect(stateMachine.compactRevision).toBe(revision)
+  },
+)
+
+describe('watches', () => {
+  test('a watch starts at its call, and continues across a snapshot installation', async () => {
+    const { kv, id, node, leader, isolate, network } = await startCluster()
+    await kv.put('a0', '')
+    const watch = kv.watch({ prefix: 'a' })
+    for (const key of ['a1', 'b1']) await kv.put(key, '')
+    expect(await take(watch, 1)).toEqual(['put a1'])
+    isolate(id)
+    await leader.kv.delete({ prefix: '' })
+    await sleep(5_000)
+    await leader.node.snapshot()
+    network.heal()
+    expect(await take(watch, 2)).toEqual(['delete a0', 'delete a1'])
+    expect(node.status().snapshotIndex).toBeGreaterThan(0)
+  })
+
+  test('a slow consumer reads from the history, until that is compacted', async () => {
+    const { kv, stateMachine } = await startCluster(SHORT_HISTORY)
+    const [slow, stalled] = [kv.watch({ prefix: '' }), kv.watch({ prefix: '' })]
+    await Promise.all([slow.next(), stalled.next(), kv.put('first', '')])
+    const keys = Array.from({ length: 20 }, (_, at) => `${at}`)
+    for (const key of keys) await kv.put(key, new Uint8Array(100_000))
+    expect(stateMachine.watchCounts().behind).toBe(2)
+    expect(await take(slow, 20)).toEqual(keys.map((key) => `put ${key}`))
+    await until('the history is compacted', async () => stateMachine.compactRevision === 22)
+    await expect(take(stalled, 20)).rejects.toMatchObject({ code: 'COMPACTED' })
+  })
+
+  test('return, abort and close each release a waiting watch', async () => {
+    const { kv, stateMachine } = await startCluster()
+    const abort = new AbortController()
+    const watches = [kv.watch('k'), kv.watch('k', { signal: abort.signal }), kv.watch('k')]
+    const [returned, aborted, closed] = watches.map((watch) => watch.next())
+    await watches[0]!.return!()
+    expect(await returned).toMatchObject({ done: true })
+    abort.abort(new Error('cancelled'))
+    await expect(aborted).rejects.toThrow('cancelled')
+    await kv.close()
+    expect(await closed).toMatchObject({ done: true })
+    expect(stateMachine.watchCounts()).toMatchObject({ streams: 0, watchers: 0 })
+    await expect(kv.put('k', '')).rejects.toMatchObject({ code: 'STOPPED' })
+  })
+
+  test('a watch fails when its member is removed', async () => {
+    const { kv, id, leader } = await startCluster()
+    const failure = kv
+      .watch('k')
+      .next()
+      .catch((error: unknown) => error)
+    await leader.node.changeMembership([{ type: 'remove', id }])
+    expect(await failure).toMatchObject({ code: 'STOPPED', cause: { code: 'REMOVED' } })
+  })
+})
