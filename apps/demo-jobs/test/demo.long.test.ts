@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,4 +37,9 @@ test('the jobs survive a restart, in the snapshots and in the log', async () => 
   } finally {
     await rm(directory, { recursive: true })
   }
+})
+
+test('without arguments, the demo adds two jobs and assigns the first', () => {
+  const output = execFileSync(process.execPath, [join(import.meta.dirname, '../dist/tour.js')])
+  expect(String(output)).toMatch(/paint the boat \(worker-1\)\n\d+: buy oars \(free\)\n$/)
 })

@@ -1,0 +1,24 @@
+/**
+ * Runs main.ts several times on a temporary directory, to show that the jobs survive restarts. With
+ * arguments, it runs main.ts once with those.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+if (process.argv.length > 2) {
+  await import('./main.ts')
+} else {
+  const directory = mkdtempSync(join(tmpdir(), 'demo-jobs-'))
+  try {
+    console.log('Each command restarts three nodes, which recover the job table from disk.')
+    for (const command of ['add paint the boat', 'add buy oars', 'take worker-1']) {
+      console.log(`\n> ${command}`)
+      const args = [join(import.meta.dirname, 'main.js'), directory, command]
+      execFileSync(process.execPath, args, { stdio: 'inherit' })
+    }
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}

@@ -1,0 +1,29 @@
+/** The swappable layers. To try another storage or transport, add it here. */
+import type { Storage, Transport } from '@coracle/raft-core'
+import { fileStorage } from '@coracle/storage-file'
+import { levelStorage } from '@coracle/storage-level'
+import { memoryStorage } from '@coracle/storage-memory'
+import { grpcTransport } from '@coracle/transport-grpc'
+import { tcpTransport } from '@coracle/transport-tcp'
+
+interface Endpoint {
+  readonly id: string
+  readonly cluster: string
+  readonly listen: { readonly host: string; readonly port: number }
+}
+
+export const STORAGES = {
+  memory: (): Storage => memoryStorage(),
+  level: (location: string): Storage => levelStorage({ location }),
+  file: (location: string): Storage => fileStorage({ location }),
+}
+
+export const TRANSPORTS = {
+  tcp: (endpoint: Endpoint): Transport => tcpTransport(endpoint),
+  grpc: (endpoint: Endpoint): Transport => grpcTransport(endpoint),
+}
+
+/** A member with volatile storage forgets its vote and its log, so it must never restart with its id. */
+export function isDurable(storage: keyof typeof STORAGES): boolean {
+  return storage !== 'memory'
+}

@@ -1,0 +1,91 @@
+/** One member of the cluster: a Raft node with a key-value store, behind an HTTP API. */
+import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import { bootstrapMembership, describeEvent, startNode } from '@coracle/raft-core'
+import { HOST, type MemberConfig } from './config.ts'
+import { HttpError, serve } from './http.ts'
+import { STORAGES, TRANSPORTS } from './layers.ts'
+
+const config = JSON.parse(process.argv[2] ?? '') as MemberConfig
+const { id, peers } = config
+const listen = { host: HOST, port: config.raftPort }
+const isInitialMember = peers.some((peer) => peer.id === id)
+
+// These resources are closed in reverse order at the end of the program.
+await using storage = STORAGES[config.storage](config.directory)
+await using transport = TRANSPORTS[config.transport]({ id, cluster: 'demo-kv', listen })
+const stateMachine = kvStateMachine()
+await using node = await startNode({
+  id,
+  storage,
+  transport,
+  stateMachine,
+  ...(isInitialMember ? { membership: bootstrapMembership(peers) } : { contacts: peers }),
+  // Far below the defaults, so that a short demo compacts its log and transfers snapshots.
+  snapshotEntries: 50,
+  keepEntries: 10,
+  trace(event) {
+    const isElected = event.type === 'role-changed' && event.role === 'leader'
+    if (isElected || event.type === 'snapshot-installed') console.log(`  ${describeEvent(event)}`)
+  },
+})
+await using kv = await startKvStore({ node, stateMachine })
+
+await using _ = await serve(config.httpPort, {
+  async 'GET /kv/:name'({ name }) {
+    const pair = await kv.get(name)
+    if (pair === null) throw new HttpError(404, 'the key does not exist')
+    return pair.value
+  },
+
+  async 'PUT /kv/:name?ttl&expect'({ name, body, query: { ttl, expect } }) {
+    const lease = ttl === undefined ? undefined : await kv.leases.grant(Number(ttl))
+    if (expect === undefined) return kv.put(name, body, { lease })
+    const { succeeded, revision } = await kv.txn({
+      compare: [{ key: name, value: expect }],
+      success: [{ put: name, value: body, lease }],
+    })
+    if (succeeded) return { revision }
+    if (lease) await kv.leases.revoke(lease)
+    throw new HttpError(412, 'the key does not have the expected value, and was not changed')
+  },
+
+  'DELETE /kv/:name': ({ name }) => kv.delete(name),
+
+  async 'GET /kv?prefix'({ query: { prefix = '' } }) {
+    const { pairs } = await kv.range({ prefix })
+    return Object.fromEntries(pairs.map((pair) => [pair.keyText, pair.text]))
+  },
+
+  async *'GET /watch?prefix'({ query: { prefix = '' }, signal }) {
+    for await (const { type, pair } of kv.watch({ prefix }, { signal }))
+      yield { type, key: pair.keyText, value: pair.text, revision: pair.modRevision }
+  },
+
+  'GET /status'() {
+    const { role, leader, term, appliedIndex, firstIndex, membership } = node.status()
+    const { voters, learners } = membership
+    return { id, pid: process.pid, role, leader, term, appliedIndex, firstIndex, voters, learners }
+  },
+
+  async 'PUT /members/:name'({ name, body, signal }) {
+    const address = String(body)
+    if (!/^[\w.-]+:\d{1,5}$/.test(address))
+      throw new HttpError(400, "the body must be the member's Raft address, as host:port")
+    const { voters } = await node.addMember({ id: name, address }, { signal })
+    return { voters }
+  },
+
+  async 'DELETE /members/:name'({ name }) {
+    const { voters } = await node.changeMembership([{ type: 'remove', id: name }])
+    return { voters }
+  },
+})
+
+// Runs until it gets a signal, its launcher exits, or the node fails or is removed.
+const shutdown = new Promise<null>((resolve) => {
+  for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, () => resolve(null))
+})
+process.send?.('ready')
+const error = await Promise.race([node.stopped, shutdown])
+if (process.connected) process.disconnect()
+if (error !== null && !node.status().removed) throw error

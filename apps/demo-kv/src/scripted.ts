@@ -1,0 +1,81 @@
+/** The scripted mode. It fails unless every member ends up with every acknowledged write. */
+import { deepStrictEqual } from 'node:assert'
+import { INITIAL_MEMBERS, type LocalCluster } from './cluster.ts'
+import { isDurable } from './layers.ts'
+
+/** Enough for two snapshots, so that the log no longer has the entries that a lagging member needs. */
+const WRITES = 120
+
+export async function runScripted(cluster: LocalCluster): Promise<void> {
+  const acknowledged: Record<string, string> = {}
+  const put = async (id: string, key: string, value: string): Promise<void> => {
+    await cluster.retry(() => cluster.request(id, `PUT /kv/${key}`, value))
+    acknowledged[key] = value
+  }
+  const verify = async (): Promise<void> => {
+    const ids = [...cluster.processes.keys()].sort()
+    for (const id of ids) {
+      const stored = await cluster.retry(() => cluster.request(id, 'GET /kv'))
+      deepStrictEqual(JSON.parse(stored), acknowledged)
+    }
+    console.log(
+      `  ${ids.join(', ')} have every acknowledged write (${Object.keys(acknowledged).length})`,
+    )
+  }
+
+  const { id: leader } = await cluster.findLeader()
+  const [follower = ''] = INITIAL_MEMBERS.filter((id) => id !== leader)
+  console.log(`\n1. Write through the follower ${follower}`)
+  await put(follower, 'greeting', 'hello')
+  await verify()
+
+  console.log(`\n2. Crash the leader ${leader} with SIGKILL, and write ${WRITES} more keys`)
+  await cluster.kill(leader)
+  for (let count = 1; count <= WRITES; count++) await put(follower, `key-${count}`, `${count}`)
+  await verify()
+
+  if (isDurable(cluster.flags.storage)) {
+    console.log(`\n3. Restart ${leader}, which catches up from a snapshot`)
+    await cluster.start(leader)
+  } else {
+    console.log(
+      `\n3. Replace ${leader}, whose storage is lost, with n5, which catches up from a snapshot`,
+    )
+    await removeMember(cluster, leader)
+    await addMember(cluster, 'n5')
+  }
+  await verify()
+
+  console.log('\n4. Add n4 as a learner, and promote it when it has caught up')
+  await addMember(cluster, 'n4')
+  await verify()
+
+  console.log(`\n5. Remove ${follower}, and write through n4`)
+  await removeMember(cluster, follower)
+  await put('n4', 'farewell', 'goodbye')
+  await verify()
+
+  console.log('\nNo acknowledged write was lost.')
+}
+
+async function addMember(cluster: LocalCluster, id: string): Promise<void> {
+  await cluster.start(id)
+  await cluster.retry(async () => {
+    const leader = await cluster.findLeader()
+    await cluster.request(leader.id, `PUT /members/${id}`, cluster.raftAddress(id))
+  })
+  await printVoters(cluster)
+}
+
+async function removeMember(cluster: LocalCluster, id: string): Promise<void> {
+  await cluster.retry(async () => {
+    const leader = await cluster.findLeader()
+    if (leader.voters.includes(id)) await cluster.request(leader.id, `DELETE /members/${id}`)
+    if (cluster.processes.has(id)) throw new Error(`${id} did not exit after its removal`)
+  })
+  await printVoters(cluster)
+}
+
+async function printVoters(cluster: LocalCluster): Promise<void> {
+  console.log(`  the voters are ${(await cluster.findLeader()).voters.join(', ')}`)
+}

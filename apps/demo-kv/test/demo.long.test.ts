@@ -1,0 +1,107 @@
+import { once } from 'node:events'
+import { get, type IncomingMessage } from 'node:http'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { type Program, startProgram } from '@coracle/tooling-processes/program'
+import { freePorts } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { MAX_MEMBERS } from '../src/config.ts'
+import { STORAGES, TRANSPORTS } from '../src/layers.ts'
+
+function startDemo(...args: readonly string[]): Program {
+  return startProgram(process.execPath, [join(import.meta.dirname, '../dist/main.js'), ...args])
+}
+
+async function findPortRange(): Promise<number> {
+  for (;;) {
+    const ports = await freePorts(2 * MAX_MEMBERS)
+    if (ports.every((port, at) => port === ports[0]! + at)) return ports[0]!
+  }
+}
+
+async function startInteractive(...args: readonly string[]) {
+  const demo = startDemo(`--port=${await findPortRange()}`, ...args)
+  const output = await demo.printed('Ctrl-C')
+  const follower = /curl -X PUT (\S+)\/kv/.exec(output)![1]!
+  const request = async (line: string, body: string | null = null, headers = {}) => {
+    const [method = '', path] = line.split(' ')
+    const response = await fetch(`${follower}${path}`, { method, body, headers })
+    return `${response.status} ${await response.text()}`.trim()
+  }
+  return { demo, follower, request, leaderPid: Number(/kill -9 (\d+)/.exec(output)![1]) }
+}
+
+test.each(
+  Object.keys(STORAGES).flatMap((storage) =>
+    Object.keys(TRANSPORTS).map((transport) => [storage, transport]),
+  ),
+)(
+  'the scripted mode loses no write with %s storage and %s transport',
+  async (storage, transport) => {
+    const layers = [`--storage=${storage}`, `--transport=${transport}`]
+    const demo = startDemo('--scripted', `--port=${await findPortRange()}`, ...layers)
+    const { code, stdout, stderr } = await demo.ended
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    expect(stdout).toMatch(/\n3\. .*(n\d), which.*\1 replaced its log by a snapshot.*\n4\. /s)
+    expect(stdout).toMatch(
+      /\n4\. .*voters are (n\d, ){3}n\d\n.*\n5\. .*voters are (n\d, ){2}n\d\n/s,
+    )
+    expect(stdout).toContain('every acknowledged write (122)')
+  },
+)
+
+test('the interactive mode serves the API, survives a leader crash, and exits on Ctrl-C', async () => {
+  const { demo, follower, request, leaderPid } = await startInteractive()
+  const watch = (await fetch(`${follower}/watch?prefix=a/`)).body!.getReader()
+  expect(await request('PUT /kv/a/%C3%A4', '1')).toBe('200 {"revision":2}')
+  expect(String(Buffer.from((await watch.read()).value))).toContain('"key":"a/ä","value":"1"')
+  await watch.cancel()
+  expect(await request('PUT /kv/a/ä?expect=0', '2')).toMatch(/^412/)
+  expect(await request('PUT /kv/a/ä?expect=1', '2')).toMatch(/^200/)
+  expect(await request('PUT /kv/session?ttl=2', 'active')).toMatch(/^200/)
+  process.kill(leaderPid, 'SIGKILL')
+  await expect.poll(() => request('GET /kv')).toBe('200 {"a/ä":"2"}')
+  await demo.printed('restarted')
+  expect(await request('DELETE /kv/a/ä')).toContain('"deleted":1')
+  demo.child.kill('SIGINT')
+  expect(await demo.ended).toMatchObject({ code: 0, stderr: '' })
+})
+
+test('invalid requests are rejected and change nothing', async () => {
+  const { demo, follower, request } = await startInteractive('--storage=memory')
+  expect(await request('GET /kv/missing')).toMatch(/^404 .*does not exist/)
+  expect(await request('DELETE /kv/')).toMatch(/^404 .*unknown route/)
+  expect(await request('PUT /kv/%ff')).toMatch(/^400/)
+  expect(await request('PUT /kv/a?ttl=soon')).toMatch(/^400 .*ttl/)
+  expect(await request('PUT /kv/a?expected=1')).toMatch(/^400 .*unknown parameter expected/)
+  expect(await request('PUT /kv/a', 'x'.repeat(2 << 20))).toMatch(/^413/)
+  expect(await request('PUT /members/n4', 'nowhere')).toMatch(/^400 .*host:port/)
+  expect(await request('PUT /kv/a', '', { origin: 'http://example.test' })).toMatch(/^403/)
+  const rebound = get(`${follower}/kv`, { headers: { host: 'example.test' } })
+  const [response] = (await once(rebound, 'response')) as [IncomingMessage]
+  expect(response.resume().statusCode).toBe(403)
+  expect(await request('GET /kv')).toBe('200 {}')
+  demo.child.kill('SIGINT')
+  await demo.ended
+})
+
+test.each([
+  ['--storage=constructor', '--storage must be one of memory, level, file'],
+  ['--transport=udp', '--transport must be one of tcp, grpc'],
+  ['--port=65535', '--port must be from 1 to 65526'],
+  ['--store=level', "Unknown option '--store'"],
+])('%s is rejected', async (flag, message) => {
+  expect(await startDemo(flag).ended).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(message),
+  })
+})
+
+test('a port conflict is reported with its remedy', async () => {
+  const port = await findPortRange()
+  await using server = createServer().listen(port + 1, '127.0.0.1')
+  await once(server, 'listening')
+  const { code, stderr } = await startDemo(`--port=${port}`).ended
+  expect(stderr).toContain(`${port + 1}: choose other ports with --port`)
+  expect(code).toBe(1)
+})
