@@ -8,8 +8,16 @@ import { ROOT, SITE } from './routes.js'
 /** These repeat the .proto files, which document them better. */
 const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
 
-/** In the order of the manual. All other packages are parts. */
-const PRODUCTS = ['tables', 'embedded', 'coordination', 'etcd-client', 'replica']
+/** In the order of the manual. */
+const CORE = [
+  'raft-core',
+  'storage-memory',
+  'storage-level',
+  'transport-tcp',
+  'transport-grpc',
+  'kv-state-machine',
+]
+const LIBRARIES = ['tables', 'embedded', 'coordination', 'etcd-client', 'replica']
 
 const ENTRY_POINTS = libraries(ROOT)
   .flatMap(({ folder, manifest }) =>
@@ -61,31 +69,36 @@ export async function writeApi() {
   if (project !== undefined) await typedoc.generateOutputs(project)
   if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
   const index = join(SITE, 'api/index.md')
-  writeFileSync(index, putProductsFirst(readFileSync(index, 'utf8')))
+  writeFileSync(index, groupIndex(readFileSync(index, 'utf8')))
 }
 
 /** TypeDoc's index goes by the alphabet. The sidebar is made from the result, too. */
-function putProductsFirst(index) {
+function groupIndex(index) {
   const items = index.split('\n')
   const formatItem = ({ name, description }) => {
     const item = items.find((each) => each.startsWith(`- [${name}](`))
     if (item === undefined) throw new Error(`TypeDoc's index lacks ${name}`)
     return description === null ? item : `${item}: ${description}`
   }
-  const products = PRODUCTS.map((product) => ENTRY_POINTS.find(({ name }) => name === product))
-  const parts = ENTRY_POINTS.filter((entryPoint) => !products.includes(entryPoint))
+  const [core, built] = [CORE, LIBRARIES].map((packages) =>
+    packages.flatMap((each) => ENTRY_POINTS.filter(({ name }) => name.split('/')[0] === each)),
+  )
+  const others = ENTRY_POINTS.filter((each) => !core.includes(each) && !built.includes(each))
   return `# API
 
-Most programs need only the products, and [What to pick](../start/choosing.md) says which. The parts are for composing
-something of your own. All names begin with \`@coracle/\`.
+The [package guide](../start/choosing.md) explains which packages to use. All names begin with \`@coracle/\`.
 
-## Products
+## Core packages
 
-${products.map(formatItem).join('\n')}
+${core.map(formatItem).join('\n')}
 
-## Parts
+## Libraries
 
-${parts.map(formatItem).join('\n')}
+${built.map(formatItem).join('\n')}
+
+## Other packages
+
+${others.map(formatItem).join('\n')}
 `
 }
 

@@ -4,17 +4,19 @@ import { defineConfig } from 'vitepress'
 import { anchorOf } from '../../../tooling/tasks/markdown.js'
 import { linksToRoutes, MANUAL, routeOf, SITE, targetOf } from './routes.js'
 
-/** A table of contents as a sidebar: a heading for each part, and an item for each page. */
+/** A table of contents as a sidebar: a heading for each section that lists pages. */
 function sidebarOf(page) {
   const [, ...parts] = readFileSync(join(SITE, page), 'utf8').split(/^## /m)
-  return parts.map((part) => ({
-    text: part.split('\n')[0],
-    collapsed: false,
-    items: [...part.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text, link]) => ({
-      text,
-      link: `/${routeOf(targetOf(MANUAL + page, link))}`,
-    })),
-  }))
+  return parts
+    .filter((part) => /^- \[/m.test(part))
+    .map((part) => ({
+      text: part.split('\n')[0],
+      collapsed: false,
+      items: [...part.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text, link]) => ({
+        text,
+        link: `/${routeOf(targetOf(MANUAL + page, link))}`,
+      })),
+    }))
 }
 
 /** The search finds the API by its names, and leaves out listings and indexes of tests. */
@@ -33,7 +35,7 @@ function bracketsAsText(markdown) {
 
 export default defineConfig({
   title: 'Coracle',
-  description: "Replicated tables inside a Node service, and a server with etcd's API",
+  description: 'Pluggable Raft consensus for TypeScript, and an etcd-compatible key-value store',
   head: [['link', { rel: 'icon', href: '/icon.svg' }]],
   outDir: 'dist',
   rewrites: { 'README.md': 'index.md' },

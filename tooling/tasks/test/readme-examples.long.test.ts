@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
-import { freeAddresses } from '@coracle/tooling-test-support'
+import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
 import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
@@ -50,8 +50,7 @@ function withServer({ code, installed, ...example }: Example): Example {
 
 function examplesOf(page: string): Example[] {
   const text = readPage(page)
-  // The first page of the manual leaves installing to the others.
-  const installed = page === 'apps/docs/README.md' ? [...folders.keys()] : installedBy(text)
+  const installed = installedBy(text)
   const blocks: string[] = findBlocks(text, ['js'])
   const modules = blocks.filter((code) => MODULE.test(code))
   return blocks
@@ -70,6 +69,25 @@ test.each([...folders])(
   },
 )
 
+test("the README's example compiles in strict TypeScript, and runs twice on the same data", async () => {
+  const page = readPage('README.md')
+  const cwd = await projectWith([...installedBy(page), '@types/node'])
+  const ports = await freePorts(3)
+  const code: string = findBlocks(page, ['ts'])[0]!
+  await writeFile(
+    join(cwd, 'kv.mts'),
+    code.replaceAll(/710\d/g, () => `${ports.pop()}`),
+  )
+  const options = { cwd, timeout: TIMEOUT_MS }
+  const flags = '--strict --module nodenext --target es2022 --types node kv.mts'.split(' ')
+  await run(join(root, 'node_modules/.bin/tsc'), flags, options)
+  for (let count = 0; count < 2; count++)
+    expect(await run(process.execPath, ['kv.mjs'], options)).toEqual({
+      stdout: 'hello\n',
+      stderr: '',
+    })
+})
+
 const REPLICAS = 'apps/docs/start/replica.md'
 /** It has a test file of its own. */
 const SERVICE = 'apps/docs/start/service.md'
@@ -77,7 +95,7 @@ const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => page !== REPLICAS && page !== SERVICE)
 
-test.each(['README.md', 'apps/docs/README.md', ...guides].flatMap(examplesOf))(
+test.each(guides.flatMap(examplesOf))(
   'example %$, of $page, passes its tests or prints what its comments say',
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
