@@ -1,12 +1,31 @@
 import type { Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
-import type { NodeId } from '../types.ts'
+import type { LogIndex, NodeId } from '../types.ts'
+
+/**
+ * The commit index of a storage while `copyStorage` writes to it. Every storage has a hard state, and
+ * earlier releases also reject a commit index beyond the end of the log.
+ */
+export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
+
+/** Throws `WRONG_STORAGE` if a copy to the storage was interrupted. */
+export function checkComplete({ hardState }: Stored, name: string): void {
+  if (hardState.commitIndex !== INCOMPLETE_COPY) return
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `${name} is an incomplete copy, and was not changed: delete it, and run copyStorage again ` +
+      'from the original storage',
+  )
+}
 
 /**
  * Throws `WRONG_STORAGE` if the storage belongs to another node: with its state this node could
  * vote twice in a term (§5.2). Accepts an empty storage, and one that does not support owners.
+ * An incomplete copy belongs to no node.
  */
-export function checkOwner({ owner }: Stored, id: NodeId): void {
+export function checkOwner(stored: Stored, id: NodeId): void {
+  checkComplete(stored, 'the storage')
+  const { owner } = stored
   if (owner === undefined || owner === null || owner.node === id) return
   throw new RaftError(
     'WRONG_STORAGE',

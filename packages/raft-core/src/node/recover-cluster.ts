@@ -16,7 +16,7 @@ import {
 } from '../types.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { checkOwner } from './owner.ts'
-import { newerOf } from './restore-state.ts'
+import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
  * The term of the recovered cluster is higher than the survivor's by this. So a member of the old
@@ -71,8 +71,9 @@ export interface Recovery {
  *
  * Rejects with `RECOVERY_REFUSED`, and changes nothing, if the storage never belonged to a member,
  * if `members` reuses an id, or if there are uncertain entries without `commitUncertain`; with
- * `WRONG_STORAGE` if it belongs to another member; with the error of the storage if it is in use or
- * corrupted.
+ * `WRONG_STORAGE` if it belongs to another member or is an incomplete copy; with `STATE_MISSING` if
+ * the log needs the snapshot of a durable `stateMachine`; with the error of the storage if it is in
+ * use or corrupted.
  *
  * @example
  * await using storage = levelStorage({ location: '/var/lib/orders' })
@@ -94,6 +95,8 @@ export async function recoverCluster(
   const { signal } = new AbortController()
   const own = (await options.stateMachine?.loadSnapshot({ signal })) ?? null
   const snapshot = newerOf(own, stored.snapshot)
+  if (options.stateMachine) checkDurableSnapshot(stored, snapshot)
+  else checkStoredSnapshot(stored)
   const survivor = restoreProtocol({ ...stored, snapshot }, options.id)
   const { append } = survivor.effects()
   const previous = survivor.membership

@@ -40,18 +40,37 @@ export async function restoreState(
   const { stateMachine, stored } = parts
   if (!isDurable(stateMachine)) return await restoreMemory({ ...parts, stateMachine })
   const snapshot = await openDurable({ ...parts, stateMachine })
-  const appliedIndex = indexOf(snapshot)
-  if (appliedIndex < stored.compacted.index)
-    throw new RaftError(
-      'STATE_MISSING',
-      `the log starts at entry ${stored.compacted.index + 1}, and the newest snapshot of the state ` +
-        `machine ends at ${appliedIndex}: start the node with the state that belongs to its log`,
-    )
-  return { snapshot, appliedIndex, interval: 0 }
+  checkDurableSnapshot(stored, snapshot)
+  return { snapshot, appliedIndex: indexOf(snapshot), interval: 0 }
+}
+
+/** Throws `STATE_MISSING` if there is a gap between a durable state machine's snapshot and the log. */
+export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMeta | null): void {
+  if (compacted.index <= indexOf(snapshot)) return
+  throw new RaftError(
+    'STATE_MISSING',
+    `the log starts at entry ${compacted.index + 1}, and the newest snapshot of the state ` +
+      `machine ends at ${indexOf(snapshot)}: start the node with the state that belongs to its log`,
+  )
+}
+
+/**
+ * Throws `STATE_MISSING` if the storage has a compacted log but no snapshot, which is how a node with
+ * a durable state machine leaves it.
+ */
+export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
+  if (compacted.index === 0 || indexOf(snapshot) > 0) return
+  throw new RaftError(
+    'STATE_MISSING',
+    `the log starts at entry ${compacted.index + 1}, and the storage has no snapshot; nothing was ` +
+      'changed. If this node last ran with a durable (on-disk) state machine, the snapshot is in ' +
+      'its files: pass that state machine as stateMachine. Otherwise, replace this member',
+  )
 }
 
 async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState> {
   const { storage, stateMachine, signal } = parts
+  checkStoredSnapshot(parts.stored)
   const { snapshot } = parts.stored
   const durableIndex = stateMachine.durableIndex ?? 0
   if (durableIndex >= indexOf(snapshot))

@@ -123,6 +123,11 @@ describe('a durable state machine', () => {
   })
 })
 
+const NEEDS_DURABLE_MACHINE = {
+  code: 'STATE_MISSING',
+  message: expect.stringContaining('pass that state machine as stateMachine'),
+}
+
 describe('a state that was in memory until now', () => {
   test('is taken over from the storage, which then has no snapshot any more', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 2 })
@@ -142,7 +147,7 @@ describe('a state that was in memory until now', () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
-    await expect(world.restart('a')).rejects.toThrow('a snapshot was lost')
+    await expect(world.restart('a')).rejects.toMatchObject(NEEDS_DURABLE_MACHINE)
   })
 })
 
@@ -234,7 +239,7 @@ test('recoverCluster asks a durable state machine for the newest snapshot', asyn
   await a.node[Symbol.asyncDispose]()
   const members = [{ id: 'a', address: 'at-a' }]
   const without = recoverCluster(new TestStorage(a.storage.disk), { id: 'a', members })
-  await expect(without).rejects.toThrow('a snapshot was lost')
+  await expect(without).rejects.toMatchObject(NEEDS_DURABLE_MACHINE)
   const stateMachine = new DurableListMachine(a.machine.disk)
   const storage = new TestStorage(a.storage.disk)
   const { position } = await recoverCluster(storage, { id: 'a', members, stateMachine })

@@ -1,0 +1,109 @@
+import { checkObject } from '../checks.ts'
+import type { Storage, Stored } from '../contracts/storage.ts'
+import { assert, RaftError } from '../errors.ts'
+import { checkStorage } from './arguments.ts'
+import { checkComplete, INCOMPLETE_COPY } from './owner.ts'
+import type { Waiting } from './requests.ts'
+import { untilAborted } from './snapshots/snapshot-stream.ts'
+
+const BATCH_BYTES = 4 << 20
+/** Bounds a batch of very small entries, because `maxBytes` counts only their data. */
+const BATCH_ENTRIES = 4_096
+
+/**
+ * Copies the owner, hard state, snapshot and log of a stopped node to an empty storage of any
+ * implementation, in bounded memory. The source is only read. A durable state machine's files are
+ * not part of the storage: keep them, and start the node with them and the target.
+ *
+ * This function loads both storages, so close them afterwards and reopen the target for the node.
+ * Once the node has run on the target, never start it on the source: it could vote twice in a term.
+ *
+ * Rejects before writing anything with `WRONG_STORAGE` if the source is empty, the target is not
+ * empty or cannot store the owner, or either is an incomplete copy; and with the storage's own error
+ * if it cannot be loaded, for example because it is in use. After a later failure, abort or crash,
+ * delete the target and copy again. From the first write to the last, the target is marked as
+ * incomplete, so that `startNode`, `recoverCluster` and `copyStorage` reject it.
+ *
+ * @example
+ * await using from = levelStorage({ location: 'data/level', createIfMissing: false })
+ * await using to = fileStorage({ location: 'data/file' })
+ * await copyStorage(from, to)
+ */
+export async function copyStorage(
+  from: Storage,
+  to: Storage,
+  options: Waiting = {},
+): Promise<void> {
+  checkStorage(from)
+  checkStorage(to)
+  checkObject('options', options)
+  if (from === to) throw new TypeError('the source and the target must be different storages')
+  const signal = options.signal ?? new AbortController().signal
+  signal.throwIfAborted()
+  const source = await from.load()
+  checkComplete(source, 'the source')
+  if (isEmpty(source)) reject('the source is empty; check its location and the argument order')
+  checkTarget(await to.load(), source)
+
+  const { hardState, compacted, owner } = source
+  try {
+    await to.append({
+      reset: compacted.index === 0 ? null : compacted,
+      entries: [],
+      hardState: { ...hardState, commitIndex: INCOMPLETE_COPY },
+      ...(owner ? { owner } : {}),
+    })
+    if (source.snapshot !== null) await copySnapshot(from, to, signal)
+    await copyLog(from, to, source, signal)
+    await to.append({ reset: null, entries: [], hardState })
+  } catch (cause) {
+    throw new Error(
+      `the copy failed (${String(cause)}). The source is unchanged: delete the target, and copy again`,
+      { cause },
+    )
+  }
+}
+
+function checkTarget(target: Stored, source: Stored): void {
+  checkComplete(target, 'the target')
+  if (!isEmpty(target)) reject('the target is not empty; copy to a new location')
+  if (source.owner && target.owner === undefined)
+    reject('the target would lose the node and cluster ids; use a storage that supports `owner`')
+}
+
+function isEmpty({ hardState, lastIndex, snapshot, owner }: Stored): boolean {
+  return hardState.term === 0 && lastIndex === 0 && snapshot === null && !owner
+}
+
+function reject(reason: string): never {
+  throw new RaftError('WRONG_STORAGE', `nothing was copied: ${reason}`)
+}
+
+async function copySnapshot(from: Storage, to: Storage, signal: AbortSignal): Promise<void> {
+  const snapshot = await from.readSnapshot()
+  assert(snapshot !== null, 'the snapshot that the storage describes can be read')
+  const reader = snapshot.chunks[Symbol.asyncIterator]()
+  const chunks = { [Symbol.asyncIterator]: () => reader }
+  try {
+    await to.writeSnapshot(snapshot.meta, untilAborted(chunks, signal))
+  } finally {
+    // The target may fail before it reads a chunk, which would leave the reader open.
+    await reader.return?.()
+  }
+}
+
+async function copyLog(
+  from: Storage,
+  to: Storage,
+  { compacted, lastIndex }: Stored,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let next = compacted.index + 1; next <= lastIndex;) {
+    signal.throwIfAborted()
+    const end = Math.min(next + BATCH_ENTRIES, lastIndex + 1)
+    const entries = await from.entries(next, end, { maxBytes: BATCH_BYTES })
+    assert(entries[0]?.index === next, 'the storage returns the requested entries')
+    await to.append({ reset: null, entries, hardState: null })
+    next += entries.length
+  }
+}

@@ -1,0 +1,134 @@
+import { expect, test, vi } from 'vitest'
+import { copyStorage, type Entry, recoverCluster } from '../../src/index.ts'
+import { Disk } from '../support/disk.ts'
+import { text, voters } from '../support/messages.ts'
+import { Server } from '../support/server.ts'
+import { TestStorage, World } from '../support/world.ts'
+
+const NOTHING = { reset: null, entries: [], hardState: null }
+
+/** A snapshot at index 12, and `count` entries from index 11 on. */
+function source(count = 5_000, data = text('x')): TestStorage {
+  const disk = new Disk()
+  const entry = (i: number): Entry => ({ index: 11 + i, term: 2, type: 'command', data })
+  disk.append({
+    reset: { index: 10, term: 1 },
+    entries: Array.from({ length: count }, (_, i) => entry(i)),
+    hardState: { term: 3, votedFor: 'b', commitIndex: 12 },
+    owner: { node: 'a', cluster: 77 },
+  })
+  const meta = { position: { index: 12, term: 2 }, membership: voters('a'), membershipIndex: 1 }
+  disk.snapshot = { meta, bytes: text('["state"]') }
+  return new TestStorage(disk)
+}
+
+function empty(): TestStorage {
+  return new TestStorage(new Disk())
+}
+
+function contentOf({ disk }: TestStorage): object {
+  return { ...disk.load(), entries: disk.entries, snapshot: disk.snapshot }
+}
+
+function wrongStorage(message: string): object {
+  return { code: 'WRONG_STORAGE', message: expect.stringMatching(message) }
+}
+
+test.each([
+  ['a snapshot and a log', 5_000, {}],
+  ['a snapshot beyond the end of an empty log', 0, {}],
+  ['the compacted log of a durable state machine', 3, { snapshot: null }],
+  ['a storage without an owner', 3, { owner: null }],
+])('copyStorage preserves %s', async (_, count, changes) => {
+  const [from, to] = [source(count), empty()]
+  Object.assign(from.disk, changes)
+  const before = contentOf(from)
+  await copyStorage(from, to)
+  expect([contentOf(from), contentOf(to)]).toEqual([before, before])
+})
+
+test.each([
+  [10_000, 0, 4_096],
+  [10, 1 << 20, 4],
+])('%i entries of %i bytes are copied in batches of at most %i', async (count, bytes, limit) => {
+  const to = empty()
+  const append = vi.spyOn(to, 'append')
+  await copyStorage(source(count, new Uint8Array(bytes)), to)
+  expect(Math.max(...append.mock.calls.map(([{ entries }]) => entries.length))).toBe(limit)
+})
+
+// The five writes are the marker, the snapshot, two batches of entries, and the hard state.
+test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', async (completed) => {
+  const [from, to] = [source(), empty()]
+  const cause = new Error('disk full')
+  let writes = 0
+  for (const gate of [to.appends, to.snapshotWrites])
+    gate.pass = async () => {
+      if (++writes > completed) throw cause
+    }
+  const message = expect.stringContaining('The source is unchanged: delete the target')
+  await expect(copyStorage(from, to)).rejects.toMatchObject({ cause, message })
+
+  await using world = await World.of(['b'])
+  const members = [{ id: 'a', address: 'at-a' }]
+  const partial = new TestStorage(to.disk)
+  for (const use of [
+    () => world.start('a', {}, to.disk),
+    () => recoverCluster(partial, { id: 'a', members, commitUncertain: true }),
+    () => copyStorage(partial, empty()),
+    () => copyStorage(from, partial),
+  ])
+    await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
+  // Earlier releases have only the checks of the protocol.
+  expect(() => new Server({ disk: to.disk })).toThrow('lost')
+})
+
+test('the snapshot reader is closed if the target fails before reading', async () => {
+  const [from, to] = [source(), empty()]
+  vi.spyOn(to, 'writeSnapshot').mockRejectedValue(new Error('disk full'))
+  await expect(copyStorage(from, to)).rejects.toThrow('disk full')
+  expect(from.reading).toBe(0)
+})
+
+test.each(['snapshotReads', 'reads'] as const)('an abort during %s stops a copy', async (gate) => {
+  const [from, to] = [source(), empty()]
+  const controller = new AbortController()
+  from[gate].pass = async () => controller.abort('cancelled')
+  const { signal } = controller
+  await expect(copyStorage(from, to, { signal })).rejects.toMatchObject({ cause: 'cancelled' })
+  expect(to.disk.snapshot === null).toBe(gate === 'snapshotReads')
+})
+
+test.each<[string, (disk: Disk) => unknown]>([
+  ['an owner', (disk) => (disk.owner = { node: 'b', cluster: null })],
+  ['a vote', (disk) => (disk.hardState = { term: 1, votedFor: 'b', commitIndex: 0 })],
+  ['a snapshot', (disk) => (disk.snapshot = source().disk.snapshot)],
+  ['a log', (disk) => disk.append({ ...NOTHING, reset: { index: 1, term: 1 } })],
+])('a target with %s is rejected and not changed', async (_, fill) => {
+  const to = empty()
+  fill(to.disk)
+  const before = contentOf(to)
+  await expect(copyStorage(source(), to)).rejects.toMatchObject(wrongStorage('target is not empty'))
+  expect(contentOf(to)).toEqual(before)
+})
+
+test('an empty source is rejected before the target is created', async () => {
+  const to = empty()
+  const load = vi.spyOn(to, 'load')
+  await expect(copyStorage(empty(), to)).rejects.toMatchObject(wrongStorage('source is empty'))
+  expect(load).not.toHaveBeenCalled()
+})
+
+test('a target without owner support is rejected only if the source has an owner', async () => {
+  const [from, to] = [source(), empty()]
+  Object.assign(to.disk, { owner: undefined })
+  await expect(copyStorage(from, to)).rejects.toMatchObject(wrongStorage('supports `owner`'))
+  from.disk.owner = null
+  await copyStorage(from, to)
+})
+
+test('copyStorage rejects invalid arguments with a TypeError', async () => {
+  const from = source()
+  await expect(copyStorage(from, from)).rejects.toThrow(TypeError)
+  await expect(copyStorage(from, './data' as never)).rejects.toThrow(TypeError)
+})
