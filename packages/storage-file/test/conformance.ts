@@ -59,5 +59,6 @@ export function testConformance(options: {
     crash,
     damageSnapshot,
     exclusive: true,
+    multipleDisks: true,
   })
 }

@@ -9,6 +9,7 @@ describe('a memory disk that syncs at once', () => {
     open: async (disk) => disk.open(),
     crash: async (disk) => disk.crash(),
     exclusive: true,
+    multipleDisks: true,
   })
 })
 
@@ -19,5 +20,6 @@ describe('a memory disk that syncs asynchronously', () => {
     open: async (disk) => disk.open(),
     crash: async (disk) => disk.crash(),
     exclusive: true,
+    multipleDisks: true,
   })
 })

@@ -1,5 +1,7 @@
+import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
-import { checkEqual, seededBytes, type TestFunction } from './check.ts'
+import type { Position } from '../types.ts'
+import { checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 
 /** The part that all kinds of state machines share. */
 export type Applying = Pick<StateMachine, 'apply'>
@@ -12,9 +14,9 @@ export interface ApplyBench<Machine extends Applying> {
   after(count: number): Promise<Machine>
   /**
    * Throws unless both have the same state, and return the same results for the commands from
-   * `from` on.
+   * `from` on. Their indexes continue after `last`, which defaults to index `from`.
    */
-  checkAlike(actual: Machine, expected: Machine, from: number): Promise<void>
+  checkAlike(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
 
 const LEAST_COMMANDS = 12
@@ -27,7 +29,11 @@ export function applyBench<Machine extends Applying>(suite: {
   const { create, observe = () => null } = suite
   if (suite.commands.length < LEAST_COMMANDS)
     throw new RangeError(`${suite.commands.length} commands do not show much`)
-  const commands = suite.commands.map((data, at) => ({ index: at + 1, term: 1, data }))
+  const commands = suite.commands.map((data, at) => ({
+    index: at + 1,
+    term: 1,
+    data: new Uint8Array(data),
+  }))
   return {
     commands,
     half: commands.length >> 1,
@@ -36,12 +42,15 @@ export function applyBench<Machine extends Applying>(suite: {
       await applyEach(machine, commands.slice(0, count))
       return machine
     },
-    checkAlike: async (actual, expected, from) => {
-      checkEqual(observe(actual), observe(expected), 'what can be seen of the state')
-      const rest = commands.slice(from)
-      const results = await applyEach(actual, [...rest, ...commands])
-      checkEqual(results, await applyEach(expected, [...rest, ...commands]), 'later results')
-      checkEqual(observe(actual), observe(expected), 'what can be seen of the state afterwards')
+    checkAlike: async (actual, expected, from, last = { index: from, term: 1 }) => {
+      checkEqual(await observe(actual), await observe(expected), 'the observed state')
+      const later = [...commands.slice(from), ...commands].map(({ data }, at) => ({
+        index: last.index + 1 + at,
+        term: Math.max(last.term, 1),
+        data,
+      }))
+      checkEqual(await applyEach(actual, later), await applyEach(expected, later), 'later results')
+      checkEqual(await observe(actual), await observe(expected), 'the later observed state')
     },
   }
 }
@@ -58,6 +67,8 @@ export async function applyEach(
 /** The tests of `apply`. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
+  // Copied before any test runs, because the tests share the commands.
+  const copies = commands.map((command) => command.data.slice())
 
   test('applies committed commands in order and returns one result for each', async () => {
     const machine = await bench.after(0)
@@ -102,17 +113,25 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
   test('an invalid command returns a result', async () => {
     const a = await bench.after(bench.half)
     const b = await bench.after(bench.half)
+    let index = bench.half
     for (const length of [0, 1, 2, 64]) {
-      const command = { index: 1, term: 1, data: seededBytes(length, length) }
+      const command = { index: ++index, term: 1, data: seededBytes(length, length) }
       const results = await a.apply([command])
       checkEqual(results.length, 1, 'the number of results')
       checkEqual(results, await b.apply([command]), 'the result')
     }
-    await bench.checkAlike(a, b, bench.half)
+    await bench.checkAlike(a, b, bench.half, { index, term: 1 })
+  })
+
+  test('the data of a command may be a view into a larger buffer', async () => {
+    const machine = await bench.after(0)
+    const expected = await bench.after(0)
+    const views = commands.map((command) => ({ ...command, data: embedded(command.data) }))
+    checkEqual(await applyEach(machine, views), await applyEach(expected, commands), 'the results')
+    await bench.checkAlike(machine, expected, commands.length)
   })
 
   test('commands are not modified', async () => {
-    const copies = commands.map((command) => command.data.slice())
     await bench.after(commands.length)
     checkEqual(
       commands.map((command) => command.data),
@@ -120,6 +139,13 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
       'the data',
     )
   })
+}
+
+/** Takes a snapshot as the node does: a live one is read before anything else happens. */
+export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
+  await machine.prepareSnapshot?.()
+  const { chunks, isLive } = beginSnapshot(machine)
+  return isLive ? stream([await collect(chunks)]) : chunks
 }
 
 export async function* stream(

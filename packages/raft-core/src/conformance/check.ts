@@ -3,9 +3,9 @@
  * runner. They throw plain Errors with the expected and the actual value.
  */
 
-import { joined } from '../joined.ts'
-
-export { joined }
+import { checkBytes } from '../checks.ts'
+import { joined as concatenated } from '../joined.ts'
+import { firstDifference } from './difference.ts'
 
 /** How a suite registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
 export type TestFunction = (name: string, body: () => Promise<void>) => void
@@ -15,7 +15,7 @@ export function check(condition: boolean, promise: string): asserts condition {
   if (!condition) throw new Error(promise)
 }
 
-/** Throws unless both have the same values at the same places; bytes are compared as bytes. */
+/** Throws unless both values have the same types and content. */
 export function checkEqual(actual: unknown, expected: unknown, what: string): void {
   const difference = firstDifference(actual, expected, what)
   if (difference !== null) throw new Error(difference)
@@ -45,6 +45,12 @@ export async function checkRejects(
       error instanceof expected,
       `${what} should fail by ${expected.name}, not: ${String(error)}`,
     )
+}
+
+/** Concatenates chunks. Throws if a chunk is not a Uint8Array. */
+export function joined(chunks: readonly Uint8Array[]): Uint8Array {
+  for (const chunk of chunks) checkBytes('a chunk', chunk)
+  return concatenated(chunks)
 }
 
 /** All bytes of a stream, in one piece. */
@@ -88,34 +94,9 @@ export function seededBytes(length: number, seed: number): Uint8Array {
   return bytes
 }
 
-function firstDifference(actual: unknown, expected: unknown, at: string): string | null {
-  if (Object.is(actual, expected)) return null
-  if (actual instanceof Uint8Array && expected instanceof Uint8Array)
-    return differentBytes(actual, expected, at)
-  if (!isObject(actual) || !isObject(expected))
-    return `${at} is ${show(actual)}, and ${show(expected)} was expected`
-  if (Array.isArray(actual) && Array.isArray(expected) && actual.length !== expected.length)
-    return `${at} has ${actual.length} items, and ${expected.length} were expected`
-  for (const key of new Set([...Object.keys(actual), ...Object.keys(expected)])) {
-    const difference = firstDifference(actual[key], expected[key], `${at}.${key}`)
-    if (difference !== null) return difference
-  }
-  return null
-}
-
-function differentBytes(actual: Uint8Array, expected: Uint8Array, at: string): string | null {
-  if (actual.byteLength !== expected.byteLength)
-    return `${at} has ${actual.byteLength} bytes, and ${expected.byteLength} were expected`
-  for (let index = 0; index < actual.length; index++)
-    if (actual[index] !== expected[index])
-      return `${at} differs at byte ${index} of ${actual.byteLength}`
-  return null
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null
-}
-
-function show(value: unknown): string {
-  return isObject(value) ? (JSON.stringify(value) ?? 'an object') : String(value)
+/** A copy that is a view into a larger buffer, like the data of a decoded message. */
+export function embedded(bytes: Uint8Array): Uint8Array {
+  const buffer = new Uint8Array(bytes.length + 2).fill(0xff)
+  buffer.set(bytes, 1)
+  return buffer.subarray(1, -1)
 }

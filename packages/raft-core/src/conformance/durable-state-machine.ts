@@ -3,8 +3,10 @@ import type { SnapshotMeta } from '../types.ts'
 import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
 import { check, checkEqual, collect, rejection, seededRandom, type TestFunction } from './check.ts'
 import { abandon, type DiskSuite, rounds } from './disk-bench.ts'
+import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
+import { NODE_IDS } from './transport-cluster.ts'
 
 /** The parameters of the suite. */
 export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
@@ -21,7 +23,7 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    * commands, because states are compared by their results; include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. */
+  /** Further observable state, compared by value. May return a promise. */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
 
@@ -67,6 +69,10 @@ export function durableStateMachineConformance<Disk, Result>(
   readTests(test, parts)
   writeTests(test, parts)
   historyTests(test, parts)
+  test(REPLICATION_TEST, () => {
+    const members = new Map(NODE_IDS.map((id) => [id, create()]))
+    return checkReplication({ openMachine: (id) => members.get(id)!.openUnloaded() }, bench)
+  })
 }
 
 type Machine = DurableStateMachine & Partial<AsyncDisposable>
@@ -78,10 +84,8 @@ interface Bench extends ApplyBench<Machine> {
 /** A state machine on a disk of its own, over crashes and restarts. */
 interface Member {
   readonly machine: Machine
-  /** Opens the disk and resolves with the snapshot that the state machine loads. */
+  /** Disposes any open state machine, opens the disk, and resolves with the loaded snapshot. */
   open(): Promise<SnapshotMeta | null>
-  /** Disposes the state machine and opens its disk again. */
-  reopen(): Promise<SnapshotMeta | null>
   /** Loses power and opens the disk again. */
   crash(): Promise<SnapshotMeta | null>
 }
@@ -107,15 +111,16 @@ class Node<Disk, Result> implements Member {
     return this
   }
 
-  async open(): Promise<SnapshotMeta | null> {
+  /** Replaces the state machine with a new instance, and leaves `loadSnapshot` to the caller. */
+  async openUnloaded(): Promise<Machine> {
+    await this.#close()
     this.#disk ??= { disk: await this.#suite.createDisk() }
     this.#machine = await this.#suite.open(this.#disk.disk)
-    return await this.#machine.loadSnapshot({ signal })
+    return this.#machine
   }
 
-  async reopen(): Promise<SnapshotMeta | null> {
-    await this.#close()
-    return await this.open()
+  async open(): Promise<SnapshotMeta | null> {
+    return await (await this.openUnloaded()).loadSnapshot({ signal })
   }
 
   async crash(): Promise<SnapshotMeta | null> {
@@ -152,7 +157,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
       await node.machine.apply([command])
       const bytes = await node.machine.persist(metaAt(at + 1), { signal })
       check(Number.isSafeInteger(bytes) && bytes >= 0, `persist resolves with ${bytes} bytes`)
-      const snapshot = await (at % 2 === 0 ? node.crash() : node.reopen())
+      const snapshot = await (at % 2 === 0 ? node.crash() : node.open())
       checkEqual(snapshot, metaAt(at + 1), 'the snapshot')
     }
     await checkAlike(node.machine, await after(commands.length), commands.length)
@@ -265,7 +270,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     }
     await applyEach(node.machine, commands.slice(half))
     await node.machine.persist(metaAt(commands.length), { signal })
-    await node.reopen()
+    await node.open()
     await checkAlike(node.machine, await after(commands.length), commands.length)
   })
 }
@@ -444,7 +449,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
           else await node.crash()
           applied = next
         } else {
-          const left = await (random(2) === 0 ? node.crash() : node.reopen())
+          const left = await (random(2) === 0 ? node.crash() : node.open())
           checkEqual(left?.position.index ?? 0, snapshot, 'the end of the snapshot')
           applied = snapshot
         }

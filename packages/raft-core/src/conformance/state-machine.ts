@@ -1,7 +1,15 @@
-import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
-import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
+import {
+  type ApplyBench,
+  applyBench,
+  applyEach,
+  applyTests,
+  snapshotOf,
+  stream,
+} from './applying.ts'
 import { check, checkEqual, collect, type TestFunction } from './check.ts'
+import { checkReplication, REPLICATION_TEST } from './replication.ts'
+import { restartTests } from './state-machine-restarts.ts'
 
 /** The parameters of the suite. */
 export interface StateMachineConformance<Result> {
@@ -14,8 +22,15 @@ export interface StateMachineConformance<Result> {
    * commands, because states are compared by their results; include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. */
+  /** Further observable state, compared by value. May return a promise. */
   readonly observe?: (machine: StateMachine<Result>) => unknown
+  /**
+   * Simulates a restart: closes the state machine and returns a new instance on the same persistent
+   * data. Enables the tests of `durableIndex`. Omit it for a state machine in memory.
+   */
+  readonly reopen?: (
+    machine: StateMachine<Result>,
+  ) => StateMachine<Result> | Promise<StateMachine<Result>>
 }
 
 /**
@@ -29,7 +44,7 @@ export interface StateMachineConformance<Result> {
  * })
  */
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {
-  const { test } = suite
+  const { test, create, reopen } = suite
   const bench = applyBench(suite)
   test('the durable index of a machine that nothing was applied to is 0', async () => {
     checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
@@ -37,6 +52,16 @@ export function stateMachineConformance<Result>(suite: StateMachineConformance<R
   applyTests(test, bench)
   snapshotTests(test, bench)
   restoreTests(test, bench)
+  if (reopen !== undefined) restartTests(test, bench, reopen)
+  test(REPLICATION_TEST, () =>
+    checkReplication(
+      {
+        openMachine: (_, previous) =>
+          previous && reopen ? reopen(previous as StateMachine<Result>) : create(),
+      },
+      bench,
+    ),
+  )
 }
 
 type Bench = ApplyBench<StateMachine>
@@ -70,7 +95,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const copies: Uint8Array[] = []
     for await (const chunk of await snapshotOf(machine)) {
       kept.push(chunk)
-      copies.push(chunk.slice())
+      copies.push(new Uint8Array(chunk))
     }
     await applyEach(machine, commands.slice(half))
     checkEqual(kept, copies, 'the chunks')
@@ -78,6 +103,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
 
   test('snapshot does not block, and its chunks need not be read', async () => {
     const machine = await bench.after(half)
+    await machine.prepareSnapshot?.()
     const snapshot = machine.snapshot()
     check(Symbol.asyncIterator in snapshot, 'a snapshot is there at once, not in a promise')
     await bench.checkAlike(machine, await bench.after(half), half)
@@ -149,12 +175,6 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await machine.restore(await snapshotOf(await bench.after(0)))
     await bench.checkAlike(await restored(bench, snapshot), await bench.after(half), half)
   })
-}
-
-/** Takes a snapshot as the node does: a live one is read before anything else happens. */
-async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
-  const { chunks, isLive } = beginSnapshot(machine)
-  return isLive ? stream([await collect(chunks)]) : chunks
 }
 
 async function restored(bench: Bench, chunks: AsyncIterable<Uint8Array>): Promise<StateMachine> {

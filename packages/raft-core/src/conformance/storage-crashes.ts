@@ -1,5 +1,6 @@
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { check, checkEqual, seededBytes, seededRandom } from './check.ts'
+import { crashPoints } from './crash-points.ts'
 import { abandon, rounds } from './disk-bench.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import {
@@ -71,6 +72,50 @@ function appendTests(test: BenchTest): void {
       })
     }
   })
+
+  test('an acknowledged batch with a single field survives a crash', async (bench) => {
+    const model = new StorageModel()
+    for (const fields of [
+      { hardState: { term: 1, votedFor: null, commitIndex: 0 } },
+      { hardState: { term: 1, votedFor: 'b', commitIndex: 0 } },
+      { entries: entriesOf(1, 3, 1) },
+      { owner: { node: 'a', cluster: 1 } },
+      { reset: { index: 9, term: 1 } },
+    ]) {
+      const storage = await loaded(bench)
+      model.append(batchOf(fields))
+      await storage.append(batchOf(fields))
+      await bench.crash()
+      await bench.session((reopened, stored) => checkAgainst(model, reopened, stored))
+    }
+  })
+
+  const batches: Record<string, (term: number) => Partial<AppendBatch>> = {
+    'resets the log': (term) => ({
+      reset: { index: term, term },
+      entries: entriesOf(term + 1, term + 4, term),
+    }),
+    'replaces 1,100 entries': (term) => ({ entries: entriesOf(1, 1_101, term) }),
+  }
+  for (const [effect, fieldsIn] of Object.entries(batches))
+    test(`an append that ${effect} is atomic at every crash point`, async (bench) => {
+      let term = 1
+      const model = new StorageModel()
+      const first = batchOf(fieldsIn(term))
+      model.append(first)
+      await bench.session(async (storage) => storage.append(first))
+      for (const reach of crashPoints()) {
+        const hardState = { term: ++term, votedFor: 'a', commitIndex: 0 }
+        const batch = batchOf({ ...fieldsIn(term), hardState, owner: { node: 'a', cluster: term } })
+        const storage = await loaded(bench)
+        const isAcknowledged = await reach(storage.append(batch))
+        await bench.crash()
+        await bench.session(async (reopened, stored) => {
+          if (isAcknowledged || stored.hardState.term === term) model.append(batch)
+          await checkAgainst(model, reopened, stored)
+        })
+      }
+    })
 
   test('a write lost in a crash does not reappear later', async (bench) => {
     const storage = await loaded(bench)
@@ -146,10 +191,9 @@ function snapshotTests(test: BenchTest): void {
 
   test('a crash during writeSnapshot leaves the complete old or new snapshot', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
-    for (let moment = 0; moment < 12; moment++) {
+    for (const reach of crashPoints()) {
       const storage = await loaded(bench)
-      abandon(storage.writeSnapshot(metaAt(2), chunksOf(NEW, 30_000)))
-      await rounds(moment * 4)
+      await reach(storage.writeSnapshot(metaAt(2), chunksOf(NEW, 30_000)))
       await bench.crash()
       await bench.session(async (reopened, { snapshot }) => {
         const isNew = snapshot?.position.index === 2

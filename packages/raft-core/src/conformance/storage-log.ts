@@ -1,3 +1,4 @@
+import { systemEnvironment } from '../environment.ts'
 import { type Entry, type HardState, INITIAL_HARD_STATE, ORIGIN } from '../types.ts'
 import { check, checkEqual, checkRejects, seededBytes } from './check.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
@@ -78,9 +79,11 @@ function appendTests(test: BenchTest): void {
     const model = new StorageModel()
     for (const parts of batches) {
       const batch = batchOf(parts)
-      model.append(batch)
+      const copy = structuredClone(batch)
+      model.append(copy)
       await bench.session(async (storage) => {
         await storage.append(batch)
+        checkEqual(batch, copy, 'the batch after append')
         const [first] = model.entries
         if (first === undefined) return
         const all = await storage.entries(first.index, model.lastIndex + 1, ALL)
@@ -128,6 +131,7 @@ function appendTests(test: BenchTest): void {
       bench,
       { hardState: HARD_STATE },
       { hardState: { term: 8, votedFor: null, commitIndex: 0 } },
+      { hardState: { term: 8, votedFor: '007', commitIndex: 0 } },
       { hardState: { term: 2 ** 53 - 1, votedFor: 'ü'.repeat(127), commitIndex: 2 ** 53 - 1 } },
     ))
 
@@ -299,9 +303,22 @@ function sizeTests(test: BenchTest): void {
     await bench.session(async (storage) => {
       const read = await storage.entries(1, 4, ALL)
       checkEqual(read, entries, 'entries')
-      for (const { data } of read)
-        check(Object.getPrototypeOf(data) === Uint8Array.prototype, 'data is a plain Uint8Array')
     })
+  })
+
+  // At four parameters per entry, this exceeds the statement limits of SQLite and PostgreSQL.
+  test('20,000 entries can be appended in one batch and compacted in one call', async (bench) => {
+    const model = new StorageModel()
+    const batch = batchOf({ entries: entriesOf(1, 20_001, 1), hardState: HARD_STATE })
+    const position = { index: 19_999, term: 1 }
+    model.append(batch)
+    await bench.session(async (storage) => storage.append(batch))
+    await bench.session(async (storage, stored) => {
+      await checkAgainst(model, storage, stored)
+      await storage.compact(position)
+    })
+    model.compact(position)
+    await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
   test('a log of 50,000 entries is stored correctly', async (bench) => {
@@ -348,6 +365,28 @@ function sizeTests(test: BenchTest): void {
         checkEqual(reads[2], entriesOf(100 + round, 101 + round, 1), 'the last entry')
         await writing
       }
+    })
+  })
+
+  test('entries never observes a partially written batch', async (bench) => {
+    const { schedule } = systemEnvironment()
+    await bench.session(async (storage) => {
+      await storage.append(batchOf({ entries: entriesOf(1, 50, 1) }))
+      const write = { isPending: true }
+      async function replace(): Promise<void> {
+        await storage.append(batchOf({ entries: entriesOf(1, 50, 2) }))
+      }
+      async function poll(): Promise<void> {
+        for (let reads = 0; write.isPending; reads++) {
+          const read = await storage.entries(1, 50, ALL)
+          checkEqual(read, entriesOf(1, 50, read[0]?.term === 2 ? 2 : 1), 'entries')
+          // A read that needs no I/O would otherwise starve the write.
+          if (reads >= 10) await new Promise<void>((resolve) => schedule(resolve))
+        }
+      }
+      const writing = replace().finally(() => (write.isPending = false))
+      for (const outcome of await Promise.allSettled([writing, poll()]))
+        if (outcome.status === 'rejected') throw outcome.reason
     })
   })
 

@@ -23,20 +23,8 @@ import {
   seededBytes,
   seededRandom,
 } from './check.ts'
+import { MEMBERSHIP } from './samples.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
-
-/** The membership in entries and snapshots. */
-export const MEMBERSHIP: Membership = {
-  voters: ['a', 'b'],
-  outgoing: [],
-  learners: ['c'],
-  peers: [
-    { id: 'a', address: 'one:1' },
-    { id: 'b', address: 'two:2' },
-    { id: 'c', address: '' },
-  ],
-  removed: [{ id: 'z', address: 'three:3' }],
-}
 
 /** An entry whose data contains its index, term and type, so that all entries differ. */
 export function entryOf(index: LogIndex, term: Term, type: EntryType = 'command'): Entry {
@@ -58,7 +46,8 @@ export function batchOf(parts: Partial<AppendBatch>): AppendBatch {
 
 /** Yields `bytes` in chunks of `chunkBytes`. */
 export async function* chunksOf(bytes: Uint8Array, chunkBytes: number): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes.byteLength; at += chunkBytes) yield bytes.slice(at, at + chunkBytes)
+  for (let at = 0; at < bytes.byteLength; at += chunkBytes)
+    yield bytes.subarray(at, at + chunkBytes)
 }
 
 function peersAt(address: string): Membership['peers'] {
@@ -134,7 +123,14 @@ export async function checkAgainst(
 async function checkReads(model: StorageModel, storage: Storage): Promise<void> {
   const first = model.compacted.index + 1
   if (model.entries.length > 0) {
-    const all = await storage.entries(first, model.lastIndex + 1, { maxBytes: 2 ** 40 })
+    let all: readonly Entry[] = []
+    while (all.length < model.entries.length) {
+      const read = await storage.entries(first + all.length, model.lastIndex + 1, {
+        maxBytes: 2 ** 40,
+      })
+      check(read.length > 0, 'entries must return at least one entry')
+      all = all.concat(read)
+    }
     checkEqual(all, model.entries, 'entries')
   } else {
     await checkRejects(storage.entries(first, first + 1, { maxBytes: 1 }), RangeError, 'no entries')
@@ -214,7 +210,11 @@ export async function randomStep(
     await storage.append(batch)
   } else if (kind === 7 || model.lastIndex === 0) {
     const position = somePosition(random, model)
-    const meta = { position, membership: MEMBERSHIP, membershipIndex: position.index }
+    const meta = {
+      position,
+      membership: MEMBERSHIP,
+      membershipIndex: Math.floor(position.index / 2),
+    }
     const bytes = seededBytes(random(4_000), random(1_000))
     model.snapshot = { meta, bytes }
     await storage.writeSnapshot(meta, chunksOf(bytes, 1 + random(1_500)))

@@ -1,15 +1,9 @@
 import type { Storage } from '../contracts/storage.ts'
-import type { SnapshotMeta } from '../types.ts'
+import { bootstrapMembership, type SnapshotMeta } from '../types.ts'
 import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from './check.ts'
+import { MEMBERSHIP } from './samples.ts'
 import type { BenchTest } from './storage-bench.ts'
-import {
-  batchOf,
-  checkAgainst,
-  chunksOf,
-  entriesOf,
-  MEMBERSHIP,
-  StorageModel,
-} from './storage-model.ts'
+import { batchOf, checkAgainst, chunksOf, entriesOf, StorageModel } from './storage-model.ts'
 
 const BYTES = seededBytes(200_003, 1)
 
@@ -25,7 +19,11 @@ export function snapshotTests(
 }
 
 export function metaAt(index: number): SnapshotMeta {
-  return { position: { index, term: 2 }, membership: MEMBERSHIP, membershipIndex: index }
+  return {
+    position: { index, term: 2 },
+    membership: structuredClone(MEMBERSHIP),
+    membershipIndex: Math.floor(index / 2),
+  }
 }
 
 export async function checkSnapshot(
@@ -37,6 +35,7 @@ export async function checkSnapshot(
   check(snapshot !== null, 'there is a snapshot')
   checkEqual(snapshot.meta, metaAt(index), 'what describes the snapshot')
   checkEqual(await collect(snapshot.chunks), bytes, 'the snapshot’s bytes')
+  checkEqual(snapshot.bytes, bytes.byteLength, 'the snapshot size')
 }
 
 function writeTests(test: BenchTest): void {
@@ -66,6 +65,15 @@ function writeTests(test: BenchTest): void {
       await storage.writeSnapshot(metaAt(3), chunksOf(new Uint8Array(), 1))
     })
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array()))
+  })
+
+  test('empty lists in the membership of a snapshot stay empty', async (bench) => {
+    const meta = { ...metaAt(1), membership: bootstrapMembership([{ id: 'a', address: '' }]) }
+    await bench.session((storage) => storage.writeSnapshot(meta, chunksOf(BYTES, 50_000)))
+    await bench.session(async (storage, { snapshot }) => {
+      checkEqual(snapshot, meta, 'the loaded metadata')
+      checkEqual((await storage.readSnapshot())?.meta, meta, 'the metadata from readSnapshot')
+    })
   })
 
   test('empty chunks are ignored', async (bench) => {

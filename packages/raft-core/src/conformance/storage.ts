@@ -1,11 +1,13 @@
 import type { Storage } from '../contracts/storage.ts'
 import type { TestFunction } from './check.ts'
+import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import { compactionTests } from './storage-compaction.ts'
 import { crashTests } from './storage-crashes.ts'
 import { logTests } from './storage-log.ts'
 import { historyTests } from './storage-model.ts'
 import { snapshotTests } from './storage-snapshots.ts'
+import { NODE_IDS } from './transport-cluster.ts'
 
 /**
  * The parameters of the suite. A `Disk` is the medium of the storage: a directory, a bucket, an
@@ -14,7 +16,7 @@ import { snapshotTests } from './storage-snapshots.ts'
 export interface StorageConformance<Disk> {
   /** Registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
   readonly test: TestFunction
-  /** Creates an empty disk. Called once per test. */
+  /** Creates an empty disk. Called once per test, unless `multipleDisks` is set. */
   readonly createDisk: () => Promise<Disk>
   /** Opens a storage on the disk. Earlier storages were disposed or crashed. */
   readonly open: (disk: Disk) => Promise<Storage>
@@ -29,6 +31,11 @@ export interface StorageConformance<Disk> {
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /** Whether a disk rejects a second storage while one is open. Default false. */
   readonly exclusive?: boolean
+  /**
+   * Whether several disks can exist at the same time. If so, all three nodes of the cluster test use
+   * this storage; otherwise one does. Default false.
+   */
+  readonly multipleDisks?: boolean
 }
 
 /**
@@ -61,6 +68,18 @@ export function storageConformance<Disk>(suite: StorageConformance<Disk>): void 
   })
   historyTests(test)
   if (suite.crash !== undefined) crashTests(test)
+  suite.test(REPLICATION_TEST, async () => {
+    const disks = new Map<string, Disk>()
+    try {
+      for (const id of suite.multipleDisks === true ? NODE_IDS : ['a'])
+        disks.set(id, await suite.createDisk())
+      await checkReplication({
+        openStorage: (id) => (disks.has(id) ? suite.open(disks.get(id) as Disk) : undefined),
+      })
+    } finally {
+      for (const disk of disks.values()) await suite.removeDisk?.(disk)
+    }
+  })
 }
 
 function benchOn<Disk>(suite: StorageConformance<Disk>, disk: Disk): Bench {

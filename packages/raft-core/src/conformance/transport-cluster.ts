@@ -2,6 +2,7 @@
 import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Heartbeat, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
+import { SAMPLE_TERM } from './samples.ts'
 
 /** Creates transports that can reach each other. Each test has its own network. */
 export interface TransportNetwork extends AsyncDisposable {
@@ -14,7 +15,7 @@ export interface TransportNetwork extends AsyncDisposable {
 type OnSnapshot = TransportHandlers['onSnapshot']
 
 const DEADLINE_MS = 50_000
-const NODE_IDS = ['a', 'b', 'c']
+export const NODE_IDS: readonly NodeId[] = ['a', 'b', 'c']
 
 /** One node: its transport and everything that was delivered to it. */
 export class Member<Kind extends Transport = Transport> {
@@ -26,6 +27,7 @@ export class Member<Kind extends Transport = Transport> {
   /** The number of the last greeting from each peer. */
   readonly greeted: Map<NodeId, number> = new Map()
   #greetingsAwaited = 0
+  #node: () => TransportHandlers | undefined = () => undefined
   /** The handler of the next snapshot. */
   onSnapshot: OnSnapshot = (): Promise<void> =>
     Promise.reject(new Error('no snapshot was expected'))
@@ -40,13 +42,20 @@ export class Member<Kind extends Transport = Transport> {
       onMessage: (message) => {
         // Greetings are sent repeatedly, so they are recorded separately from the messages of the
         // test.
-        if (message.type === 'timeout-now') this.greeted.set(message.from, message.term)
+        if (message.type === 'timeout-now' && message.term !== SAMPLE_TERM)
+          this.greeted.set(message.from, message.term)
         else this.received.push(message)
+        this.#node()?.onMessage(message)
       },
-      onSnapshot: (message, open) => this.onSnapshot(message, open),
+      onSnapshot: (message, open) => (this.#node() ?? this).onSnapshot(message, open),
       onUnreachable: (peer) => this.unreachable.push(peer),
       onDown: (peer) => this.down.push(peer),
     })
+  }
+
+  /** Passes messages and snapshots on to a Raft node, whenever `node` returns its handlers. */
+  forward(node: () => TransportHandlers | undefined): void {
+    this.#node = node
   }
 
   greet(to: NodeId, number: number = 1): void {
@@ -138,6 +147,16 @@ export class Cluster implements AsyncDisposable {
     this.introduce()
     for (const from of this.#members.keys())
       for (const to of this.#members.keys()) if (from !== to) await this.reached(from, to)
+  }
+
+  /** Waits until no greeting is in flight. A Raft node would start an election if it received one. */
+  async drain(): Promise<void> {
+    for (const from of this.#members.values())
+      for (const to of this.#members.values()) {
+        if (from === to) continue
+        from.count(to.id, 1, 1)
+        await eventually(`${to.id} has received a heartbeat`, () => to.rounds(from.id).length > 0)
+      }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

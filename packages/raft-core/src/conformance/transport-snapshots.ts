@@ -1,6 +1,7 @@
 /** The tests of snapshot transfers. */
 import type { HeldSnapshot, OpenSnapshot } from '../contracts/transport.ts'
-import { check, checkEqual, joined, seededBytes } from './check.ts'
+import { check, checkEqual, embedded, joined, seededBytes } from './check.ts'
+import { sampleMessages } from './samples.ts'
 import {
   eventually,
   pause,
@@ -45,7 +46,7 @@ function contentTests(promise: Promised): void {
   ]
   for (const [what, sizes] of contents)
     promise(`the peer gets exactly the bytes that were sent: ${what}`, async ({ a, b }) => {
-      const sent = sizes.map((size, at) => seededBytes(size, at))
+      const sent = sizes.map((size, at) => embedded(seededBytes(size, at)))
       const received = collect(b)
       await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
       checkEqual(received.message, opening(), 'the opening message')
@@ -162,6 +163,32 @@ function contentTests(promise: Promised): void {
 }
 
 function openingTests(promise: Promised): void {
+  promise('every field of install-snapshot arrives unchanged', async ({ a, b }) => {
+    for (const message of sampleMessages()) {
+      if (message.type !== 'install-snapshot') continue
+      const expected = structuredClone(message)
+      const received = collect(b)
+      await settled('sending', a.transport.sendSnapshot(message, whole(each([])), forever()))
+      checkEqual(received.message, expected, message.type)
+    }
+  })
+
+  promise(
+    'the base of an incremental snapshot arrives unchanged or is omitted',
+    async ({ a, b }) => {
+      const base = embedded(seededBytes(1_024, 1))
+      b.onSnapshot = async (_message, open) => readAll((await open({ ...NOTHING, base })).chunks)
+      const open: OpenSnapshot = async (held) => {
+        if (held.base !== undefined) checkEqual(held.base, base, 'the base')
+        return { offset: 0, chunks: each([]) }
+      }
+      await settled(
+        'sending',
+        a.transport.sendSnapshot({ ...opening(), incremental: true }, open, forever()),
+      )
+    },
+  )
+
   promise(
     'the sender receives the part that the peer has, and the peer the start offset',
     async ({ a, b }) => {

@@ -2,12 +2,15 @@
 import type { AppendEntries, Message } from '../messages.ts'
 import type { Entry } from '../types.ts'
 import { check, checkEqual, seededBytes, type TestFunction } from './check.ts'
+import { checkReplication, REPLICATION_TEST } from './replication.ts'
+import { sampleMessages } from './samples.ts'
 import { addressTests } from './transport-addresses.ts'
 import {
   eventually,
   heartbeat,
   openCluster,
   rejection,
+  type Cluster,
   type Promised,
   type TransportNetwork,
 } from './transport-cluster.ts'
@@ -28,7 +31,7 @@ export interface TransportConformance {
   readonly reportsDown?: boolean
 }
 
-/** Registers the tests of the transport contract. They do not need Raft. */
+/** Registers the tests of the transport contract. */
 export function transportConformance(conformance: TransportConformance): void {
   const promise: Promised = (name, body) =>
     conformance.test(name, async () => {
@@ -46,6 +49,10 @@ export function transportConformance(conformance: TransportConformance): void {
   snapshotTests(promise)
   if (conformance.reportsDown === true) downTests(promise)
   if (conformance.vacantAddress !== undefined) addressTests(promise, conformance.vacantAddress)
+  promise(REPLICATION_TEST, async (network) => {
+    await network.drain()
+    await checkReplication({ network })
+  })
 }
 
 function startTests(promise: Promised): void {
@@ -91,12 +98,36 @@ function startTests(promise: Promised): void {
   })
 }
 
+/** Sends a message from a to b, and checks that exactly this message arrives. */
+async function checkDelivery({ a, b }: Cluster, message: Message): Promise<void> {
+  const expected = structuredClone(message)
+  a.transport.send(message)
+  // Delivery is ordered, so a lost message is detected without a timeout.
+  await a.reaches(b)
+  checkEqual(b.received.splice(0), [expected], `the list of received ${expected.type} messages`)
+  checkEqual(message, expected, `the ${expected.type} message after send`)
+}
+
 function deliveryTests(promise: Promised): void {
-  promise('every type of message arrives unchanged', async ({ a, b }) => {
-    const messages = everyMessage()
-    for (const message of messages) a.transport.send(message)
-    await eventually('every kind arrived', () => b.received.length === messages.length)
-    messages.forEach((message, at) => checkEqual(b.received[at], message, message.type))
+  promise('every type of message arrives unchanged', async (cluster) => {
+    for (const message of sampleMessages())
+      if (message.type !== 'install-snapshot') await checkDelivery(cluster, message)
+  })
+
+  promise('large batches arrive unchanged and before later messages', async (cluster) => {
+    for (const sizes of [[2 << 20], Array.from({ length: 10_000 }, () => 3)]) {
+      const message = appendEntries(sizes, 1)
+      const commands = message.entries.map(({ data }) => data)
+      await checkDelivery(cluster, message)
+      await checkDelivery(cluster, {
+        type: 'propose',
+        from: 'a',
+        to: 'b',
+        term: 7,
+        id: 1,
+        commands,
+      })
+    }
   })
 
   promise('messages of one peer arrive in order', async ({ a, b, c }) => {
@@ -299,43 +330,4 @@ function appendEntries(sizes: readonly number[], first: number): AppendEntries {
     commitIndex: 0,
     round: 0,
   }
-}
-
-/**
- * One message of each type, with extreme values. Except `timeout-now`, which the suite uses as a
- * greeting.
- */
-function everyMessage(): Message[] {
-  const most = Number.MAX_SAFE_INTEGER
-  const head = { from: 'a', to: 'b', term: most }
-  const position = { term: 3, index: most - 1 }
-  const entries: Entry[] = [
-    { index: 2 ** 32 - 1, term: 2, type: 'no-op', data: new Uint8Array(0) },
-    { index: 2 ** 32, term: 2 ** 31, type: 'command', data: seededBytes(300, 6) },
-    { index: 2 ** 32 + 1, term: most, type: 'membership', data: seededBytes(40, 7) },
-  ]
-  const prevLog = { term: 2, index: 2 ** 32 - 2 }
-  return [
-    { type: 'pre-vote', ...head, lastLog: position, address: 'here' },
-    { type: 'pre-vote-reply', ...head, granted: true },
-    { type: 'request-vote', ...head, lastLog: position, transfer: true, address: 'here' },
-    { type: 'request-vote-reply', ...head, granted: false },
-    { type: 'append-entries', ...head, prevLog, entries, commitIndex: 2 ** 31, round: 9 },
-    { type: 'append-entries', ...head, prevLog, entries: [], commitIndex: 0, round: 0 },
-    {
-      type: 'append-entries-reply',
-      ...head,
-      accepted: false,
-      index: 4,
-      hint: { term: 1, index: 2 },
-      round: most,
-    },
-    { type: 'commit', ...head, commitIndex: most },
-    { type: 'heartbeat', ...head, commitIndex: most, round: 1, address: 'here' },
-    { type: 'heartbeat-reply', ...head, round: 1, promiseMs: most },
-    { type: 'read-index', ...head, id: most },
-    { type: 'read-index-reply', ...head, id: 0, index: -1 },
-    { type: 'propose', ...head, id: 1, commands: [seededBytes(0, 0), seededBytes(900, 1)] },
-    { type: 'propose-reply', ...head, id: 1, accepted: 2, first: position },
-  ]
 }

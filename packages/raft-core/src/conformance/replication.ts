@@ -1,0 +1,87 @@
+/** The end-to-end test of every suite: three Raft nodes run on the implementation under test. */
+import type { Command } from '../contracts/state-machine.ts'
+import type { NodeId } from '../types.ts'
+import { type ApplyBench, applyBench, applyEach, type Applying } from './applying.ts'
+import { checkEqual, seededBytes } from './check.ts'
+import { abandon } from './disk-bench.ts'
+import { type Components, RaftCluster } from './raft-cluster.ts'
+import { standInMachine } from './stand-ins.ts'
+import { NODE_IDS } from './transport-cluster.ts'
+
+export const REPLICATION_TEST =
+  'three Raft nodes agree after restarts, snapshot transfers and leader changes'
+
+/** Each node leads once, forwards proposals once, and catches up by snapshot once. */
+const ROLES = [
+  { leader: 'a', follower: 'c', lagging: 'b' },
+  { leader: 'b', follower: 'a', lagging: 'c' },
+  { leader: 'c', follower: 'b', lagging: 'a' },
+]
+/** One batch of commands per row of `ROLES`, one before them and one after them. */
+const BATCHES = ROLES.length + 2
+
+/** Compares all results and final states with those of a state machine outside the cluster. */
+export async function checkReplication(
+  components: Components,
+  bench: ApplyBench<Applying> = applyBench({
+    create: standInMachine,
+    commands: Array.from({ length: 20 }, (_, at) => seededBytes(at * 7, at)),
+  }),
+): Promise<void> {
+  await using cluster = new RaftCluster(components)
+  const reference = await bench.after(0)
+  const log: Command[] = []
+  let batches = 0
+
+  async function proposeBatch(id: NodeId): Promise<void> {
+    const end = Math.ceil((bench.commands.length * ++batches) / BATCHES)
+    const proposals = bench.commands.slice(log.length, end).map(async ({ data }) => {
+      const { index, term, result } = await cluster.node(id).propose(data)
+      return { command: { index, term, data }, result }
+    })
+    const applied = await cluster.wait(`proposing on ${id}`, Promise.all(proposals))
+    applied.sort((a, b) => a.command.index - b.command.index)
+    const commands = applied.map(({ command }) => command)
+    const results = applied.map(({ result }) => result)
+    checkEqual(results, await applyEach(reference, commands), `the results on node ${id}`)
+    log.push(...commands)
+  }
+
+  async function restartAll(): Promise<void> {
+    for (const id of NODE_IDS) await cluster.stop(id)
+    for (const id of NODE_IDS) await cluster.start(id)
+    cluster.campaign('a')
+    await cluster.converge('a')
+  }
+
+  async function proposeAndRestart(): Promise<void> {
+    await proposeBatch('a')
+    await cluster.converge('a')
+    await restartAll()
+  }
+
+  await restartAll()
+  await proposeAndRestart()
+  for (const { leader, follower, lagging } of ROLES) {
+    await cluster.stop(lagging)
+    await proposeBatch(follower)
+    await cluster.converge(leader)
+    const snapshot = cluster.node(leader).snapshot()
+    // A state machine with `canSnapshot` may postpone the snapshot indefinitely.
+    if ('canSnapshot' in cluster.machines.get(leader)!) abandon(snapshot)
+    else await cluster.wait('taking a snapshot', snapshot)
+    await cluster.start(lagging)
+    await cluster.converge(leader)
+    await cluster.wait('transferring leadership', cluster.node(leader).transferLeadership(lagging))
+    await cluster.converge(lagging)
+  }
+  await proposeAndRestart()
+
+  const { lastIndex: index, term } = cluster.node('a').status()
+  for (const [id, machine] of cluster.machines) {
+    await cluster.stop(id)
+    const expected = await bench.after(0)
+    await applyEach(expected, log)
+    await bench.checkAlike(machine, expected, log.length, { index, term })
+  }
+}

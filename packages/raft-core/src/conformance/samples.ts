@@ -1,0 +1,178 @@
+/** Sample values. Their types make a new message type or field a compile error until it is covered. */
+import type { Message, MessageType, Receipts } from '../messages.ts'
+import type { Membership } from '../types.ts'
+import { embedded, seededBytes } from './check.ts'
+
+/** `T` with every optional field present and every array non-empty, recursively. */
+type Complete<T> = T extends Uint8Array
+  ? T
+  : T extends readonly (infer Item)[]
+    ? readonly [Complete<Item>, ...Complete<Item>[]]
+    : { readonly [Key in keyof T]-?: Complete<T[Key]> }
+
+/** The names of the optional fields of `T`, at any depth. */
+type OptionalField<T> = T extends Uint8Array | string | number | boolean | undefined
+  ? never
+  : T extends readonly (infer Item)[]
+    ? OptionalField<Item>
+    : {
+        [Key in keyof T]-?: (undefined extends T[Key] ? Key : never) | OptionalField<T[Key]>
+      }[keyof T]
+
+const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
+  clusterId: true,
+  copy: true,
+  incremental: true,
+  priority: true,
+  receipts: true,
+  recognizesCopies: true,
+}
+
+/** A joint membership. Its ids include a numeric string, separators and non-ASCII characters. */
+export const MEMBERSHIP: Complete<Membership> = {
+  voters: ['a', 'b'],
+  outgoing: ['007', 'a'],
+  learners: ["c, 'ü' 节点"],
+  peers: [
+    { id: '007', address: 'http://[::1]:2380,four:4' },
+    { id: 'a', address: 'one:1' },
+    { id: 'b', address: 'two:2' },
+    { id: "c, 'ü' 节点", address: '' },
+  ],
+  removed: [
+    { id: 'z', address: 'three:3' },
+    { id: 'y', address: 'five:5' },
+  ],
+}
+
+/** The term of every sample message. */
+export const SAMPLE_TERM: number = Number.MAX_SAFE_INTEGER
+
+/**
+ * Messages of every type from a to b: complete, with zero values, without each optional field, and
+ * without any optional field. Each call returns new objects.
+ */
+export function sampleMessages(): Message[] {
+  const complete = completeMessages()
+  const optional = Object.keys(OPTIONAL_FIELDS)
+  const omissions = [[], ...optional.map((field) => [field]), optional]
+  // The cluster id is required in `other-cluster`.
+  const { 'other-cluster': otherCluster, ...others } = complete
+  const variants = Object.values(others)
+    .flatMap((message) => [message, zeroed(message)])
+    .flatMap((message) => omissions.map((fields) => without(message, fields) as Message))
+  const distinct = new Map(variants.map((message) => [JSON.stringify(message), message]))
+  return [...distinct.values(), otherCluster, { ...complete['read-index-reply'], index: -1 }]
+}
+
+/** Numbers are large and distinct, so that truncated and swapped fields are detected. */
+function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, { type: Type }>> } {
+  const large = (offset: number): number => Number.MAX_SAFE_INTEGER - offset
+  const head = { from: 'a', to: 'b', term: SAMPLE_TERM }
+  const [clusterId, id, index, commitIndex, round] = [
+    large(1),
+    large(2),
+    large(3),
+    large(4),
+    large(5),
+  ]
+  const position = { term: large(6), index: large(7) }
+  const address = 'bücher.example:1,[::1]:2'
+  const priority = 255
+  const membership = structuredClone(MEMBERSHIP)
+  const receipts: Complete<Receipts> = {
+    completeFrom: large(8),
+    batches: [
+      { node: 'b', id, accepted: 70_000, first: position },
+      { node: '节点', id: 0, accepted: 1, first: { term: 2, index: 3 } },
+    ],
+    recognizesCopies: true,
+  }
+  const candidate = { ...head, lastLog: position, address, clusterId }
+  const leader = { ...head, commitIndex, round, clusterId, receipts }
+  return {
+    'pre-vote': { type: 'pre-vote', ...candidate, priority },
+    'pre-vote-reply': { type: 'pre-vote-reply', ...head, granted: true },
+    'request-vote': { type: 'request-vote', ...candidate, transfer: true },
+    'request-vote-reply': { type: 'request-vote-reply', ...head, granted: true },
+    'append-entries': {
+      type: 'append-entries',
+      ...leader,
+      prevLog: { term: 2 ** 32 + 5, index: 2 ** 33 - 2 },
+      entries: [
+        { index: 2 ** 33 - 1, term: 2 ** 32 + 5, type: 'no-op', data: new Uint8Array(0) },
+        { index: 2 ** 33, term: 2 ** 40, type: 'command', data: embedded(seededBytes(300, 6)) },
+        { index: 2 ** 33 + 1, term: SAMPLE_TERM, type: 'membership', data: seededBytes(40, 7) },
+      ],
+    },
+    'append-entries-reply': {
+      type: 'append-entries-reply',
+      ...head,
+      accepted: true,
+      index,
+      hint: position,
+      round,
+      priority,
+    },
+    commit: { type: 'commit', ...head, commitIndex },
+    heartbeat: { type: 'heartbeat', ...leader, address },
+    'heartbeat-reply': { type: 'heartbeat-reply', ...head, round, promiseMs: large(9), priority },
+    'install-snapshot': {
+      type: 'install-snapshot',
+      ...head,
+      meta: { position, membership, membershipIndex: large(10) },
+      clusterId,
+      incremental: true,
+    },
+    'timeout-now': { type: 'timeout-now', ...head },
+    'read-index': { type: 'read-index', ...head, id },
+    'read-index-reply': { type: 'read-index-reply', ...head, id, index },
+    propose: {
+      type: 'propose',
+      ...head,
+      id,
+      commands: [new Uint8Array(0), embedded(seededBytes(900, 1))],
+      copy: { number: 300, after: index },
+    },
+    'propose-reply': { type: 'propose-reply', ...head, id, accepted: 70_000, first: position },
+    removed: { type: 'removed', ...head, index, membership },
+    'other-cluster': { type: 'other-cluster', ...head, clusterId },
+    moved: { type: 'moved', ...head, address },
+  }
+}
+
+/** Fields that are never zero, false or empty in a valid message. */
+const NEVER_ZERO = new Set([
+  'clusterId',
+  'commands',
+  'incremental',
+  'membership',
+  'number',
+  'position',
+  'recognizesCopies',
+])
+
+/** Sets the fields to 0, false or empty, which some encodings confuse with a missing field. */
+function zeroed({ type, from, to, term, ...fields }: Message): object {
+  const zero = (value: unknown): unknown => {
+    if (typeof value === 'number') return 0
+    if (typeof value === 'string') return ''
+    if (typeof value === 'boolean') return false
+    return Array.isArray(value) ? [] : zeroFields(value as object)
+  }
+  const zeroFields = (record: object): object =>
+    Object.fromEntries(
+      Object.entries(record).map(([key, value]) => [
+        key,
+        NEVER_ZERO.has(key) ? value : zero(value),
+      ]),
+    )
+  return { type, from, to, term, ...zeroFields(fields) }
+}
+
+function without(value: unknown, fields: readonly string[]): unknown {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
+  if (Array.isArray(value)) return value.map((item) => without(item, fields))
+  const kept = Object.entries(value).filter(([key]) => !fields.includes(key))
+  return Object.fromEntries(kept.map(([key, field]) => [key, without(field, fields)]))
+}

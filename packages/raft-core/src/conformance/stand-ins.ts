@@ -1,0 +1,63 @@
+/** Minimal in-memory components that complete a node around the component under test. */
+import { LogOutline } from '../contracts/log-outline.ts'
+import type { StateMachine } from '../contracts/state-machine.ts'
+import type { Storage } from '../contracts/storage.ts'
+import type { Transport, TransportHandlers } from '../contracts/transport.ts'
+import type { NodeId } from '../types.ts'
+import { stream } from './applying.ts'
+import { check, collect, joined } from './check.ts'
+import { StorageModel } from './storage-model.ts'
+
+/** Keeps its content when it is disposed, and can be loaded again. Ignores `maxBytes`. */
+export function standInStorage(): Storage {
+  const model = new StorageModel()
+  return {
+    load: async () => ({ ...model.stored(), owner: model.owner }),
+    append: async (batch) => model.append(batch),
+    async entries(from, to) {
+      new LogOutline(model.stored()).checkRange(from, to)
+      return model.entries.filter(({ index }) => index >= from && index < to)
+    },
+    compact: async (position) => model.compact(position),
+    async writeSnapshot(meta, chunks, { after = 0 } = {}) {
+      check(after === 0, 'a snapshot transfer was interrupted')
+      model.snapshot = { meta, bytes: await collect(chunks) }
+    },
+    async dropUnfinished() {},
+    async readSnapshot() {
+      if (model.snapshot === null) return null
+      const { meta, bytes } = model.snapshot
+      return { meta, bytes: bytes.length, chunks: stream([bytes]) }
+    },
+    async [Symbol.asyncDispose]() {},
+  }
+}
+
+/** The outbound half of a transport. */
+export type Sender = Pick<Transport, 'setPeers' | 'send' | 'sendSnapshot'>
+
+/** Calls the handlers of the running nodes directly. */
+export function standInSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sender {
+  return {
+    setPeers() {},
+    send: (message) => queueMicrotask(() => running.get(message.to)?.onMessage(message)),
+    async sendSnapshot(message, open) {
+      const receiver = running.get(message.to)
+      check(receiver !== undefined, `node ${message.to} is stopped`)
+      await receiver.onSnapshot(message, open)
+    },
+  }
+}
+
+/** Its state, and each result, is the concatenation of all commands so far. */
+export function standInMachine(): StateMachine {
+  let state: Uint8Array = new Uint8Array()
+  return {
+    durableIndex: 0,
+    apply: (commands) => commands.map(({ data }) => (state = joined([state, data]))),
+    snapshot: () => stream([state]),
+    async restore(chunks) {
+      state = await collect(chunks)
+    },
+  }
+}
