@@ -1,0 +1,137 @@
+import type { Message, OpenSnapshot } from '@coracle/raft-core'
+import { transportConformance } from '@coracle/raft-core/conformance'
+import { expect, test } from 'vitest'
+import { memoryNetwork } from '../src/index.ts'
+
+/** Changes that a transport makes to the data in transit. */
+interface Changes {
+  /** Returns null to drop the message. */
+  readonly message?: (message: Message) => unknown
+  readonly open?: (open: OpenSnapshot) => OpenSnapshot
+}
+
+/** Runs the tests whose titles match. */
+async function runSuite(title: RegExp, changes: Changes): Promise<void> {
+  const { message: change = (message) => message, open: wrap = (open) => open } = changes
+  const bodies: (() => Promise<void>)[] = []
+  transportConformance({
+    test: (name, body) => title.test(name) && bodies.push(body),
+    floodMessages: 2_000,
+    async open() {
+      const network = memoryNetwork({ maxQueuedMessages: 1_500 })
+      return {
+        transport(id) {
+          const transport = network.transport(id)
+          const send = transport.send.bind(transport)
+          const sendSnapshot = transport.sendSnapshot.bind(transport)
+          transport.send = (message) => {
+            const changed = change(message)
+            if (changed !== null) send(changed as Message)
+          }
+          transport.sendSnapshot = (message, open, options) =>
+            sendSnapshot(change(message) as typeof message, wrap(open), options)
+          return transport
+        },
+        address: () => 'memory',
+        async [Symbol.asyncDispose]() {},
+      }
+    },
+  })
+  for (const body of bodies) await body()
+}
+
+/** Converts the field with this name, at any depth of a message. */
+function converting(name: string, convert: (value: never) => unknown): Changes {
+  const visit = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
+    if (Array.isArray(value)) return value.map(visit)
+    return Object.fromEntries(
+      Object.entries(value).map(([key, field]) => [
+        key,
+        key === name ? convert(field as never) : visit(field),
+      ]),
+    )
+  }
+  return { message: visit }
+}
+
+const viaJson = <Value>(value: Value): Value => JSON.parse(JSON.stringify(value))
+const MESSAGES = /every type|every field/
+
+test.each(['clusterId', 'priority', 'receipts', 'recognizesCopies', 'copy', 'incremental'])(
+  'the transport suite detects a schema without the field %s',
+  async (field) => {
+    await expect(
+      runSuite(
+        MESSAGES,
+        converting(field, () => undefined),
+      ),
+    ).rejects.toThrow(`${field} is undefined`)
+  },
+)
+
+test.each(['removed', 'moved', 'other-cluster'])(
+  'the transport suite detects a schema without the message type %s',
+  async (type) => {
+    const changes: Changes = { message: (message) => (message.type === type ? null : message) }
+    await expect(runSuite(MESSAGES, changes)).rejects.toThrow(`${type} messages has 0 items`)
+  },
+)
+
+test.each<[bug: string, title: RegExp, error: RegExp, changes: Changes]>([
+  ['commands that arrive as objects', MESSAGES, /object Object/, converting('commands', viaJson)],
+  [
+    'an omitted priority of 0',
+    MESSAGES,
+    /priority/,
+    converting('priority', (value: number) => value || undefined),
+  ],
+  ['lost outgoing voters', MESSAGES, /outgoing/, converting('outgoing', () => [])],
+  [
+    'a truncated batch',
+    /large batches/,
+    /commands has 255/,
+    converting('commands', (commands: unknown[]) => commands.slice(0, 255)),
+  ],
+  [
+    'a snapshot base that arrives as an object',
+    /the base/,
+    /object Object/,
+    { open: (open) => (held) => open(viaJson(held)) },
+  ],
+  [
+    'snapshot chunks that arrive as arrays',
+    /one byte/,
+    /Uint8Array/,
+    {
+      open: (open) => async (held) => {
+        const { offset, chunks } = await open(held)
+        async function* arrays(): AsyncGenerator {
+          for await (const chunk of chunks) yield Array.from(chunk)
+        }
+        return { offset, chunks: arrays() as typeof chunks }
+      },
+    },
+  ],
+  [
+    'corrupted commands in a running cluster',
+    /three Raft nodes/,
+    /results on node/,
+    converting('commands', (commands: Uint8Array[]) => commands.map((data) => data.toReversed())),
+  ],
+])('the transport suite detects %s', async (_, title, error, changes) => {
+  await expect(runSuite(title, changes)).rejects.toThrow(error)
+})
+
+test('the transport suite accepts subclasses of Uint8Array, undefined fields and an omitted base', async () => {
+  class Buffer extends Uint8Array {}
+  const { message: convert } = converting('data', (data: Uint8Array) => new Buffer(data))
+  const absent = { clusterId: undefined, priority: undefined, receipts: undefined, copy: undefined }
+  await runSuite(/arrives unchanged|three Raft nodes/, {
+    message: (message) => ({ ...absent, ...(convert!(message) as Message) }),
+    open:
+      (open) =>
+      ({ bytes, checksum }) =>
+        open({ bytes, checksum }),
+  })
+})
