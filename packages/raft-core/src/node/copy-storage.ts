@@ -1,7 +1,6 @@
-import { checkObject } from '../checks.ts'
 import type { Storage, Stored } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
-import { checkStorage } from './arguments.ts'
+import { checkStorage, checkWaiting } from './arguments.ts'
 import { checkComplete, INCOMPLETE_COPY } from './owner.ts'
 import type { Waiting } from './requests.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
@@ -36,7 +35,7 @@ export async function copyStorage(
 ): Promise<void> {
   checkStorage(from)
   checkStorage(to)
-  checkObject('options', options)
+  checkWaiting(options)
   if (from === to) throw new TypeError('the source and the target must be different storages')
   const signal = options.signal ?? new AbortController().signal
   signal.throwIfAborted()
