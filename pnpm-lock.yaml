@@ -1114,9 +1114,24 @@ importers:
         specifier: 'catalog:'
         version: 3.0.0
     devDependencies:
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../kv-state-machine
+      '@coracle/storage-file':
+        specifier: workspace:*
+        version: link:../storage-file
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../transport-grpc
+      '@coracle/transport-tcp':
+        specifier: workspace:*
+        version: link:../transport-tcp
 
   packages/storage-memory:
     dependencies:
