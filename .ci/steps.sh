@@ -16,6 +16,8 @@ scratch=$(mktemp -d)
 background=
 trap 'if [ -n "$background" ]; then kill -- "-$background"; fi; rm -rf "$scratch"' EXIT
 PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin:$scratch/weed/bin"
+# The project in which the tests of storage-level find the optional RocksDB binding.
+export CORACLE_ROCKSDB=$scratch/rocksdb
 
 pnpm() { npx -y pnpm@12 "$@"; }
 
@@ -74,6 +76,11 @@ install_programs() {
   has weed || micromamba create -q -y -p "$scratch/weed" -c conda-forge seaweedfs=4.18
 }
 
+# On Node 20, npm would skip the prebuilt binary, although the tests pass with it.
+install_rocksdb() {
+  on_node 24 npm install --prefix "$CORACLE_ROCKSDB" --ignore-scripts @harperfast/rocksdb-js@2.15.0
+}
+
 has() { command -v "$1" >/dev/null; }
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n "$@"; fi; }
@@ -102,5 +109,6 @@ on_other_node() {
 
 prepare() {
   step 'install the programs that tests need' install_programs
+  step 'install the RocksDB binding' install_rocksdb
   step 'install packages' pnpm install --frozen-lockfile --reporter=append-only
 }

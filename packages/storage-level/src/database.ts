@@ -1,11 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { corruptionError, StorageError } from '@coracle/raft-core'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
-import type { ClassicLevel } from 'classic-level'
+import type { Engine } from './engine.ts'
 import { keyName, type KeyRange } from './keys.ts'
-
-/** LevelDB with Uint8Array keys and values. */
-export type Engine = ClassicLevel<Uint8Array, Uint8Array>
 
 /** Writes the content of a value. */
 export type Fill = (writer: Writer) => void
@@ -132,7 +129,7 @@ export class Database {
       return await work()
     } catch (cause) {
       if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
-        throw this.corruption('LevelDB cannot read it', cause)
+        throw this.corruption('the database engine cannot read it', cause)
       throw new StorageError('IO_FAILED', `cannot be read or written: ${String(cause)}`, {
         location: this.location,
         cause,

@@ -8,7 +8,8 @@ import {
   newerFormatError,
   StorageError,
 } from '@coracle/raft-core'
-import { Database, type Engine } from './database.ts'
+import { Database } from './database.ts'
+import type { Engine, EngineName } from './engine.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION } from './keys.ts'
 import { WriteSequence } from './write-sequence.ts'
@@ -16,6 +17,8 @@ import { syncPath } from './sync-directory.ts'
 
 /** The names of LevelDB's files. */
 const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/
+/** The names of RocksDB's additional files. */
+const ROCKSDB_FILE = /^(?:rocksdb\.lock|IDENTITY|OPTIONS-\d+(?:\.dbtmp)?|LOG\.old\.\d+|\d+\.blob)$/
 /**
  * Files with data. They are empty or missing if a crash interrupted the creation of the directory.
  */
@@ -27,6 +30,8 @@ export interface DirectoryOptions {
   readonly fsync: boolean
   /** False: the storage must exist; if it does not, its data was lost. */
   readonly createIfMissing: boolean
+  /** The engine that `createEngine` returns. Default LevelDB. */
+  readonly engineName?: EngineName
   readonly createEngine: (location: string) => Engine
 }
 
@@ -39,9 +44,10 @@ export async function openDirectory(
   location: string,
   options: DirectoryOptions,
 ): Promise<Database> {
+  const check = (): Promise<Inspection> => inspect(location, options.engineName ?? 'LevelDB')
   // Another process may be opening the directory and changing it, so only a repeated failure is
   // corruption.
-  const before = await attempt(location, () => inspect(location).catch(() => inspect(location)))
+  const before = await attempt(location, () => check().catch(check))
   if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const engine = options.createEngine(location)
@@ -69,20 +75,34 @@ interface Inspection {
  * Checks the directory before LevelDB opens it, because LevelDB deletes files that it does not
  * expect.
  */
-async function inspect(location: string): Promise<Inspection> {
+async function inspect(location: string, engine: EngineName): Promise<Inspection> {
   const found = (await readdir(location).catch(ignoreMissing)) ?? []
   const names = found.filter((name) => !isFileOfVolume(name))
-  const foreign = names.find((name) => !ENGINE_FILE.test(name))
+  const foreign = names.find((name) => !ENGINE_FILE.test(name) && !ROCKSDB_FILE.test(name))
   if (foreign !== undefined) throw foreignFileError(location, foreign)
+  checkEngine(location, names, engine)
   const paths = names.filter((name) => DATA_FILE.test(name)).map((name) => join(location, name))
   const hasData = (await Promise.all(paths.map(readSize))).some((size) => size > 0)
   const hasEngine = names.includes('CURRENT')
   const corruption =
     !hasEngine && names.some((name) => LATER_FILE.test(name))
       ? 'the file CURRENT is missing'
-      : await findCorruption(location, names)
+      : await findCorruption(location, names, engine)
   if (corruption === null) return { hasEngine, hasData }
   throw corruptionError(location, corruption)
+}
+
+/** LevelDB cannot read RocksDB's files, and RocksDB would convert LevelDB's irreversibly. */
+function checkEngine(location: string, names: readonly string[], engine: EngineName): void {
+  const found = names.some((name) => ROCKSDB_FILE.test(name)) ? 'RocksDB' : 'LevelDB'
+  if (names.length === 0 || found === engine) return
+  throw new StorageError(
+    'NOT_A_STORAGE',
+    `contains a ${found} database, and was not changed; open it ` +
+      `${found === 'RocksDB' ? 'with' : 'without'} the rocksdb option of levelStorage, or ` +
+      `migrate it to ${engine} with copyStorage`,
+    { location },
+  )
 }
 
 async function readSize(path: string): Promise<number> {
@@ -101,7 +121,7 @@ async function checkFormat(
     throw newerFormatError(location, { found: version, supported: FORMAT_VERSION })
   const all = { gte: new Uint8Array(), lt: Uint8Array.of(0xff, 0xff) }
   if ((await database.keys(all, { limit: 1 })).length > 0)
-    throw new StorageError('NOT_A_STORAGE', 'contains a LevelDB database of another program', {
+    throw new StorageError('NOT_A_STORAGE', 'contains a database of another program', {
       location,
     })
   if (before.hasData || !createIfMissing) throw lostDataError(location)

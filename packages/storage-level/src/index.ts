@@ -3,6 +3,8 @@ import type { AsyncStorage, Closable } from '@coracle/raft-core'
 import { checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { ClassicLevel } from 'classic-level'
 import { LevelStorage } from './level-storage.ts'
+import { checkBinding } from './rocksdb-binding.ts'
+import { RocksDbEngine } from './rocksdb-engine.ts'
 
 export { StorageError, type StorageErrorCode } from '@coracle/raft-core'
 export { syncDirectory } from './sync-directory.ts'
@@ -27,6 +29,12 @@ export interface LevelStorageOptions {
    * not show whether it ever had data. Default true.
    */
   readonly createIfMissing?: boolean
+  /**
+   * Selects RocksDB instead of LevelDB. Install `@harperfast/rocksdb-js` 2.15 or later, and pass the
+   * module: `import * as rocksdb from '@harperfast/rocksdb-js'`. A directory can be opened only with
+   * the engine that created it.
+   */
+  readonly rocksdb?: object
 }
 
 export interface LevelDbStorage extends AsyncStorage {
@@ -47,14 +55,18 @@ export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Clo
   const { location } = options
   if (typeof location !== 'string' || location === '')
     throw new TypeError('location must be the path of a directory')
+  const rocksdb = options.rocksdb === undefined ? null : checkBinding(options.rocksdb)
   return new LevelStorage(resolve(location), {
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
+    engineName: rocksdb ? 'RocksDB' : 'LevelDB',
     createEngine: (path) =>
-      new ClassicLevel(path, {
-        keyEncoding: 'view',
-        valueEncoding: 'view',
-        writeBufferSize: WRITE_BUFFER_BYTES,
-      }),
+      rocksdb
+        ? new RocksDbEngine(rocksdb, path, WRITE_BUFFER_BYTES)
+        : new ClassicLevel<Uint8Array, Uint8Array>(path, {
+            keyEncoding: 'view',
+            valueEncoding: 'view',
+            writeBufferSize: WRITE_BUFFER_BYTES,
+          }),
   })
 }

@@ -17,6 +17,15 @@ test('malformed options are refused by name', () => {
   expect(() => levelStorage({ location, fsync: '' as never })).toThrow('fsync must be a boolean')
 })
 
+test.each([null, true, 'rocksdb', {}, { RocksDatabase: Object }])(
+  'the rocksdb option rejects %j instead of falling back to LevelDB',
+  (rocksdb) => {
+    expect(() => levelStorage({ location, rocksdb: rocksdb as never })).toThrow(
+      'rocksdb must be the module @harperfast/rocksdb-js',
+    )
+  },
+)
+
 test('anything but bytes is refused, and the storage works on', async () => {
   await using storage = levelStorage({ location })
   await storage.load()

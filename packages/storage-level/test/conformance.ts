@@ -6,6 +6,7 @@ import type { Storage } from '@coracle/raft-core'
 import { storageConformance } from '@coracle/raft-core/conformance'
 import { ClassicLevel } from 'classic-level'
 import { test } from 'vitest'
+import type { Engine } from '../src/engine.ts'
 import { levelStorage } from '../src/index.ts'
 import { CHUNK_KEYS } from '../src/keys.ts'
 
@@ -29,10 +30,15 @@ async function createDisk(): Promise<Disk> {
  */
 async function crash(disk: Disk): Promise<void> {
   const left = join(disk.root, `${++disk.crashes}`)
-  while (!copyOfOneMoment(disk.location, left)) rmSync(left, { recursive: true, force: true })
+  copyLiveDirectory(disk.location, left)
   if (disk.open !== null) disk.dead.push(disk.open)
   disk.open = null
   disk.location = left
+}
+
+/** Copies the directory of an open storage, as a process crash would leave it. */
+export function copyLiveDirectory(from: string, to: string): void {
+  while (!copyOfOneMoment(from, to)) rmSync(to, { recursive: true, force: true })
 }
 
 /**
@@ -62,25 +68,32 @@ function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
 
-async function damageSnapshot({ location }: Disk): Promise<void> {
-  const level = new ClassicLevel<Uint8Array, Uint8Array>(location, {
-    keyEncoding: 'view',
-    valueEncoding: 'view',
-  })
-  const [[key, value]] = (await level.iterator({ ...CHUNK_KEYS, limit: 1 }).all()) as [
-    [Uint8Array, Uint8Array],
-  ]
+async function damageSnapshot(engine: Engine): Promise<void> {
+  await engine.open()
+  const [key] = await engine.keys({ ...CHUNK_KEYS, limit: 1 }).all()
+  const value = (await engine.get(key!))!
   value[value.length >> 1] = (value[value.length >> 1] ?? 0) ^ 4
-  await level.put(key, value)
-  await level.close()
+  const batch = engine.batch()
+  batch.put(key!, value)
+  await batch.write({ sync: false })
+  await engine.close()
 }
 
-export function testConformance({ fsync }: { fsync: boolean }): void {
+export function testConformance({
+  fsync,
+  open = levelStorage,
+  createEngine = (path) =>
+    new ClassicLevel<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view' }),
+}: {
+  fsync: boolean
+  open?: typeof levelStorage
+  createEngine?: (location: string) => Engine
+}): void {
   storageConformance<Disk>({
     test,
     createDisk,
     async open(disk) {
-      disk.open = levelStorage({ location: disk.location, fsync })
+      disk.open = open({ location: disk.location, fsync })
       return disk.open
     },
     async removeDisk(disk) {
@@ -88,7 +101,8 @@ export function testConformance({ fsync }: { fsync: boolean }): void {
       await rm(disk.root, { recursive: true })
     },
     crash,
-    damageSnapshot,
+    damageSnapshot: ({ location }) => damageSnapshot(createEngine(location)),
     exclusive: true,
+    multipleDisks: true,
   })
 }

@@ -18,7 +18,6 @@ import type { AppendBatch, Entry, Stored } from '@coracle/raft-core'
 import { crc32 } from '@coracle/raft-core/codec'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Engine } from '../src/database.ts'
 import { levelStorage, StorageError } from '../src/index.ts'
 import {
   boundsKey,
@@ -29,6 +28,8 @@ import {
   TERM_RUNS_KEY,
 } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
+
+type Engine = ClassicLevel<Uint8Array, Uint8Array>
 
 const ALL = { maxBytes: 2 ** 40 }
 

@@ -5,9 +5,10 @@ import type { AppendBatch } from '@coracle/raft-core'
 import { eventually } from '@coracle/tooling-test-support'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Engine } from '../src/database.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
+
+type Engine = ClassicLevel<Uint8Array, Uint8Array>
 
 let location = ''
 let engine: Engine

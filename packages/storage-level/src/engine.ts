@@ -1,0 +1,32 @@
+import type { KeyRange } from './keys.ts'
+
+export type EngineName = 'LevelDB' | 'RocksDB'
+
+export type KeyQuery = KeyRange & { readonly limit?: number; readonly reverse?: boolean }
+
+/**
+ * The subset of classic-level's API that the storage uses. Errors have the code `LEVEL_LOCKED` or
+ * `LEVEL_CORRUPTION` where these apply.
+ */
+export interface Engine {
+  open(): Promise<void>
+  get(key: Uint8Array): Promise<Uint8Array | undefined>
+  iterator(range: KeyRange & { readonly highWaterMarkBytes: number }): EngineIterator
+  keys(query: KeyQuery): { all(): Promise<Uint8Array[]> }
+  batch(): EngineBatch
+  compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
+  close(): Promise<void>
+}
+
+/** Reads the database as it was when the iterator was created. */
+export interface EngineIterator {
+  /** At most `size` key-value pairs; none at the end of the range. */
+  nextv(size: number): Promise<[Uint8Array, Uint8Array][]>
+  close(): Promise<void>
+}
+
+export interface EngineBatch {
+  put(key: Uint8Array, value: Uint8Array): void
+  del(key: Uint8Array): void
+  write(options: { readonly sync: boolean }): Promise<void>
+}

@@ -1,0 +1,5 @@
+/** The child process of rocksdb.long.test.ts. */
+import { appendForEver } from '@coracle/tooling-test-support'
+import { rocksStorage } from './rocksdb.ts'
+
+await appendForEver(rocksStorage)
