@@ -15,8 +15,8 @@ import type { NodeId } from './types.ts'
  * | `UNAVAILABLE` | not applicable | no quorum, or a limit is reached: retry later |
  * | `COMPACTED` | not applicable | the log no longer contains these entries |
  * | `RECOVERY_REFUSED` | no | correct the recovery: the message says what is unsafe |
- * | `WRONG_STORAGE` | not applicable | the storage belongs to another node: use that of this one |
- * | `STATE_MISSING` | not applicable | a durable state machine ends before the log starts: give it the snapshot of another node |
+ * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy, or cannot be copied: see the message |
+ * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's durable state machine, or replace the member |
  * | `REMOVED` | perhaps | the node was removed from the cluster; also the `cause` of `STOPPED` |
  * | `STOPPED` | perhaps | the node was disposed, or failed for the reason in `cause` |
  */

@@ -204,9 +204,9 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  *
  * The caller disposes storage and transport, after the node. Rejects if the storage cannot be read
  * or is inconsistent, or if the transport cannot start; with `WRONG_STORAGE` if the storage belongs
- * to another node; with `STATE_MISSING` if the log starts behind the newest snapshot of a durable
- * state machine; with a TypeError for a missing or incomplete part; with a RangeError for an invalid
- * option.
+ * to another node or is an incomplete copy; with `STATE_MISSING` if the log needs a snapshot that
+ * neither the storage nor a durable state machine has; with a TypeError for a missing or incomplete
+ * component; with a RangeError for an invalid option.
  *
  * @example
  * await using node = await startNode({
