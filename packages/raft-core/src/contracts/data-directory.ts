@@ -29,7 +29,10 @@ export function corruptionError(location: string, what: string, cause?: unknown)
  * @internal
  */
 export function lostDataError(location: string): StorageError {
-  return corruptionError(location, 'all its data is missing (is the disk mounted?)')
+  return corruptionError(
+    location,
+    'all its data is missing (first check the path, and that the disk is mounted)',
+  )
 }
 
 /** @internal */

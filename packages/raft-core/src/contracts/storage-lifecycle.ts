@@ -1,10 +1,8 @@
 import { RaftError } from '../errors.ts'
 
 /**
- * The life of a storage on disk: it is loaded, then used, then closed. `Opened` is what a load
- * acquires, such as files and a lock.
- *
- * @internal
+ * Enforces the lifecycle of a storage: it is loaded, then used, then closed. `Opened` holds the
+ * resources that loading acquires, such as files and a lock.
  */
 export class StorageLifecycle<Opened> {
   readonly #release: (opened: Opened) => Promise<void>
@@ -15,7 +13,7 @@ export class StorageLifecycle<Opened> {
 
   constructor(options: {
     readonly release: (opened: Opened) => Promise<void>
-    /** Whether a load that has failed may be repeated. */
+    /** Whether a failed load may be retried. */
     readonly mayRetryLoad: boolean
   }) {
     this.#release = options.release

@@ -1,14 +1,17 @@
 /**
- * Adds and replaces members. The new node is a learner until it has caught up (thesis 4.2.1), so it
- * never delays commits. If a call fails, its completed steps remain, and a retry resumes from there.
+ * Adds and replaces members. The new node is a learner until it has caught up (thesis 4.2.1), so that
+ * commits do not wait for it. If a call fails, its completed steps remain, and a retry resumes from there.
  */
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
-import type { Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
+import type { Membership, MembershipChange, NodeId, Peer } from '../types.ts'
 import type { Waiting } from './requests.ts'
 import type { Ticking } from './ticking.ts'
 import type { Turns } from './turns.ts'
+
+/** On a slow link, no round may be fast enough. After this many, only `maxPromotionLag` applies. */
+const MAX_ROUNDS = 10
 
 export interface Replacement {
   /** The member to remove. */
@@ -21,7 +24,7 @@ export interface Access {
   readonly raft: Raft
   readonly turns: Turns
   readonly ticking: Ticking
-  readonly options: Pick<NodeOptions, 'requestTimeoutTicks'>
+  readonly options: Pick<NodeOptions, 'requestTimeoutTicks' | 'electionTicks'>
   readonly change: (changes: readonly MembershipChange[]) => Promise<Membership>
 }
 
@@ -72,10 +75,10 @@ async function changeAfterCatchUp(
   { signal }: Waiting,
 ): Promise<Membership> {
   const { raft, turns, change } = access
-  const start = { term: raft.term, tick: access.ticking.now }
+  const poll = trackCatchUp(peer.id, access)
   if (!isMember(raft, peer.id)) await change([{ type: 'add-learner', peer }])
   for (;;) {
-    await turns.eventually(() => pollCatchUp(peer.id, start, access), signal)
+    await turns.eventually(poll, signal)
     const changes = plan(raft.membership)
     try {
       return await change(changes)
@@ -88,29 +91,34 @@ async function changeAfterCatchUp(
   }
 }
 
-/** Null while the member is catching up. That has no timeout, but the member must keep responding. */
-function pollCatchUp(
-  id: NodeId,
-  start: { readonly term: Term; readonly tick: number },
-  { raft, options, ticking }: Access,
-): true | null {
-  const { leader } = raft
-  if (raft.role !== 'leader' || raft.term !== start.term)
-    throw new RaftError('OUTCOME_UNKNOWN', `leadership changed before ${id} had caught up`, {
-      leader,
-    })
-  if (raft.hasCaughtUp(id)) return true
-  const progress = raft.peers.find((peer) => peer.id === id)
-  if (progress === undefined)
-    throw new RaftError('OUTCOME_UNKNOWN', `${id} is no longer a peer of the leader`, { leader })
-  // A retried call gets a full timeout, however long the member was unresponsive before.
-  const silentTicks = Math.min(progress.silentTicks, ticking.now - start.tick)
-  if (silentTicks < options.requestTimeoutTicks) return null
-  throw new RaftError(
-    'OUTCOME_UNKNOWN',
-    `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it`,
-    { leader },
-  )
+/**
+ * Returns a poll that is null while the member is catching up. That has no timeout, but the member must
+ * keep responding. A lag of a few entries can be gigabytes, so progress is measured in rounds: each
+ * replicates the log as of its start, and the last must take less than an election timeout.
+ */
+function trackCatchUp(id: NodeId, { raft, options, ticking }: Access): () => true | null {
+  const { term } = raft
+  const startTick = ticking.now
+  let round = { number: 1, startTick, target: raft.lastIndex }
+  const unknown = (reason: string): RaftError =>
+    new RaftError('OUTCOME_UNKNOWN', reason, { leader: raft.leader })
+  return () => {
+    if (raft.role !== 'leader' || raft.term !== term)
+      throw unknown(`leadership changed before ${id} had caught up`)
+    const progress = raft.peers.find((peer) => peer.id === id)
+    if (progress === undefined) throw unknown(`${id} is no longer a peer of the leader`)
+    if (progress.matchIndex >= round.target && raft.hasCaughtUp(id)) {
+      const isFast = ticking.now - round.startTick < options.electionTicks
+      if (isFast || round.number === MAX_ROUNDS) return true
+      round = { number: round.number + 1, startTick: ticking.now, target: raft.lastIndex }
+    }
+    // A retried call gets a full timeout, however long the member was unresponsive before.
+    if (Math.min(progress.silentTicks, ticking.now - startTick) < options.requestTimeoutTicks)
+      return null
+    throw unknown(
+      `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it`,
+    )
+  }
 }
 
 function isMember(raft: Raft, id: NodeId): boolean {

@@ -33,12 +33,31 @@ test('an unresponsive node remains a learner, and a retry promotes it', async ()
 
 test('the promotion is retried if the learner falls behind again', async () => {
   await using world = await startWorld()
-  using _ = vi.spyOn(Raft.prototype, 'hasCaughtUp').mockReturnValueOnce(true)
   const outcome = watchOutcome(world.at('a').node.addMember(d))
-  await world.tick(5)
+  await world.tick(2)
+  using _ = vi
+    .spyOn(Raft.prototype, 'changeMembership')
+    .mockReturnValueOnce({ refused: 'invalid', why: 'd has not caught up with the leader' })
   world.heal()
   await world.tick(10)
   expect(outcome.value()?.voters).toEqual([...ids, 'd'])
+})
+
+test('a responsive learner with a stalled disk is not promoted, however small its lag', async () => {
+  await using world = await startWorld()
+  const { node } = world.at('a')
+  world.heal()
+  watchOutcome(node.changeMembership([{ type: 'add-learner', peer: d }]))
+  await world.tick(5)
+  world.at('d').storage.appends.isShut = true
+  watchOutcome(node.propose(text('y')))
+  await world.tick(1)
+  const outcome = watchOutcome(node.addMember(d))
+  await world.tick(20)
+  const { voters } = node.status().membership
+  world.at('d').storage.appends.open()
+  await world.tick(5)
+  expect([voters, outcome.value()?.voters]).toEqual([ids, [...ids, 'd']])
 })
 
 test('an uncommitted voter is not reported as added', async () => {
