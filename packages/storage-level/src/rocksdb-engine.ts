@@ -84,8 +84,14 @@ export class RocksDbEngine implements Engine {
     const all = async (): Promise<Uint8Array[]> => {
       const keys: Uint8Array[] = []
       const options = { ...toBounds(query), limit: query.limit, values: false }
-      for (const { key } of this.#database.getRange(options))
-        if (keys.push(key) % KEYS_PER_TIME_SLICE === 0) await setImmediate()
+      const rows = this.#database.getRange(options)[Symbol.iterator]()
+      try {
+        for (let row = rows.next(); row.done !== true; row = rows.next())
+          if (keys.push(row.value.key) % KEYS_PER_TIME_SLICE === 0) await setImmediate()
+      } finally {
+        // An exhausted iterator stays open, and prevents the deletion of obsolete files.
+        rows.return?.()
+      }
       return keys
     }
     return { all: () => withErrorCodes(all) }

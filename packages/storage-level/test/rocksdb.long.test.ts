@@ -138,12 +138,10 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
 
   test('defragment deletes the blob files of compacted entries', async () => {
     await writeAndCrash(2)
-    {
-      await using storage = rocksStorage({ location })
-      await storage.load()
-      await storage.compact({ index: 6, term: 1 })
-      await storage.defragment()
-    }
+    await using storage = rocksStorage({ location })
+    await storage.load()
+    await storage.compact({ index: 6, term: 1 })
+    await storage.defragment()
     expect((await readdir(location)).join()).not.toContain('.blob')
   })
 
