@@ -1019,6 +1019,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
       '@coracle/tooling-virtual-time':
         specifier: workspace:*
         version: link:../../tooling/virtual-time

@@ -17,6 +17,7 @@ try {
 async function run(flags: Flags): Promise<void> {
   const stop = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort())
+  process.stdout.on('error', () => stop.abort())
   await using cluster = new LocalCluster(flags, stop.signal)
   const demonstrate = async (): Promise<void> => {
     console.log(

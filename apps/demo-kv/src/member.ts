@@ -1,6 +1,7 @@
 /** One member of the cluster: a Raft node with a key-value store, behind an HTTP API. */
 import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
-import { bootstrapMembership, describeEvent, startNode } from '@coracle/raft-core'
+import { bootstrapMembership, describeEvent } from '@coracle/raft-core'
+import { parseAddress } from '@coracle/raft-core/transport'
 import { HOST, type MemberConfig } from './config.ts'
 import { HttpError, serve } from './http.ts'
 import { STORAGES, TRANSPORTS } from './layers.ts'
@@ -13,22 +14,23 @@ const isInitialMember = peers.some((peer) => peer.id === id)
 // These resources are closed in reverse order at the end of the program.
 await using storage = STORAGES[config.storage](config.directory)
 await using transport = TRANSPORTS[config.transport]({ id, cluster: 'demo-kv', listen })
-const stateMachine = kvStateMachine()
-await using node = await startNode({
+await using kv = await startKvStore({
   id,
   storage,
   transport,
-  stateMachine,
+  stateMachine: kvStateMachine(),
   ...(isInitialMember ? { membership: bootstrapMembership(peers) } : { contacts: peers }),
   // Far below the defaults, so that a short demo compacts its log and transfers snapshots.
   snapshotEntries: 50,
   keepEntries: 10,
   trace(event) {
     const isElected = event.type === 'role-changed' && event.role === 'leader'
-    if (isElected || event.type === 'snapshot-installed') console.log(`  ${describeEvent(event)}`)
+    if (isElected) console.log(`  ${describeEvent(event)}`)
+    if (event.type === 'snapshot-installed')
+      console.log(`  ${id} installed a snapshot at log index ${event.position.index}`)
   },
 })
-await using kv = await startKvStore({ node, stateMachine })
+const { node } = kv
 
 await using _ = await serve(config.httpPort, {
   async 'GET /kv/:name'({ name }) {
@@ -38,6 +40,8 @@ await using _ = await serve(config.httpPort, {
   },
 
   async 'PUT /kv/:name?ttl&expect'({ name, body, query: { ttl, expect } }) {
+    if (ttl !== undefined && !/^[1-9]\d{0,8}$/.test(ttl))
+      throw new HttpError(400, 'ttl must be a number of seconds, from 1 to 999999999')
     const lease = ttl === undefined ? undefined : await kv.leases.grant(Number(ttl))
     if (expect === undefined) return kv.put(name, body, { lease })
     const { succeeded, revision } = await kv.txn({
@@ -69,8 +73,10 @@ await using _ = await serve(config.httpPort, {
 
   async 'PUT /members/:name'({ name, body, signal }) {
     const address = String(body)
-    if (!/^[\w.-]+:\d{1,5}$/.test(address))
+    if (parseAddress(address) === null)
       throw new HttpError(400, "the body must be the member's Raft address, as host:port")
+    if (node.status().membership.peers.some((peer) => peer.address === address && peer.id !== name))
+      throw new HttpError(409, 'another member has this address')
     const { voters } = await node.addMember({ id: name, address }, { signal })
     return { voters }
   },

@@ -42,7 +42,7 @@ test.each(
     const demo = startDemo('--scripted', `--port=${await findPortRange()}`, ...layers)
     const { code, stdout, stderr } = await demo.ended
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
-    expect(stdout).toMatch(/\n3\. .*(n\d), which.*\1 replaced its log by a snapshot.*\n4\. /s)
+    expect(stdout).toMatch(/\n3\. .*(n\d), which.*\1 installed a snapshot.*\n4\. /s)
     expect(stdout).toMatch(
       /\n4\. .*voters are (n\d, ){3}n\d\n.*\n5\. .*voters are (n\d, ){2}n\d\n/s,
     )
@@ -75,7 +75,7 @@ test('invalid requests are rejected and change nothing', async () => {
   expect(await request('PUT /kv/a?ttl=soon')).toMatch(/^400 .*ttl/)
   expect(await request('PUT /kv/a?expected=1')).toMatch(/^400 .*unknown parameter expected/)
   expect(await request('PUT /kv/a', 'x'.repeat(2 << 20))).toMatch(/^413/)
-  expect(await request('PUT /members/n4', 'nowhere')).toMatch(/^400 .*host:port/)
+  expect(await request('PUT /members/n4', '127.0.0.1:99999')).toMatch(/^400 .*host:port/)
   expect(await request('PUT /kv/a', '', { origin: 'http://example.test' })).toMatch(/^403/)
   const rebound = get(`${follower}/kv`, { headers: { host: 'example.test' } })
   const [response] = (await once(rebound, 'response')) as [IncomingMessage]

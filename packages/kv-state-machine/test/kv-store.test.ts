@@ -1,10 +1,11 @@
-import { bootstrapMembership, memoryStateFiles, startNode } from '@coracle/raft-core'
+import { bootstrapMembership, memoryStateFiles } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/tooling-virtual-time'
 import { memoryNetwork } from '@coracle/transport-memory'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   durableKvStateMachine,
+  encodeCommand,
   type KvEvent,
   type KvStateMachine,
   kvStateMachine,
@@ -28,21 +29,17 @@ async function startCluster(
     membership.voters.map(async (id) => {
       const stateMachine = create()
       const layers = { stateMachine, storage: memoryStorage(), transport: network.transport(id) }
-      const node = await startNode({
+      const kv = await startKvStore({
         id,
         membership,
         environment,
         tickMs: 200,
         keepEntries: 0,
         ...layers,
+        ...options,
       })
-      onTestFinished(() => node.close())
-      return {
-        id,
-        node,
-        stateMachine,
-        kv: await startKvStore({ node, stateMachine, environment, ...options }),
-      }
+      onTestFinished(() => kv.close())
+      return { id, node: kv.node, stateMachine, kv }
     }),
   )
   await members[0]!.node.read()
@@ -80,10 +77,11 @@ describe('reads and writes', () => {
   test('a partitioned member serves a stale value only on request', async () => {
     const { kv, id, leader, isolate } = await startCluster()
     await kv.put('k', 'old')
+    await kv.get('k')
     isolate(id)
     await leader.kv.put('k', 'new')
     await expect(kv.get('k')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
-    expect((await kv.get('k', { consistency: { atLeast: 0 } }))?.text).toBe('old')
+    expect((await kv.get('k', { consistency: { maxLagMs: 60_000 } }))?.text).toBe('old')
   })
 
   test('a prefix selects exactly the keys that start with it', async () => {
@@ -154,6 +152,9 @@ describe('reads and writes', () => {
     ['put', ['\uD800', ''], 'lone surrogate'],
     ['put', ['k', '', { ttl: 5 }], 'unknown field "ttl"'],
     ['put', ['k', '', { lease: 5 }], 'lease must be'],
+    ['put', ['k', '', { lease: 2n ** 64n }], '64-bit'],
+    ['get', ['k', { consistency: { atLeast: 2 } }], 'unknown field "atLeast"'],
+    ['txn', [{ success: [...success, { delete: { prefix: '' } }] }], 'twice'],
     ['get', [{ prefix: 'k' }], 'key must be'],
     ['delete', [{ prefix: undefined }], 'prefix must be'],
     ['delete', [{ prefix: 'a', to: 'b' }], 'unknown field "to"'],
@@ -163,16 +164,47 @@ describe('reads and writes', () => {
     ['txn', [{ compare: [{ key: 'k', version: undefined }], success }], 'version must be'],
     ['txn', [{ compare: [{ key: 'k', version: 0, value: '' }], success }], 'exactly one'],
     ['txn', [{ success: [...success, { delete: 'k' }] }], 'twice'],
-  ] as const)('%s rejects %j before proposing', async (method, args, message) => {
+  ] as const)('%s rejects %o before proposing', async (method, args, message) => {
     const { kv, node } = await startCluster()
     const before = await node.read()
     await expect(Reflect.apply(kv[method], kv, args)).rejects.toThrow(message)
     expect(await node.read()).toBe(before)
   })
 
-  test("a state machine that is not the node's is reported", async () => {
-    const { kv } = await startCluster({ stateMachine: kvStateMachine() })
-    await expect(kv.put('k', '')).rejects.toThrow('pass the same instance')
+  test('a pair can be spread and serialized without loss', async () => {
+    const { kv } = await startCluster()
+    await kv.put('k', Uint8Array.of(255))
+    const pair = await kv.get('k')
+    expect({ ...pair }.keyText).toBe('k')
+    expect(JSON.parse(JSON.stringify(pair))).toMatchObject({
+      keyText: 'k',
+      value: '/w==',
+      lease: '0',
+    })
+  })
+
+  test('commands are applied cooperatively', async () => {
+    const { kv, stateMachine } = await startCluster()
+    const blockingApply = vi.spyOn(stateMachine, 'apply')
+    await kv.delete({ prefix: '' })
+    expect(blockingApply).not.toHaveBeenCalled()
+  })
+
+  test('overload rejects writes, but does not starve compaction', async () => {
+    const { leader, network } = await startCluster({ ...SHORT_HISTORY, maxPendingProposals: 1 })
+    network.delay({ minMs: 20, maxMs: 20 })
+    for (let count = 0; count < 100; count++) {
+      const accepted = leader.kv.put('k', '')
+      await expect(leader.kv.put('k', '')).rejects.toMatchObject({ code: 'PROPOSAL_DROPPED' })
+      await accepted
+    }
+    expect(leader.stateMachine.compactRevision).toBeGreaterThan(50)
+  })
+
+  test('a retention of a year does not overflow a timer', async () => {
+    const every = vi.spyOn(virtualWorld().environment, 'every')
+    await startCluster({ autoCompaction: { mode: 'periodic', retentionMs: 365 * 86_400_000 } })
+    expect(Math.max(...every.mock.calls.map(([ms]) => ms))).toBeLessThan(2 ** 31)
   })
 })
 
@@ -203,12 +235,10 @@ describe('leases', () => {
   })
 
   test('a grant skips an id that is in use', async () => {
-    const environment = { ...virtualWorld().environment, random: () => 0 }
-    const { kv, leader } = await startCluster({ environment })
-    expect([await kv.leases.grant(9), await leader.kv.leases.grant(9)]).toMatchObject([
-      { id: 1n },
-      { id: 2n },
-    ])
+    const { kv, node } = await startCluster()
+    const { id } = await kv.leases.grant(9)
+    await node.propose(encodeCommand({ type: 'lease-grant', request: { id: id + 1n, ttl: 9 } }))
+    expect((await kv.leases.grant(9)).id).toBe(id + 2n)
   })
 })
 
@@ -262,8 +292,8 @@ describe('watches', () => {
     const [returned, aborted, closed] = watches.map((watch) => watch.next())
     await watches[0]!.return!()
     expect(await returned).toMatchObject({ done: true })
-    abort.abort(new Error('cancelled'))
-    await expect(aborted).rejects.toThrow('cancelled')
+    abort.abort()
+    expect(await aborted).toMatchObject({ done: true })
     await kv.close()
     expect(await closed).toMatchObject({ done: true })
     expect(stateMachine.watchCounts()).toMatchObject({ streams: 0, watchers: 0 })

@@ -8,7 +8,7 @@ import {
   type KvStore,
   startKvStore,
 } from '@coracle/kv-state-machine'
-import { bootstrapMembership, copyStorage, type RaftNode, startNode } from '@coracle/raft-core'
+import { bootstrapMembership, copyStorage, type RaftNode } from '@coracle/raft-core'
 import { fileStateFiles, fileStorage } from '@coracle/storage-file'
 import { eventually, freePorts } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
@@ -57,7 +57,7 @@ async function start(id: string, layers: Layers = {}): Promise<void> {
     : kvStateMachine()
   const listen = { host: '127.0.0.1', port: ports[IDS.indexOf(id)]! }
   const peers = IDS.map((peer, i) => ({ id: peer, address: `127.0.0.1:${ports[i]}` }))
-  const node = await startNode({
+  const kv = await startKvStore({
     id,
     stateMachine,
     storage: use(STORAGES[storage](at(id, storage))),
@@ -65,7 +65,7 @@ async function start(id: string, layers: Layers = {}): Promise<void> {
     membership: bootstrapMembership(peers),
     keepEntries: 0,
   })
-  members.set(id, { node: use(node), kv: use(await startKvStore({ node, stateMachine })) })
+  members.set(id, { node: kv.node, kv: use(kv) })
 }
 
 async function stop(id: string): Promise<void> {

@@ -24,6 +24,8 @@ export interface CompactorOptions {
 
 /** The interval of etcd's revision mode. */
 const REVISION_INTERVAL_MS = 300_000
+/** One day. A timer of more than 24.8 days overflows, and fires every millisecond. */
+const MAX_INTERVAL_MS = 86_400_000
 /** The age of a note rests on wall clocks, which may thus be wrong by a whole retention. */
 const RETENTIONS_PER_NOTE = 2
 
@@ -41,12 +43,12 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
       ? planByNote(stateMachine, timeOfDay(), policy.retentionMs)
       : planCompaction(stateMachine, revision)
     isRunning = true
-    // If it fails, the next check compacts as much and more.
+    // If it fails, the next check retries.
     await Promise.allSettled(commands.map(async (command) => propose(command)))
     isRunning = false
   }
   const ended = new AbortController()
-  // A member may not lead, or not live, until the next interval.
+  // A member may lose leadership or exit before the next interval.
   const checkInEachTerm = async (): Promise<void> => {
     let checkedTerm = 0
     for await (const { role, term } of node.watch({ signal: ended.signal })) {
@@ -84,7 +86,7 @@ function planCompaction(
   return isDue ? [encodeCommand({ type: 'compact', request: { revision } })] : []
 }
 
-/** For a leader that is younger than the retention: compacts up to a note that is old, and leaves the next. */
+/** For a leader that is younger than the retention: compacts up to a note that is old, and writes a new note. */
 function planByNote(
   state: KvStateMachine,
   now: number,
@@ -112,7 +114,7 @@ interface Target {
 function byAge(retentionMs: number): Target {
   const seen: { readonly at: number; readonly revision: number }[] = []
   return {
-    intervalMs: Math.floor(retentionMs / CHECKS_PER_RETENTION),
+    intervalMs: Math.min(Math.floor(retentionMs / CHECKS_PER_RETENTION), MAX_INTERVAL_MS),
     next(now, revision) {
       seen.push({ at: now, revision })
       const since = now - retentionMs

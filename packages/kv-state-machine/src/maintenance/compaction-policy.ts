@@ -1,11 +1,11 @@
-/** The option of automatic compaction. */
+/** Auto-compaction options. */
 
 /** The history to retain: a period, or a number of revisions. */
 export type AutoCompaction =
   | {
       readonly mode: 'periodic'
       readonly retentionMs: number
-      /** Whether a cluster that was restored from data of etcd keeps all history, as etcd does. Default: false. */
+      /** Whether a cluster that was restored from etcd data keeps all history, as etcd does. Default: false. */
       readonly unlessFromEtcd?: boolean
     }
   | { readonly mode: 'revision'; readonly retention: number }

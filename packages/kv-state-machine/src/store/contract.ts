@@ -1,17 +1,15 @@
 /** The typed key-value API. Its names and request shapes follow `@coracle/etcd-client`. */
-import type { Closable, Environment, RaftNode, ReadOptions, Waiting } from '@coracle/raft-core'
+import type { Closable, StartedNode, StartOptions, Waiting } from '@coracle/raft-core'
 import type { KeyValue, KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 
-export interface KvStoreOptions {
-  readonly node: RaftNode<KvResult>
-  /** The state machine that `node` was started with. */
+/** The options of `startNode`, with a key-value state machine. */
+export interface KvStoreOptions extends StartOptions<KvResult> {
+  /** A new `kvStateMachine()` or `durableKvStateMachine(files)`. */
   readonly stateMachine: KvStateMachine
   /** The history to retain for watches and past reads; `false` retains all. Default: five minutes. */
   readonly autoCompaction?: AutoCompaction | false | undefined
-  /** Time, randomness and scheduling: the same as the node's. Default: the system's. */
-  readonly environment?: Environment | undefined
 }
 
 /**
@@ -22,6 +20,8 @@ export interface KvStoreOptions {
  * code says whether a write may have taken effect. An aborted write may still take effect.
  */
 export interface KvStore extends Closable {
+  /** The Raft node, for its status, snapshots and membership changes. */
+  readonly node: StartedNode<KvResult>
   /** Sets a key. With `lease`, the key is deleted when that lease expires or is revoked. */
   put(
     key: KvBytes,
@@ -42,8 +42,8 @@ export interface KvStore extends Closable {
   /**
    * Yields every change of the keys once, in order, from `startRevision` on. By default it starts
    * after the last revision that this member has applied. A slow consumer reads from the history,
-   * and gets `COMPACTED` if it falls behind the retention. The iteration completes when the store or
-   * the node is closed, and throws `STOPPED` if the node fails or is removed.
+   * and gets `COMPACTED` if it falls behind the retention. The iteration completes on abort
+   * or close, and throws `STOPPED` if the node fails or is removed.
    */
   watch(
     keys: KvKeys,
@@ -57,7 +57,7 @@ export interface KvStore extends Closable {
     /** Deletes the lease and its keys. Also resolves if the lease no longer exists. */
     revoke(lease: KvLease | bigint, options?: Waiting): Promise<void>
   }
-  /** Stops watches, lease expiry and compaction, but not the node. Closing the node implies it. */
+  /** Closes the node and all watches. Close the storage and the transport afterwards. */
   close(): Promise<void>
 }
 
@@ -67,7 +67,10 @@ export type KvBytes = string | Uint8Array
 /** A single key, or all keys with a prefix. The empty prefix selects every key. */
 export type KvKeys = KvBytes | { readonly prefix: KvBytes }
 
-/** A key with its value and revisions. The bytes are copies. */
+/**
+ * A key with its value and revisions. The bytes are copies. In JSON, a pair has `keyText` and `text`, or
+ * `key` and `value` in base64 if they are not valid UTF-8, and its lease is a decimal string.
+ */
 export interface KvPair extends KeyValue {
   /** The key, decoded as UTF-8. */
   readonly keyText: string
@@ -75,7 +78,9 @@ export interface KvPair extends KeyValue {
   readonly text: string
 }
 
-export interface KvRangeOptions extends ReadOptions {
+export interface KvRangeOptions extends Waiting {
+  /** With `maxLagMs`, the read may miss the writes of that many milliseconds. Default `linearizable`. */
+  readonly consistency?: 'linearizable' | { readonly maxLagMs: number }
   /** The maximum number of pairs, at least 1. Default: no limit. */
   readonly limit?: number | undefined
   /** Returns only greater keys. For pagination, pass the last key of the previous page. */

@@ -1,8 +1,15 @@
-import { type Environment, RaftError, systemEnvironment, type Waiting } from '@coracle/raft-core'
-import { checkInteger, checkMethods } from '@coracle/raft-core/checks'
+import {
+  RaftError,
+  resolveOptions,
+  startNode,
+  systemEnvironment,
+  type Waiting,
+} from '@coracle/raft-core'
+import { checkInteger, checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { CommandInit } from '../commands/inits.ts'
 import type { KvResult } from '../commands/types.ts'
+import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import { autoCompactor } from '../maintenance/auto-compaction.ts'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
 import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
@@ -12,11 +19,10 @@ import {
   MAX_LEASE_TTL,
   minLeaseTtl,
 } from '../maintenance/lease-expiry.ts'
-import type { KvStore, KvStoreOptions } from './contract.ts'
+import type { KvPair, KvStore, KvStoreOptions } from './contract.ts'
 import { KvError } from './kv-error.ts'
-import { fetchPairs, toPair } from './pair.ts'
+import { fetchPairs } from './pair.ts'
 import {
-  checkFields,
   checkOptions,
   encodeKey,
   toInterval,
@@ -28,11 +34,14 @@ import {
 import { Watches } from './watches.ts'
 
 const DEFAULT_COMPACTION: AutoCompaction = { mode: 'periodic', retentionMs: 300_000 }
+/** Proposal slots that writes cannot use, so that overload does not starve expiry and compaction. */
+const MAINTENANCE_PROPOSALS = 32
 
-interface ResolvedOptions extends KvStoreOptions {
+interface ResolvedOptions extends LeaseExpiryOptions {
+  readonly node: KvStore['node']
+  readonly cooperative: CooperativeKvStateMachine
   readonly autoCompaction: AutoCompaction | false
-  readonly environment: Environment
-  readonly electionTimeoutMs: number
+  readonly maxPendingWrites: number
 }
 
 /** Replicates a command, and returns its result or throws its failure. */
@@ -42,38 +51,51 @@ type Execute = <Command extends CommandInit>(
 ) => Promise<Extract<KvResult, Pick<Command, 'type'>>>
 
 /**
- * Starts the typed key-value API on a running node. Call it on every voter: the current leader's
- * store expires leases and compacts the history. It does not wait for a leader.
+ * Starts a Raft node with a key-value state machine, and returns the typed API. The leader expires
+ * leases and compacts the history. Resolves and rejects as `startNode` does. The store keeps the
+ * initial `maxPendingProposals` and lease timing, even if the node is reconfigured.
  *
  * @example
  * const stateMachine = kvStateMachine()
- * const node = await startNode({ id, membership, storage, transport, stateMachine })
- * const kv = await startKvStore({ node, stateMachine })
+ * await using kv = await startKvStore({ id, membership, storage, transport, stateMachine })
  * await kv.put('greeting', 'hello')
  */
 export async function startKvStore(options: KvStoreOptions): Promise<KvStore> {
-  checkFields('options', options, ['node', 'stateMachine', 'autoCompaction', 'environment'])
-  const { node, stateMachine } = options
-  const { autoCompaction = DEFAULT_COMPACTION, environment = systemEnvironment() } = options
-  checkMethods('node', node, ['propose', 'read', 'status', 'watch', 'reconfigure'])
+  checkObject('options', options)
+  const { stateMachine, autoCompaction = DEFAULT_COMPACTION, ...nodeOptions } = options
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])
-  checkMethods('environment', environment, ['now', 'random', 'schedule', 'every'])
   if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
-  // An empty change returns the node's options.
-  const { electionTicks, tickMs } = await node.reconfigure({})
-  const electionTimeoutMs = electionTicks * tickMs
-  return createStore({ node, stateMachine, autoCompaction, environment, electionTimeoutMs })
+  const { electionTicks, tickMs, maxPendingProposals } = resolveOptions(nodeOptions)
+  const environment = options.environment ?? systemEnvironment()
+  // Applied synchronously, a large deletion would delay heartbeats and cause an election.
+  const cooperative = stateMachine.cooperative(environment)
+  const node = await startNode({
+    ...nodeOptions,
+    stateMachine: cooperative,
+    maxPendingProposals: Math.min(
+      maxPendingProposals + MAINTENANCE_PROPOSALS,
+      Number.MAX_SAFE_INTEGER,
+    ),
+  })
+  return createStore({
+    node,
+    stateMachine,
+    cooperative,
+    autoCompaction,
+    environment,
+    electionTimeoutMs: electionTicks * tickMs,
+    maxPendingWrites: maxPendingProposals,
+  })
 }
 
 function createStore(resolved: ResolvedOptions): KvStore {
-  const { node, stateMachine, environment } = resolved
-  const reader = stateMachine.cooperative(environment)
+  const { node, stateMachine, cooperative, environment } = resolved
+  const execute = createExecute(resolved)
   const watches = new Watches(stateMachine, environment)
   const maintenance = startMaintenance(resolved)
   let stopped: RaftError | null = null
 
   const stop = (cause: Error | null): void => {
-    if (stopped !== null) return
     stopped =
       cause === null
         ? new RaftError('STOPPED', 'the store is closed')
@@ -82,31 +104,20 @@ function createStore(resolved: ResolvedOptions): KvStore {
     watches.close(cause === null ? null : stopped)
   }
   node.stopped.then(stop, stop)
-  const close = async (): Promise<void> => stop(null)
-
-  const execute: Execute = async (command, options) => {
-    if (stopped !== null) throw stopped
-    const { result } = await node.propose(encodeCommand(command), options)
-    if (result.type === 'failure') throw new KvError(result.code)
-    if (result.type !== command.type || result.revision > stateMachine.revision)
-      throw new Error(
-        'the write was applied to another state machine: pass the same instance to startNode and startKvStore',
-      )
-    return result as Extract<KvResult, Pick<typeof command, 'type'>>
-  }
+  const close = (): Promise<void> => node.close()
 
   const range: KvStore['range'] = async (keys, options = {}) => {
     checkOptions(options, 'limit', 'after', 'revision', 'consistency')
     const request = toRange(keys, options)
-    if (stopped !== null) throw stopped
     await node.read(options)
-    const result = await reader.range(request)
+    const result = await cooperative.range(request)
     if (result.type === 'failure') throw new KvError(result.code)
     const pairs = await fetchPairs(result.kvs, environment, options)
     return { pairs, more: result.more, revision: request.revision || result.revision }
   }
 
   return {
+    node,
     async put(key, value, options = {}) {
       checkOptions(options, 'lease')
       const request = toPut(key, value, options.lease)
@@ -128,7 +139,10 @@ function createStore(resolved: ResolvedOptions): KvStore {
       checkOptions(options)
       const request = toTxn(txn)
       const { succeeded, results, revision } = await execute({ type: 'txn', request }, options)
-      const pairs = results.map((result) => (result.type === 'range' ? result.kvs.map(toPair) : []))
+      const pairs: KvPair[][] = []
+      // Not abortable, because the transaction has been applied.
+      for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
+        pairs.push(await fetchPairs(kvs, environment, {}))
       return { succeeded, results: pairs, revision }
     },
     watch(keys, options = {}) {
@@ -141,6 +155,22 @@ function createStore(resolved: ResolvedOptions): KvStore {
     leases: createLeases(execute, resolved),
     close,
     [Symbol.asyncDispose]: close,
+  }
+}
+
+function createExecute({ node, maxPendingWrites }: ResolvedOptions): Execute {
+  let pending = 0
+  return async (command, options) => {
+    if (pending >= maxPendingWrites)
+      throw new RaftError('PROPOSAL_DROPPED', `${pending} writes are already pending: retry later`)
+    pending += 1
+    try {
+      const { result } = await node.propose(encodeCommand(command), options)
+      if (result.type === 'failure') throw new KvError(result.code)
+      return result as Extract<KvResult, Pick<typeof command, 'type'>>
+    } finally {
+      pending -= 1
+    }
   }
 }
 

@@ -1,10 +1,12 @@
 import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
 import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
+import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
 
 /** A leading byte order mark is part of the value. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true })
 
 /** Copies the bytes: a caller that modified the state machine's memory would make members diverge. */
 export function toPair(kv: KeyValue): KvPair {
@@ -17,8 +19,12 @@ export async function fetchPairs(
   environment: Environment,
   { signal }: Waiting,
 ): Promise<KvPair[]> {
-  if (!isPlanned(kvs)) return Array.from(kvs, toPair)
   const pairs: KvPair[] = []
+  const pause = (): Promise<void> => new Promise((resolve) => environment.schedule(resolve))
+  if (!isPlanned(kvs)) {
+    for (const kv of kvs) if (isBatchEnd(pairs.push(toPair(kv)))) await pause()
+    return pairs
+  }
   let unpin = (): void => {}
   try {
     unpin = kvs.pin()
@@ -26,7 +32,7 @@ export async function fetchPairs(
       signal?.throwIfAborted()
       await batch.fetch()
       for (const kv of batch.pairs()) pairs.push(toPair(kv))
-      await new Promise<void>((resolve) => environment.schedule(resolve))
+      await pause()
     }
     return pairs
   } catch (cause) {
@@ -39,7 +45,25 @@ export async function fetchPairs(
   }
 }
 
+/** Own enumerable properties, so that `{ ...pair }` includes them. */
+const TEXT_GETTERS: PropertyDescriptorMap & ThisType<KeyValue> = {
+  keyText: {
+    enumerable: true,
+    get() {
+      return decoder.decode(this.key)
+    },
+  },
+  text: {
+    enumerable: true,
+    get() {
+      return decoder.decode(this.value)
+    },
+  },
+}
+
 class Pair implements KvPair {
+  declare readonly keyText: string
+  declare readonly text: string
   readonly key: Uint8Array
   readonly value: Uint8Array
   readonly createRevision: number
@@ -54,13 +78,23 @@ class Pair implements KvPair {
     this.modRevision = kv.modRevision
     this.version = kv.version
     this.lease = kv.lease
+    Object.defineProperties(this, TEXT_GETTERS)
   }
 
-  get keyText(): string {
-    return decoder.decode(this.key)
+  toJSON(): object {
+    const { key, value, createRevision, modRevision, version, lease } = this
+    const contents = {
+      ...toJsonField(key, 'keyText', 'key'),
+      ...toJsonField(value, 'text', 'value'),
+    }
+    return { ...contents, createRevision, modRevision, version, lease: String(lease) }
   }
+}
 
-  get text(): string {
-    return decoder.decode(this.value)
+function toJsonField(bytes: Uint8Array, textName: string, base64Name: string): object {
+  try {
+    return { [textName]: strictDecoder.decode(bytes) }
+  } catch {
+    return { [base64Name]: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
   }
 }

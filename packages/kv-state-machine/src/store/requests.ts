@@ -12,7 +12,7 @@ import { compareBytes } from '../bytes/compare.ts'
 import { completeTxn, requireOneOf } from '../commands/arguments.ts'
 import { checkTxn } from '../commands/checks.ts'
 import type { CompareInit, OperationInit, PutInit, RangeInit } from '../commands/inits.ts'
-import type { CompareTarget, KeyInterval, TxnRequest } from '../commands/types.ts'
+import type { CompareTarget, KeyInterval, Operation, TxnRequest } from '../commands/types.ts'
 import type {
   KvBytes,
   KvCondition,
@@ -33,7 +33,7 @@ const EMPTY = new Uint8Array(0)
 const encoder = new TextEncoder()
 
 /** Rejects unknown fields: a misspelled `compare` or `lease` would silently change a write. */
-export function checkFields(name: string, value: object, known: readonly string[]): void {
+function checkFields(name: string, value: object, known: readonly string[]): void {
   checkObject(name, value)
   for (const field in value)
     if (!known.includes(field))
@@ -64,7 +64,10 @@ export function toInterval(keys: KvKeys): KeyInterval {
   return { key: prefix.length > 0 ? prefix : ZERO, rangeEnd: end.length > 0 ? end : ZERO }
 }
 
-export function toRange(keys: KvKeys, { limit, after, revision }: KvRangeOptions): RangeInit {
+export function toRange(keys: KvKeys, options: KvRangeOptions): RangeInit {
+  const { limit, after, revision, consistency = 'linearizable' } = options
+  // The node's `atLeast` is a log index. A revision in its place would silently permit stale reads.
+  if (consistency !== 'linearizable') checkFields('consistency', consistency, ['maxLagMs'])
   if (limit !== undefined) checkInteger('limit', limit, 1)
   if (revision !== undefined) checkInteger('revision', revision, 1)
   const request = { ...toInterval(keys), limit: limit ?? 0, revision: revision ?? 0 }
@@ -83,6 +86,8 @@ export function toPut(key: KvBytes, value: KvBytes, lease: KvLease | bigint = 0n
 export function toLeaseId(lease: KvLease | bigint): bigint {
   const id = typeof lease === 'bigint' ? lease : lease?.id
   if (typeof id !== 'bigint') throw wrongType('lease', 'a granted lease or its bigint id', lease)
+  if (BigInt.asIntN(64, id) !== id)
+    throw new RangeError('a lease id must be a signed 64-bit integer')
   return id
 }
 
@@ -100,9 +105,23 @@ export function toTxn(txn: KvTxn): TxnRequest {
     success: Array.from(lists.success, toOperation),
     failure: Array.from(lists.failure, toOperation),
   })
-  if (checkTxn(request, { maxOps: MAX_TXN_ITEMS }) === 'DUPLICATE_KEY')
+  if (
+    checkTxn(request, { maxOps: MAX_TXN_ITEMS }) === 'DUPLICATE_KEY' ||
+    [request.success, request.failure].some(overlapsUnboundedDelete)
+  )
     throw new RangeError('a branch of a transaction must not write a key twice')
   return request
+}
+
+/** Like etcd, `checkTxn` ignores deletions without an upper bound. */
+function overlapsUnboundedDelete(branch: readonly Operation[]): boolean {
+  const puts = branch.filter((operation) => operation.type === 'put')
+  return branch.some(
+    ({ type, request }) =>
+      type === 'delete-range' &&
+      compareBytes(request.rangeEnd, ZERO) === 0 &&
+      puts.some((put) => compareBytes(put.request.key, request.key) >= 0),
+  )
 }
 
 function toCompare(condition: KvCondition): CompareInit {

@@ -57,9 +57,9 @@ export class Watches {
   }
 
   #shouldContinue({ signal, hasReturned }: Consumer): boolean {
-    signal?.throwIfAborted()
+    if (hasReturned || signal?.aborted === true) return false
     if (this.#error !== null) throw this.#error
-    return !this.#isClosed && !hasReturned
+    return !this.#isClosed
   }
 
   async *#events(request: Request, consumer: Consumer): AsyncGenerator<KvEvent, void> {

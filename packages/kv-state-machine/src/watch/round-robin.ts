@@ -6,6 +6,7 @@ export class RoundRobin<Member> {
    * compacted, which makes a round quadratic.
    */
   #rest: Iterator<Member> = this.#members.values()
+  #deletions = 0
 
   get size(): number {
     return this.#members.size
@@ -16,7 +17,14 @@ export class RoundRobin<Member> {
   }
 
   delete(member: Member): void {
-    this.#members.delete(member)
+    if (!this.#members.delete(member)) return
+    // An idle iterator retains every hash table that the set has replaced, with its deleted members.
+    if (++this.#deletions <= this.#members.size) return
+    this.#deletions = 0
+    let served = this.#members.size
+    while (this.#rest.next().done !== true) served -= 1
+    this.#rest = this.#members.values()
+    for (; served > 0; served--) this.#rest.next()
   }
 
   [Symbol.iterator](): Iterator<Member> {
