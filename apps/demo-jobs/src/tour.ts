@@ -8,7 +8,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 if (process.argv.length > 2) {
-  await import('./main.ts')
+  const [directory = '', ...command] = process.argv.slice(2)
+  if (
+    /^(-|(add|take|finish)$)/.test(directory) ||
+    !/^((add|take|finish) .+)?$/.test(command.join(' '))
+  ) {
+    console.error('Usage: pnpm demo:jobs [DIRECTORY [add TEXT | take WORKER | finish ID]]')
+    process.exitCode = 1
+  } else await import('./main.ts')
 } else {
   const directory = mkdtempSync(join(tmpdir(), 'demo-jobs-'))
   try {

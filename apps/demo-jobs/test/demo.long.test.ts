@@ -43,3 +43,8 @@ test('without arguments, the demo adds two jobs and assigns the first', () => {
   const output = execFileSync(process.execPath, [join(import.meta.dirname, '../dist/tour.js')])
   expect(String(output)).toMatch(/paint the boat \(worker-1\)\n\d+: buy oars \(free\)\n$/)
 })
+
+test.each(['--help', 'add oars', 'jobs ad oars'])('the arguments "%s" print the usage', (line) => {
+  const args = [join(import.meta.dirname, '../dist/tour.js'), ...line.split(' ')]
+  expect(() => execFileSync(process.execPath, args, { stdio: 'pipe' })).toThrow('Usage:')
+})
