@@ -31,8 +31,7 @@ export interface LevelStorageOptions {
   readonly createIfMissing?: boolean
   /**
    * Selects RocksDB instead of LevelDB. Install `@harperfast/rocksdb-js` 2.15 or later, and pass the
-   * module: `import * as rocksdb from '@harperfast/rocksdb-js'`. A directory can be opened only with
-   * the engine that created it.
+   * module's namespace object. A directory can be opened only with the engine that created it.
    */
   readonly rocksdb?: object
 }

@@ -142,7 +142,19 @@ describe.runIf(hasRocksDb)('RocksDB', () => {
     await storage.load()
     await storage.compact({ index: 6, term: 1 })
     await storage.defragment()
-    expect((await readdir(location)).join()).not.toContain('.blob')
+    // RocksDB deletes obsolete files on a background thread.
+    await expect.poll(async () => (await readdir(location)).join()).not.toContain('.blob')
+  })
+
+  test('a key scan closes its exhausted iterator, which would pin obsolete files', async () => {
+    const engine = new RocksDbEngine(loadBinding(), root, 1 << 20)
+    await engine.open()
+    const rows = Object.assign([].values(), { return: vi.fn() })
+    const prototype = Reflect.get(loadBinding().RocksDatabase, 'prototype') as RocksDatabase
+    using _ = vi.spyOn(prototype, 'getRange').mockReturnValue(rows)
+    await engine.keys({ gte: Uint8Array.of(0), lt: Uint8Array.of(1) }).all()
+    await engine.close()
+    expect(rows.return).toHaveBeenCalledOnce()
   })
 
   test.each([
