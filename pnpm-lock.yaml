@@ -602,18 +602,12 @@ importers:
       '@coracle/tables':
         specifier: workspace:*
         version: link:../../packages/tables
-      '@coracle/tooling-browser':
+      '@coracle/test-fixtures':
         specifier: workspace:*
-        version: link:../../tooling/browser
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
+        version: link:../../packages/test-fixtures
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
-      '@coracle/tooling-targets':
-        specifier: workspace:*
-        version: link:../../tooling/targets
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -699,9 +693,9 @@ importers:
       '@coracle/simulator':
         specifier: workspace:*
         version: link:../../packages/simulator
-      '@coracle/tooling-browser':
+      '@coracle/tooling-test-support':
         specifier: workspace:*
-        version: link:../../tooling/browser
+        version: link:../../tooling/test-support
       '@preact/signals':
         specifier: 'catalog:'
         version: 2.12.0(preact@11.3.0)
@@ -760,9 +754,9 @@ importers:
         specifier: 'catalog:'
         version: 0.27.7
     devDependencies:
-      '@coracle/tooling-tables':
+      '@coracle/test-fixtures':
         specifier: workspace:*
-        version: link:../../tooling/tables
+        version: link:../../packages/test-fixtures
 
   packages/backup:
     dependencies:
@@ -830,18 +824,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
-      '@coracle/tooling-certificates':
+      '@coracle/test-clock':
         specifier: workspace:*
-        version: link:../../tooling/certificates
-      '@coracle/tooling-deployments':
-        specifier: workspace:*
-        version: link:../../tooling/deployments
+        version: link:../test-clock
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
-      '@coracle/tooling-virtual-time':
-        specifier: workspace:*
-        version: link:../../tooling/virtual-time
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -867,12 +855,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/test-fixtures':
+        specifier: workspace:*
+        version: link:../test-fixtures
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
-      '@coracle/tooling-targets':
-        specifier: workspace:*
-        version: link:../../tooling/targets
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -904,9 +892,6 @@ importers:
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../etcd-client
-      '@coracle/tooling-deployments':
-        specifier: workspace:*
-        version: link:../../tooling/deployments
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -953,9 +938,6 @@ importers:
         specifier: 'catalog:'
         version: 8.23.0
     devDependencies:
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
@@ -993,12 +975,9 @@ importers:
       '@coracle/tables':
         specifier: workspace:*
         version: link:../tables
-      '@coracle/tooling-certificates':
+      '@coracle/test-fixtures':
         specifier: workspace:*
-        version: link:../../tooling/certificates
-      '@coracle/tooling-targets':
-        specifier: workspace:*
-        version: link:../../tooling/targets
+        version: link:../test-fixtures
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1008,6 +987,13 @@ importers:
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
+    devDependencies:
+      oxfmt:
+        specifier: 'catalog:'
+        version: 0.78.0
+      protobufjs-cli:
+        specifier: 'catalog:'
+        version: 2.7.1(protobufjs@8.8.1)
 
   packages/grpc-server:
     dependencies:
@@ -1015,9 +1001,6 @@ importers:
         specifier: workspace:^
         version: link:../raft-core
     devDependencies:
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1034,12 +1017,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/test-clock':
+        specifier: workspace:*
+        version: link:../test-clock
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
-      '@coracle/tooling-virtual-time':
-        specifier: workspace:*
-        version: link:../../tooling/virtual-time
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../transport-memory
@@ -1069,15 +1052,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
-      '@coracle/tooling-deployments':
+      '@coracle/test-clock':
         specifier: workspace:*
-        version: link:../../tooling/deployments
+        version: link:../test-clock
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
-      '@coracle/tooling-virtual-time':
-        specifier: workspace:*
-        version: link:../../tooling/virtual-time
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
@@ -1103,9 +1083,9 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
-      '@coracle/tooling-browser':
+      '@coracle/tooling-test-support':
         specifier: workspace:*
-        version: link:../../tooling/browser
+        version: link:../../tooling/test-support
       '@coracle/transport-memory':
         specifier: workspace:*
         version: link:../transport-memory
@@ -1181,24 +1161,57 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../raft-core
+      '@coracle/test-clock':
+        specifier: workspace:*
+        version: link:../test-clock
+      '@coracle/test-fixtures':
+        specifier: workspace:*
+        version: link:../test-fixtures
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes
-      '@coracle/tooling-tables':
-        specifier: workspace:*
-        version: link:../../tooling/tables
-      '@coracle/tooling-targets':
-        specifier: workspace:*
-        version: link:../../tooling/targets
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
-      '@coracle/tooling-virtual-time':
-        specifier: workspace:*
-        version: link:../../tooling/virtual-time
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+
+  packages/test-clock:
+    dependencies:
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../raft-core
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../simulator
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+
+  packages/test-fixtures:
+    dependencies:
+      '@coracle/etcd-api':
+        specifier: workspace:*
+        version: link:../etcd-api
+      '@coracle/etcd-client':
+        specifier: workspace:*
+        version: link:../etcd-client
+      '@coracle/etcd-protocol':
+        specifier: workspace:*
+        version: link:../etcd-protocol
+      '@coracle/simulator':
+        specifier: workspace:*
+        version: link:../simulator
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../tables
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/transport-grpc:
     dependencies:
@@ -1209,9 +1222,6 @@ importers:
         specifier: 'catalog:'
         version: 1.14.7
     devDependencies:
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
@@ -1228,83 +1238,12 @@ importers:
         specifier: workspace:^
         version: link:../raft-core
     devDependencies:
-      '@coracle/tooling-certificates':
-        specifier: workspace:*
-        version: link:../../tooling/certificates
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
 
-  tooling/browser:
-    dependencies:
-      playwright-core:
-        specifier: 'catalog:'
-        version: 1.66.1
-
-  tooling/certificates:
-    dependencies:
-      '@peculiar/asn1-schema':
-        specifier: 'catalog:'
-        version: 3.1.0(asn1js@4.1.0)
-      '@peculiar/asn1-x509':
-        specifier: 'catalog:'
-        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
-
-  tooling/deployments:
-    dependencies:
-      '@coracle/tooling-test-support':
-        specifier: workspace:*
-        version: link:../test-support
-
-  tooling/generators: {}
-
   tooling/processes:
     dependencies:
-      '@coracle/tooling-test-support':
-        specifier: workspace:*
-        version: link:../test-support
-
-  tooling/schema:
-    devDependencies:
-      oxfmt:
-        specifier: 'catalog:'
-        version: 0.78.0
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
-      protobufjs-cli:
-        specifier: 'catalog:'
-        version: 2.7.1(protobufjs@8.8.1)
-
-  tooling/tables:
-    dependencies:
-      '@coracle/etcd-api':
-        specifier: workspace:*
-        version: link:../../packages/etcd-api
-      '@coracle/etcd-client':
-        specifier: workspace:*
-        version: link:../../packages/etcd-client
-      '@coracle/etcd-protocol':
-        specifier: workspace:*
-        version: link:../../packages/etcd-protocol
-      '@coracle/simulator':
-        specifier: workspace:*
-        version: link:../../packages/simulator
-      '@coracle/tables':
-        specifier: workspace:*
-        version: link:../../packages/tables
-
-  tooling/targets:
-    dependencies:
-      '@coracle/etcd-api':
-        specifier: workspace:*
-        version: link:../../packages/etcd-api
-      '@coracle/etcd-client':
-        specifier: workspace:*
-        version: link:../../packages/etcd-client
-      '@coracle/tooling-processes':
-        specifier: workspace:*
-        version: link:../processes
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../test-support
@@ -1408,23 +1347,21 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
 
-  tooling/test-support: {}
+  tooling/test-support:
+    dependencies:
+      '@peculiar/asn1-schema':
+        specifier: 'catalog:'
+        version: 3.1.0(asn1js@4.1.0)
+      '@peculiar/asn1-x509':
+        specifier: 'catalog:'
+        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
 
   tooling/tsup: {}
 
   tooling/typescript: {}
-
-  tooling/virtual-time:
-    dependencies:
-      '@coracle/raft-core':
-        specifier: workspace:*
-        version: link:../../packages/raft-core
-      '@coracle/simulator':
-        specifier: workspace:*
-        version: link:../../packages/simulator
-      '@coracle/tooling-test-support':
-        specifier: workspace:*
-        version: link:../test-support
 
   tooling/vitest:
     dependencies:

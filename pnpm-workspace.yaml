@@ -100,8 +100,12 @@ publicHoistPattern:
   - 'typescript'
   - 'vitest'
 
-# The tests of etcd-client use packages that depend on it.
+# The client libraries are tested against servers that depend on them. See apps/docs/design/tooling.md.
 ignoreWorkspaceCycles: true
+# A mistyped `--filter` must not report success.
+failIfNoMatch: true
+# Vitest already uses every core, and concurrent test runs would rebuild the server under each other.
+workspaceConcurrency: 1
 
 # `npx -y pnpm@12 <script>` on a fresh clone installs by itself.
 verifyDepsBeforeRun: install

@@ -1,18 +1,18 @@
 import { availableParallelism } from 'node:os'
 import { configDefaults, defineConfig } from 'vitest/config'
-import { testProjects } from './tooling/tasks/test-projects.js'
+import { testProjects } from './tooling/vitest/projects.js'
 
 export default defineConfig(({ mode }) => ({
   // Vitest may be started in the folder of a package.
   root: import.meta.dirname,
   test: {
     projects: testProjects(mode),
-    globalSetup: './tooling/tasks/fresh-builds.js',
+    globalSetup: './tooling/vitest/global-setup.js',
     // A test that starts the built server does not import its sources.
     forceRerunTriggers: [...configDefaults.forceRerunTriggers, '**/apps/kv-server/src/**'],
     // A file spends about a third of its time waiting, for a disk or for an election.
     maxWorkers: availableParallelism() + 1,
-    reporters: [['default', { summary: false }], './tooling/tasks/summary-reporter.js'],
+    reporters: [['default', { summary: false }], './tooling/vitest/summary-reporter.js'],
     // Output of tests that pass is noise.
     silent: 'passed-only',
     slowTestThreshold: 5_000,

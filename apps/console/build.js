@@ -17,3 +17,5 @@ export async function buildConsole(outdir) {
   })
   return Object.keys(metafile.inputs)
 }
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await buildConsole('dist')

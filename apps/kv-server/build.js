@@ -100,7 +100,8 @@ function httpByRequire() {
 /** Where the source of each entry point of the workspace's packages is, by what it is imported as. */
 function sourcesOfWorkspace() {
   const entries = readdirSync(packages).flatMap((folder) => {
-    const { name, exports } = manifestIn(join(packages, folder))
+    const { name, exports, private: isPrivate } = manifestIn(join(packages, folder))
+    if (isPrivate) return []
     return Object.entries(exports).map(([path, target]) => [
       join(name, path),
       join(packages, folder, target['@coracle/source']),

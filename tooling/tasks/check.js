@@ -1,21 +1,21 @@
-/** `pnpm check [NAME...]`: runs these checks, or all. One that fails does not stop the later ones. */
+/**
+ * `pnpm check [NAME...] [TURBO OPTIONS]` runs the named static checks, or all of them. Options such
+ * as `--filter @coracle/tables` and `--affected` are passed to turbo.
+ */
 import { spawnSync } from 'node:child_process'
 
-const CHECKS = new Map([
-  ['types', 'node tooling/tasks/turbo.js typecheck'],
-  ['lint', 'oxlint'],
-  ['format', 'oxfmt --check .'],
-  ['boundaries', 'node tooling/tasks/boundaries.js'],
-  ['unused', 'knip --no-config-hints --include files,dependencies,unlisted,unresolved'],
+const TASKS = new Map([
+  ['types', ['typecheck']],
+  ['lint', ['lint', 'lint:root']],
+  ['format', ['format:check']],
+  ['boundaries', ['boundaries']],
+  ['unused', ['unused']],
 ])
 
-const all = [...CHECKS.keys()]
-const names = process.argv.length > 2 ? process.argv.slice(2) : all
-const unknown = names.find((name) => !CHECKS.has(name))
-if (unknown !== undefined) throw new RangeError(`${unknown} is none of ${all.join(', ')}`)
-
-for (const name of names) {
-  if (spawnSync(CHECKS.get(name), { shell: true, stdio: 'inherit' }).status === 0) continue
-  console.error(`failed: pnpm check ${name}`)
-  process.exitCode = 1
-}
+const args = process.argv.slice(2)
+const hasNames = args.length > 0 && !args[0].startsWith('-')
+const expanded = [...(hasNames ? [] : TASKS.keys()), ...args].flatMap(
+  (arg) => TASKS.get(arg) ?? arg,
+)
+const command = ['node_modules/turbo/bin/turbo', 'run', '--continue=always', ...expanded]
+process.exitCode = spawnSync(process.execPath, command, { stdio: 'inherit' }).status ?? 1

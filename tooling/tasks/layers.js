@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import ts from 'typescript'
-import { workspacePackages } from './workspace.js'
+import { workspacePackages } from '@coracle/tooling-vitest/workspace'
 
 /** The libraries as the architecture page draws them, from the bottom up. */
 const LAYERS = [
@@ -33,7 +33,10 @@ const HOISTED = /^@coracle\/tooling-(tsup|vitest)$/
 /** @returns {string[]} A description of each violation in the workspace at `root`. */
 export function findWrongArrows(root) {
   return workspacePackages(root).flatMap((each) => [
-    ...(each.folder.startsWith('packages/') ? checkDependencies(each.manifest) : []),
+    ...(each.folder.startsWith('packages/') && !each.manifest.private
+      ? checkDependencies(each.manifest)
+      : []),
+    ...(each.folder.startsWith('tooling/') ? checkTooling(each.manifest) : []),
     ...checkImports(root, each),
   ])
 }
@@ -50,6 +53,12 @@ function* checkDependencies(manifest) {
   if (name === '@coracle/raft-core')
     for (const other of declaredBy(manifest).filter(isOurs))
       yield `${name} depends on ${other}: it uses no other package, not even in its tests`
+}
+
+function* checkTooling(manifest) {
+  for (const other of declaredBy(manifest).filter(isOurs))
+    if (!other.startsWith('@coracle/tooling-'))
+      yield `${manifest.name} depends on ${other}: tooling must not depend on a product`
 }
 
 function* checkImports(root, { folder, manifest }) {

@@ -1,7 +1,7 @@
 /** Finds the packages that are published. Folders are relative to `root`, the workspace. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readPackage, workspacePackages } from './workspace.js'
+import { readPackage, workspacePackages } from '@coracle/tooling-vitest/workspace'
 
 /** The folder and the manifest of every package that users import. */
 export function libraries(root = '.') {

@@ -6,13 +6,13 @@
  * Trials that are marked `isRare` take too long for every change, and run with `--all`. With words,
  * only the checks and trials run whose name contains one of them: `pnpm packaging Yarn Jest`.
  */
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { publicPackages } from './libraries.js'
 import { archiveName, compress } from './packing/archive.js'
 import { lintPackage } from './packing/lint.js'
 import { withPacker } from './packing/pack.js'
-import { run } from './steps.js'
 import { withHome } from './trials/home.js'
 import { LIBRARY_TRIALS } from './trials/libraries.js'
 import { SERVER_TRIALS } from './trials/server.js'
@@ -74,7 +74,7 @@ async function lintAll({ packer }) {
   if (problems.length > 0) throw new Error(problems.join('\n'))
 }
 
-async function checkApi() {
-  const { ok, output } = await run(process.execPath, ['tooling/tasks/api.js'], 'pipe')
-  if (!ok) throw new Error(String(output))
+function checkApi() {
+  const { status, output } = spawnSync(process.execPath, ['tooling/tasks/api.js'])
+  if (status !== 0) throw new Error(output.join(''))
 }

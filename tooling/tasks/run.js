@@ -9,12 +9,12 @@
  */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { turbo } from './steps.js'
+import { build } from '@coracle/tooling-vitest/workspace'
 
 const [file] = process.argv.slice(2)
 if (file === undefined) throw new TypeError('name the file of a program')
 
-if ((await turbo('build', file.match(/^apps\/[^/]+/) ?? [])).ok) {
+if (build(file.match(/^apps\/[^/]+/) ?? [])) {
   process.argv.splice(1, 2, resolve(file))
   await import(pathToFileURL(file).href)
 } else process.exitCode = 1

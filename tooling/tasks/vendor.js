@@ -6,10 +6,10 @@
  * both: `npm install $(pnpm -C ../coracle vendor tables)`.
  */
 import { join } from 'node:path'
+import { build } from '@coracle/tooling-vitest/workspace'
 import { publicPackages } from './libraries.js'
 import { withPacker } from './packing/pack.js'
 import { addToVendor } from './packing/vendor-folder.js'
-import { turbo } from './steps.js'
 
 const packages = publicPackages()
 const shortNames = [...packages.keys()].map((name) => name.replace('@coracle/', ''))
@@ -24,7 +24,7 @@ if (asked.length === 0 || unknown.length > 0) {
 
 const names = asked.map((name) => `@coracle/${name}`)
 const folders = names.map((name) => packages.get(name).folder)
-if (!(await turbo('build', folders)).ok) process.exit(1)
+if (!build(folders)) process.exit(1)
 
 // pnpm runs a script in the workspace, and keeps in INIT_CWD where the command was typed.
 const vendor = join(process.env.INIT_CWD ?? '.', 'vendor')

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine, type Settings } from '../src/member/flags/parse.ts'
 import type { Log } from '../src/base/log/log.ts'

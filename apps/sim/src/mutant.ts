@@ -100,9 +100,7 @@ async function applyPatch({ name }: Mutation, folder: string): Promise<void> {
 async function copySources(folder: string): Promise<void> {
   await mkdir(join(folder, 'node_modules/@coracle'), { recursive: true })
   const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`)
-  await Promise.all(
-    [...packages, 'apps/sim', 'tooling/tables'].map((path) => copyOne(folder, path)),
-  )
+  await Promise.all([...packages, 'apps/sim'].map((path) => copyOne(folder, path)))
 }
 
 async function copyOne(folder: string, path: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { json } from 'node:stream/consumers'
 import { RaftError, type StateMachine } from '@coracle/raft-core'
-import { testDeployments } from '@coracle/tooling-deployments'
+import { testDeployments } from '@coracle/tooling-test-support/deployments'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { inProcessNetwork, recoverMember, restoreBackup, startMember } from '../src/index.ts'
 

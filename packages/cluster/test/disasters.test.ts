@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import { until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { until, virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { type Network, recoverMember, restoreBackup } from '../src/index.ts'
 import { closeAll, type Machine, startAll, startFleet } from './machines.ts'

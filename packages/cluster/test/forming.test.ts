@@ -1,5 +1,5 @@
 import { memoryDisk } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-virtual-time'
+import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { type ClusterOptions, type Member, recoverMember } from '../src/index.ts'
 import { COMMAND, start, waitsFor, virtualNetwork } from './support.ts'

@@ -1,7 +1,7 @@
 /** Races that need several lost disks or crashes within one request, with the other founder scripted. */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-virtual-time'
+import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '../src/index.ts'
 import { findAdmission, foundingMembership } from '../src/protocol/founding.ts'

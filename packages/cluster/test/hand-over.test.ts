@@ -1,4 +1,4 @@
-import { until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { until, virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { closeAll, findLeader, startAll, startFleet, votersAt } from './machines.ts'
 import { COMMAND } from './support.ts'

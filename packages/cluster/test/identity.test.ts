@@ -1,6 +1,6 @@
 /** The rules for addresses that lead to somebody else. The simulated operator has the common cases. */
 import { bootstrapMembership } from '@coracle/raft-core'
-import { eventually } from '@coracle/tooling-virtual-time'
+import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'

@@ -1,5 +1,5 @@
 import { memoryDisk } from '@coracle/storage-memory'
-import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
+import { eventually, virtualTime } from '@coracle/test-clock'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
 import { expect } from 'vitest'
 import {

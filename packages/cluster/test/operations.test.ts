@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers'
 import { type DurableStateMachine, type SnapshotMeta, systemEnvironment } from '@coracle/raft-core'
 import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
 import { isInstalled } from '@coracle/tooling-test-support'
-import { eventually, until, virtualTime } from '@coracle/tooling-virtual-time'
+import { eventually, until, virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {

@@ -1,4 +1,4 @@
-import { eventually, until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { eventually, until, virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { findLeader, type Machine, startAll, startFleet, votersAt } from './machines.ts'
 import { COMMAND } from './support.ts'

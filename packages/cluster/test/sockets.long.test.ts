@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'

@@ -1,7 +1,7 @@
 import type { StateMachine } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { REAL_TICKS } from '@coracle/tooling-test-support'
-import { virtualTime } from '@coracle/tooling-virtual-time'
+import { virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
 import {

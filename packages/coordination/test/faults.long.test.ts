@@ -1,6 +1,6 @@
 /** Locks while members and the network fail, the history is compacted and logins are voided. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
-import { type Fault, TARGETS } from '@coracle/tooling-targets'
+import { type Fault, TARGETS } from '@coracle/test-fixtures/targets'
 import { eventually, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { coordination, type Grant, LockLostError } from '../src/index.ts'

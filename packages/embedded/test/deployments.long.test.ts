@@ -1,6 +1,6 @@
 import { inProcessNetwork } from '@coracle/cluster'
 import { ClientError } from '@coracle/etcd-client'
-import { testDeployments } from '@coracle/tooling-deployments'
+import { testDeployments } from '@coracle/tooling-test-support/deployments'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { recoverEmbedded, restoreEmbedded, startEmbedded } from '../src/index.ts'
 import { listKeys } from './support.ts'

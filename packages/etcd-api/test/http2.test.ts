@@ -11,7 +11,7 @@ import {
 } from 'node:http2'
 import { request as https1 } from 'node:https'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, linesOf } from './http-client.ts'
 

@@ -7,7 +7,7 @@ import {
   startProxy,
   type Target,
   TARGETS,
-} from '@coracle/tooling-targets'
+} from '@coracle/test-fixtures/targets'
 import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Code, etcdClient, type EtcdClient, type Pair, type WatchBatch } from '../src/index.ts'

@@ -5,7 +5,7 @@ import {
   type KeyValueInput,
   type Operation,
 } from '@coracle/linearizability'
-import { TARGETS } from '@coracle/tooling-targets'
+import { TARGETS } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { ClientError, type EtcdClient, type Pair } from '../src/index.ts'

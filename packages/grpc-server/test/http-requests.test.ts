@@ -20,7 +20,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../src/index.ts'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { bytes, data, headers, message, rawClient, requestWith } from './raw-client.ts'
 
 const servers: GrpcServer[] = []

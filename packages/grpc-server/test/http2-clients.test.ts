@@ -18,7 +18,7 @@ import { until } from '@coracle/tooling-test-support'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FrameType } from '../src/http2/frames.ts'
 import { type Call, type GrpcLimits, type GrpcServer, grpcServer } from '../src/index.ts'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { bytes, data, frame, headers, message, rawClient } from './raw-client.ts'
 
 const servers: GrpcServer[] = []

@@ -1,4 +1,4 @@
-import { virtualWorld } from '@coracle/tooling-virtual-time'
+import { virtualWorld } from '@coracle/test-clock'
 import { describe, expect, test } from 'vitest'
 import {
   type AutoCompaction,

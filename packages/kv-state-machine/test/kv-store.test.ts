@@ -1,6 +1,6 @@
 import { bootstrapMembership, memoryStateFiles } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { until, virtualWorld } from '@coracle/tooling-virtual-time'
+import { until, virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {

@@ -1,5 +1,5 @@
 import { inProcessNetwork } from '@coracle/cluster'
-import { testDeployments } from '@coracle/tooling-deployments'
+import { testDeployments } from '@coracle/tooling-test-support/deployments'
 import { memoryNetwork } from '@coracle/transport-memory'
 import {
   defineMachine,

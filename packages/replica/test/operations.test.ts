@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { readBackup, type ReplicaOptions, restoreBackup } from '../src/index.ts'
 import { counter, directory, start, startInRealTime, virtualNetwork } from './support.ts'

@@ -1,5 +1,5 @@
 import { memoryStorage } from '@coracle/storage-memory'
-import { eventually } from '@coracle/tooling-virtual-time'
+import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { defineMachine, type ReplicaOptions, startReplica } from '../src/index.ts'
 import { alarmOf, clusterOf, counter, directory, start } from './support.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual, types } from 'node:util'
 import { memoryStorage } from '@coracle/storage-memory'
-import { virtualTime } from '@coracle/tooling-virtual-time'
+import { virtualTime } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { pack, unpack } from '../src/codec/packed.ts'
 import { defineMachine } from '../src/index.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { inProcessNetwork, type LogEvent, type Network } from '@coracle/cluster'
 import { memoryDisk } from '@coracle/storage-memory'
 import { REAL_TICKS } from '@coracle/tooling-test-support'
-import { eventually, virtualTime } from '@coracle/tooling-virtual-time'
+import { eventually, virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
 import {

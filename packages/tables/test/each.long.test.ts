@@ -1,4 +1,4 @@
-import { pretendFull } from '@coracle/tooling-tables'
+import { pretendFull } from '@coracle/test-fixtures/tables'
 import { expect, expectTypeOf, test } from 'vitest'
 import { table, type TransactionTables, typed } from '../src/index.ts'
 import { range, toCode } from './support.ts'

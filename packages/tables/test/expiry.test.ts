@@ -1,4 +1,4 @@
-import { pretendFull } from '@coracle/tooling-tables'
+import { pretendFull } from '@coracle/test-fixtures/tables'
 import { expect, test } from 'vitest'
 import { table, typed } from '../src/index.ts'
 import { range, toCode } from './support.ts'

@@ -1,9 +1,9 @@
 /** Histories of transactions while members are killed and cut off, answers are lost and history is compacted. */
-import { PARTITIONED_TARGETS } from '@coracle/tooling-targets'
+import { PARTITIONED_TARGETS } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { seededRandom } from '@coracle/raft-core/conformance'
-import { AUDIT, FILL, randomSteps } from '@coracle/tooling-tables'
+import { AUDIT, FILL, randomSteps } from '@coracle/test-fixtures/tables'
 import { History, unreliable } from './history.ts'
 
 /** For longer runs: TABLES_SEED=7 TABLES_PER_FAULT=2000 */

@@ -1,6 +1,6 @@
 /** The cost of a job does not grow with the number of workers, and what saves it loses no job. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { database, queue } from '../src/index.ts'
 import { range } from './support.ts'

@@ -12,7 +12,7 @@ import {
   runSteps,
   type Step,
   toOutput,
-} from '@coracle/tooling-tables'
+} from '@coracle/test-fixtures/tables'
 import { database } from '../src/index.ts'
 
 const MODEL: Model<Rows, readonly Step[], Output> = {

@@ -1,5 +1,5 @@
 /** What a transaction and a handler can say about a job. */
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { type Job, JobError, queue } from '../src/index.ts'
 import { range, toCode } from './support.ts'

@@ -1,6 +1,6 @@
 /** A live query costs nothing for the writes that do not concern it. */
 import { seededRandom } from '@coracle/raft-core/conformance'
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Attempt } from '../src/commit/attempt.ts'
 import { RangeIndex } from '../src/commit/range-index.ts'

@@ -1,5 +1,5 @@
 /** Waiting for the cluster is never silent, and never keeps a database from closing. */
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'
 import { toCode } from './support.ts'

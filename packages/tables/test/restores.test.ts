@@ -1,5 +1,5 @@
 /** An index that a process declares holds, whatever happens to the database under it. */
-import { pretendFull } from '@coracle/tooling-tables'
+import { pretendFull } from '@coracle/test-fixtures/tables'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'
 import { range, toCode } from './support.ts'

@@ -1,4 +1,4 @@
-import { TARGETS } from '@coracle/tooling-targets'
+import { TARGETS } from '@coracle/test-fixtures/targets'
 import { describe } from 'vitest'
 import { testTables } from './suite.ts'
 

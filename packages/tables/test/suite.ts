@@ -1,6 +1,6 @@
 /** What tables do wherever they run. Each test has its own prefix within `app/`. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import type { Cluster } from '@coracle/tooling-targets'
+import type { Cluster } from '@coracle/test-fixtures/targets'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import {
@@ -11,7 +11,7 @@ import {
   table,
   typed,
 } from '../src/index.ts'
-import { pretendFull } from '@coracle/tooling-tables'
+import { pretendFull } from '@coracle/test-fixtures/tables'
 
 type Server = Pick<Cluster, 'connect' | typeof Symbol.asyncDispose>
 

@@ -4,7 +4,14 @@ import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../src/index.ts'
 import { seededRandom } from '@coracle/raft-core/conformance'
-import { AUDIT, FILL, newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
+import {
+  AUDIT,
+  FILL,
+  newRow,
+  pretendFull,
+  randomSteps,
+  type Step,
+} from '@coracle/test-fixtures/tables'
 import { History, LOST_ANSWER, unreliable } from './history.ts'
 
 let cluster: EmbeddedCluster

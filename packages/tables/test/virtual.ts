@@ -1,6 +1,6 @@
 /** Tests about time run on a virtual clock, so they are exact on any machine, and wait for nothing. */
-import { VirtualCluster, VirtualLink } from '@coracle/tooling-tables'
-import { virtualWorld } from '@coracle/tooling-virtual-time'
+import { VirtualCluster, VirtualLink } from '@coracle/test-fixtures/tables'
+import { virtualWorld } from '@coracle/test-clock'
 import { onTestFinished } from 'vitest'
 import {
   database,

@@ -1,5 +1,5 @@
 /** One job spoils no other, whether it hangs, loses its claim or kills its process. */
-import { until } from '@coracle/tooling-virtual-time'
+import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
 import { range } from './support.ts'

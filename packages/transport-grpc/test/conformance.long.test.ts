@@ -1,5 +1,5 @@
 import { networkTransportConformance } from '@coracle/raft-core/conformance'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { startSlowProxy } from '@coracle/tooling-test-support'
 import { existsSync } from 'node:fs'
 import { test } from 'vitest'

@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { until } from '@coracle/tooling-test-support'
 import { status } from '@grpc/grpc-js'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { call, hello, refusals, startNode } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')

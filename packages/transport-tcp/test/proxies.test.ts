@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { startNode } from './nodes.ts'

@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { get } from 'node:https'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { certify } from '@coracle/tooling-certificates'
+import { certify } from '@coracle/tooling-test-support/certificates'
 import { call, hello, refusals, startNode } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')

@@ -22,6 +22,8 @@ export function etcd(program = 'etcd'): Product {
 
 /** The path of a program that the build of the server writes. */
 export function builtProgram(name: 'main' | 'local-cluster'): string {
+  if (process.env['TEST_MAY_START_SERVER'] === 'false')
+    throw new Error('the server is not rebuilt for this test; move it to a *.long.test.ts file')
   // Applications bundle this file, so its depth in the workspace varies.
   let root = import.meta.dirname
   while (!existsSync(join(root, 'pnpm-workspace.yaml')) && root !== dirname(root))

@@ -80,6 +80,13 @@ describe('the arrows between packages', () => {
     )
   })
 
+  test('rejects a tooling package that depends on a product', async () => {
+    await check('storage-x', {})
+    const devDependencies = { '@coracle/storage-x': 'workspace:*' }
+    await write('tooling/x/package.json', { name: '@coracle/tooling-x', devDependencies })
+    expect(findWrongArrows(workspace).join()).toContain('tooling must not depend on a product')
+  })
+
   test('do not lead from a client to Raft', async () => {
     expect(await check('tables', { dependencies: ['etcd-api'] })).toContain('without Raft')
   })

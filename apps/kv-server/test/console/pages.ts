@@ -1,5 +1,5 @@
 /** What the tests in a browser share. */
-import { hasChromium, launchChromium } from '@coracle/tooling-browser'
+import { hasChromium, launchChromium } from '@coracle/tooling-test-support/browser'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { beforeAll, expect, onTestFinished, test as anyTest } from 'vitest'

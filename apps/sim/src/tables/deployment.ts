@@ -7,7 +7,7 @@ import {
   type Revision,
   type Step,
   VirtualCluster,
-} from '@coracle/tooling-tables'
+} from '@coracle/test-fixtures/tables'
 import { Ledger, PREFIX } from './ledger.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'

@@ -1,5 +1,5 @@
 /** What happens to a deployment while its callers call. Each event leaves it whole again. */
-import { newRow, pretendFull, type Step } from '@coracle/tooling-tables'
+import { newRow, pretendFull, type Step } from '@coracle/test-fixtures/tables'
 import type { Deployment } from './deployment.ts'
 import { Service } from './service.ts'
 

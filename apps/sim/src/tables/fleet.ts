@@ -1,6 +1,6 @@
 /** Processes with a database of their own, for what the ledger's model does not have. */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
-import { VirtualLink } from '@coracle/tooling-tables'
+import { VirtualLink } from '@coracle/test-fixtures/tables'
 import type { Parts } from './service.ts'
 
 export const FLEET_PREFIX = 'fleet/'

@@ -1,6 +1,6 @@
 /** Workers share jobs with keys and groups, which are added and cancelled while requests fail and a process dies. */
 import { database, type Job, JobError, queue, table } from '@coracle/tables'
-import { type Revision, VirtualLink } from '@coracle/tooling-tables'
+import { type Revision, VirtualLink } from '@coracle/test-fixtures/tables'
 import { isSame } from './ledger.ts'
 import type { Parts } from './service.ts'
 import type { World } from './world.ts'

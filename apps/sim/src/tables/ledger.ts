@@ -12,7 +12,7 @@ import {
   type Rows,
   runOnModel,
   type Step,
-} from '@coracle/tooling-tables'
+} from '@coracle/test-fixtures/tables'
 import { findUnheld } from './lock.ts'
 import type { World } from './world.ts'
 

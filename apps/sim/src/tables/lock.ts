@@ -1,6 +1,6 @@
 /** A lock that any caller takes away from its holder, and the check that no transaction commits without it. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import type { Revision } from '@coracle/tooling-tables'
+import type { Revision } from '@coracle/test-fixtures/tables'
 
 const KEY = 'lock'
 

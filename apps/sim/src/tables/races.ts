@@ -2,7 +2,7 @@
  * One thing happens between the reads of a transaction and its commit. Among many callers, some other
  * conflict would nearly always hide a comparison that is missing.
  */
-import { newRow, pretendFull, randomSteps, type Step } from '@coracle/tooling-tables'
+import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
 import { Service } from './service.ts'
 import type { World } from './world.ts'

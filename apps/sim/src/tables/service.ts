@@ -19,7 +19,7 @@ import {
   toOutput,
   type VirtualCluster,
   VirtualLink,
-} from '@coracle/tooling-tables'
+} from '@coracle/test-fixtures/tables'
 import { DELETED, type Ledger, type Logged, type Operation, PREFIX } from './ledger.ts'
 import { type Held, stealLock } from './lock.ts'
 import type { World } from './world.ts'

@@ -1,7 +1,7 @@
 /** Sessions expire, lose their tokens to others, or are kept for ever, among processes whose clocks differ. */
 import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
-import { toOutput } from '@coracle/tooling-tables'
+import { toOutput } from '@coracle/test-fixtures/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
 import { isSame } from './ledger.ts'
 import type { Parts } from './service.ts'

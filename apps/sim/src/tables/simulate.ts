@@ -1,4 +1,4 @@
-import { AUDIT, type Rows } from '@coracle/tooling-tables'
+import { AUDIT, type Rows } from '@coracle/test-fixtures/tables'
 import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
 import { EVENTS } from './events.ts'

@@ -1,0 +1,91 @@
+/**
+ * `pnpm schema` generates sources of etcd-protocol from its .proto files: the types of the messages,
+ * their codecs, and the tables for JSON and reflection. A test fails if they are out of date.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { format } from 'oxfmt'
+import protobuf from 'protobufjs'
+import pbjs from 'protobufjs-cli/pbjs.js'
+import { messagesIn } from './names.js'
+import { tablesOf } from './tables.js'
+import { typesOf } from './types.js'
+
+const PACKAGE = fileURLToPath(new URL('../', import.meta.url))
+const STYLE = JSON.parse(readFileSync(join(PACKAGE, '../../.oxfmtrc.json'), 'utf8'))
+const FILES = [
+  'kv',
+  'auth',
+  'lease',
+  'rpc',
+  'lock',
+  'election',
+  'health',
+  'reflection',
+  'migration',
+  'inspection',
+  'cluster',
+]
+const HEADER = 'Generated from the .proto files by `pnpm schema`'
+
+/** Every generated file: its path in the package, and its text. */
+export async function generate() {
+  const root = readSchema()
+  const files = {
+    'src/generated/wire.ts': typesOf(root, HEADER),
+    'src/generated/tables.ts': tablesOf(root, HEADER),
+    'src/generated/codecs.js': await codecsOf(root),
+  }
+  return Promise.all(
+    Object.entries(files).map(async ([path, text]) => [path, await formatted(path, text)]),
+  )
+}
+
+async function formatted(path, text) {
+  const { code, errors } = await format(path, text, STYLE)
+  if (errors.length > 0) throw new Error(`${path}: ${errors[0].message}`)
+  return code
+}
+
+function readSchema() {
+  const root = new protobuf.Root()
+  for (const file of FILES) {
+    const source = readFileSync(join(PACKAGE, `proto/${file}.proto`), 'utf8')
+    const options = { keepCase: true, alternateCommentMode: true }
+    protobuf.parse(source, root, options)
+    // Older clients ask for reflection under the name that it had at first.
+    if (file === 'reflection')
+      protobuf.parse(source.replace('reflection.v1', '$&alpha'), root, options)
+  }
+  return root.resolveAll()
+}
+
+/** pbjs writes only the encoders and decoders, because `types.js` writes the types. */
+const PBJS_OPTIONS =
+  '--target static-module --wrap esm --lint= --keep-case --null-semantics ' +
+  '--no-create --no-verify --no-convert --no-delimited --no-typeurl --no-service --no-comments'
+
+async function codecsOf(root) {
+  const folder = mkdtempSync(join(tmpdir(), 'coracle-schema-'))
+  try {
+    const file = join(folder, 'schema.json')
+    writeFileSync(file, JSON.stringify(root.toJSON()))
+    const generated = await promisify(pbjs.main)([...PBJS_OPTIONS.split(' '), file])
+    // The codecs find each other in `$root`, which pbjs keeps inside protobufjs. There, a second copy
+    // of this package would replace the codecs of the first with those of its own version.
+    const code = generated.replace(/(?<=const \$root = ).*/, '{};')
+    const byName = messagesIn(root).map(({ fullName }) => {
+      const name = fullName.slice(1)
+      return `  '${name}': ${name},\n`
+    })
+    return `// ${HEADER}.\n${code.trim()}\n\nexport const codecs = {\n${byName.join('')}};\n`
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  for (const [path, text] of await generate()) writeFileSync(join(PACKAGE, path), text)

@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { generate } from '../generator/generate.js'
+
+test('the generated files are what `pnpm schema` writes of the .proto files', async () => {
+  const files = await generate()
+  expect(files.map(([path]) => path)).toHaveLength(3)
+  for (const [path, text] of files) {
+    const committed = new URL(`../${path}`, import.meta.url)
+    // Compared as a whole, for a difference of files as long as these takes minutes to print.
+    expect(readFileSync(committed, 'utf8') === text, `${path}: run \`pnpm schema\``).toBe(true)
+  }
+})

@@ -1,0 +1,137 @@
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { REAL_TICKS, until } from '../index.ts'
+import { expect } from 'vitest'
+import type { Contacts, Product, Service } from './product.ts'
+
+const FOUNDERS = 3
+const WRITE_INTERVAL_MS = 50
+
+/** Machines, each with an address and a directory, and what their clients were told. */
+export class Fleet implements AsyncDisposable {
+  readonly addresses: string[]
+  readonly founders: string[]
+  /** The machine to which a test does something special, and the rest. */
+  readonly last: string
+  readonly others: string[]
+  readonly running: Map<string, Service> = new Map()
+  readonly acknowledged: string[] = []
+  /** The logs of all machines, and the errors of their starts. */
+  readonly messages: string[] = []
+  readonly #refused: string[] = []
+  readonly #product: Product<unknown>
+  readonly #network: unknown
+  readonly #root = mkdtempSync(join(tmpdir(), 'coracle-deployments-'))
+  readonly #starts = new Map<string, { aborter: AbortController; ended: Promise<unknown> }>()
+  #writes = 0
+
+  constructor(product: Product<unknown>, size: number) {
+    this.#product = product
+    this.#network = product.network()
+    this.addresses = Array.from({ length: size }, (_, at) => `machine-${at}`)
+    this.founders = this.addresses.slice(0, FOUNDERS)
+    this.last = `machine-${size - 1}`
+    this.others = this.addresses.slice(0, -1)
+  }
+
+  at(address: string): Service {
+    return this.running.get(address) ?? expect.unreachable(`${address} is not running`)
+  }
+
+  locate(address: string): { readonly location: string } {
+    return { location: join(this.#root, address) }
+  }
+
+  async start(
+    addresses: string[],
+    contacts: Contacts = { founders: this.founders },
+  ): Promise<void> {
+    const log = ({ message }: { message: string }): number => this.messages.push(message)
+    const shared = { ...REAL_TICKS, ...contacts, network: this.#network, log }
+    const starts = addresses.map((address) => {
+      const aborter = new AbortController()
+      const started = this.#product
+        .start({ ...shared, ...this.locate(address), address, signal: aborter.signal })
+        .then((service) => this.running.set(address, service))
+      this.#starts.set(address, { aborter, ended: started.catch(log) })
+      return started
+    })
+    await Promise.all(starts)
+  }
+
+  /** Those that run are all told before anything else can happen. The others give up their starts. */
+  async stop(addresses: string[]): Promise<void> {
+    const stops = addresses.map(async (address) => {
+      if (!this.running.has(address)) {
+        this.#starts.get(address)?.aborter.abort()
+        await this.#starts.get(address)?.ended
+      }
+      const service = this.running.get(address)
+      this.running.delete(address)
+      await service?.member.close()
+    })
+    await Promise.all(stops)
+  }
+
+  async wipe(addresses: string[]): Promise<void> {
+    for (const address of addresses) await rm(this.locate(address).location, { recursive: true })
+  }
+
+  /** A write that may fail. */
+  async attempt(service: Service): Promise<void> {
+    const word = `word-${this.#writes++}`
+    try {
+      await service.write(word)
+      this.acknowledged.push(word)
+    } catch (error) {
+      if (this.#product.isRefusal(error)) this.#refused.push(word)
+    }
+  }
+
+  /** Keeps writing at every member that runs, until it is disposed. */
+  load(): AsyncDisposable {
+    const ended = new AbortController()
+    const writing = (async () => {
+      while (!ended.signal.aborted) {
+        await Promise.all([...this.running.values()].map((service) => this.attempt(service)))
+        await setTimeout(WRITE_INTERVAL_MS)
+      }
+    })()
+    return { [Symbol.asyncDispose]: () => (ended.abort(), writing) }
+  }
+
+  /** Every member takes a write, and then has all acknowledged words once, and no refused one. */
+  async check(): Promise<void> {
+    for (const service of this.running.values())
+      await until(async () => {
+        const { length } = this.acknowledged
+        await this.attempt(service)
+        return this.acknowledged.length > length
+      })
+    for (const service of this.running.values()) {
+      const words = await service.readAll()
+      const found = new Set(words)
+      expect({
+        lost: this.acknowledged.filter((word) => !found.has(word)),
+        refusedYetApplied: this.#refused.filter((word) => found.has(word)),
+        repeated: words.length - found.size,
+      }).toEqual({ lost: [], refusedYetApplied: [], repeated: 0 })
+    }
+  }
+
+  /** The term that work on the leader is given. */
+  fetchTerm(): Promise<number> {
+    return new Promise((resolve, reject) => {
+      for (const { member } of this.running.values())
+        member.lead(({ term }) => resolve(term)).catch(reject)
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop([...this.#starts.keys()])
+    await rm(this.#root, { recursive: true })
+  }
+}

@@ -1,0 +1,101 @@
+/** What the manual tells an operator to do, with real directories and in real time. */
+import { buffer } from 'node:stream/consumers'
+import { eventually, until } from '../index.ts'
+import { expect, test } from 'vitest'
+import { Fleet } from './fleet.ts'
+import type { Product } from './product.ts'
+
+/** Declares the tests. Each begins with a cluster that has served at every member, and ends so. */
+export function testDeployments<Network>(product: Product<Network>): void {
+  const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void =>
+    test.concurrent.for(sizes)(`${name}, with %i`, async (size) => {
+      await using fleet = new Fleet(product, size)
+      await fleet.start(fleet.addresses)
+      await fleet.check()
+      await steps(fleet)
+      await fleet.check()
+    })
+
+  deploy('a rolling restart under load closes with writes under way', [1, 3, 5], async (fleet) => {
+    await using _ = fleet.load()
+    for (const address of fleet.addresses) {
+      const service = fleet.at(address)
+      const burst = (): Promise<void>[] => Array.from({ length: 20 }, () => fleet.attempt(service))
+      await Promise.all([...burst(), fleet.stop([address]), ...burst()])
+      await fleet.start([address])
+    }
+  })
+
+  deploy('all stop at once, and only the founders start again', [1, 3, 5], async (fleet) => {
+    await expectVoters(fleet, fleet.founders)
+    await fleet.stop(fleet.addresses)
+    await fleet.start(fleet.founders)
+  })
+
+  deploy('all machines are replaced, in either order', [1, 3, 5], async (fleet) => {
+    await using _ = fleet.load()
+    for (const [at, old] of fleet.addresses.entries()) {
+      if (at % 2 === 1) await fleet.stop([old])
+      await fleet.start([`new-${at}`], { join: [...fleet.running.keys()] })
+      await fleet.stop([old])
+      await fleet.wipe([old])
+    }
+    const voters = fleet.founders.map(() => expect.stringMatching(/^new-/))
+    await expectVoters(fleet, voters)
+  })
+
+  deploy('a restore brings the backup back, in a higher term', [1, 3, 5], async (fleet) => {
+    const { addresses } = fleet
+    const backup = await buffer(fleet.at(fleet.last).member.backup())
+    // The original goes on, to a term and a word of which the backup knows nothing.
+    await fleet.stop(addresses)
+    await fleet.start(addresses)
+    await eventually(() => fleet.at('machine-0').write('late'))
+    const term = await fleet.fetchTerm()
+    await fleet.stop(addresses)
+    await fleet.wipe(addresses)
+    await product.restore(backup, fleet.locate('machine-0'))
+    await fleet.start(addresses)
+    expect(await fleet.fetchTerm()).toBeGreaterThan(term)
+    expect(await fleet.at('machine-0').readAll()).not.toContain('late')
+  })
+
+  deploy('a machine that a restore forgets is named, and never serves', [3, 5], async (fleet) => {
+    const { last: forgotten, others } = fleet
+    const backup = await buffer(fleet.at(forgotten).member.backup())
+    await fleet.stop(fleet.addresses)
+    await fleet.wipe(others)
+    await product.restore(backup, fleet.locate('machine-0'))
+    // It is refused, or waits until it is stopped.
+    const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
+    const restored = fleet.start(others)
+    await until(`${forgotten} is named`, () =>
+      fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
+    )
+    await Promise.all([fleet.stop([forgotten]), refused])
+    await fleet.wipe([forgotten])
+    await Promise.all([fleet.start([forgotten]), restored])
+  })
+
+  // Of five, the last is a learner and no founder, so it must start first.
+  deploy('the last machine alone survives, and is recovered', [1, 3, 5], async (fleet) => {
+    const { last: survivor, others: lost } = fleet
+    const term = await fleet.fetchTerm()
+    await fleet.stop(fleet.addresses)
+    await fleet.wipe(lost)
+    await product.recover(fleet.locate(survivor))
+    await fleet.start([survivor])
+    await fleet.start(lost)
+    expect(await fleet.fetchTerm()).toBeGreaterThan(term)
+    await expectVoters(fleet, fleet.founders)
+  })
+}
+
+function expectVoters(fleet: Fleet, expected: readonly unknown[]): Promise<void> {
+  return eventually(() => {
+    for (const { member } of fleet.running.values()) {
+      const voters = member.health().members.filter(({ role }) => role !== 'learner')
+      expect(voters.map(({ address = '' }) => address).sort()).toEqual(expected)
+    }
+  })
+}

@@ -1,0 +1,41 @@
+/**
+ * Prints `N passed, N failed` as the last line of a test run, followed by `, N skipped` if any tests
+ * were skipped. Hook failures, import errors and unhandled errors count as failures.
+ */
+export default class SummaryReporter {
+  #counts = { passed: 0, failed: 0, skipped: 0 }
+
+  onInit() {
+    process.once('exit', (code) => {
+      const { passed, skipped } = this.#counts
+      // A run can fail without a failed test, for example if no test file matches.
+      const failed = Math.max(this.#counts.failed, code === 0 ? 0 : 1)
+      console.log(
+        `${passed} passed, ${failed} failed${skipped === 0 ? '' : `, ${skipped} skipped`}`,
+      )
+    })
+  }
+
+  onTestRunEnd(modules, unhandledErrors) {
+    this.#counts = { passed: 0, failed: unhandledErrors.length, skipped: 0 }
+    for (const module of modules) countModule(module, this.#counts)
+    if (this.#counts.failed > 0) process.exitCode = 1
+  }
+}
+
+function countModule(module, counts) {
+  // CI installs every program that the tests need, so a skipped test is a failure there.
+  const maySkip = !process.env.CORACLE_ALL_TESTS
+  const before = counts.failed
+  counts.failed += module.errors().length
+  for (const suite of module.children.allSuites()) counts.failed += suite.errors().length
+  for (const test of module.children.allTests()) {
+    const { state } = test.result()
+    if (state === 'passed') counts.passed += 1
+    else if (state === 'skipped' && maySkip) counts.skipped += 1
+    else counts.failed += 1
+    if (state === 'skipped' && !module.project.config.testNamePattern)
+      console.log(`not run: ${module.project.name} ${module.relativeModuleId} > ${test.fullName}`)
+  }
+  if (module.state() === 'failed' && counts.failed === before) counts.failed += 1
+}

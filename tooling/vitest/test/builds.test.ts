@@ -1,0 +1,15 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { requiredBuilds } from '../global-setup.js'
+import { ROOT } from '../workspace.js'
+
+test.each([
+  ['packages/raft-core', [], []],
+  ['packages/etcd-client', [], ['apps/kv-server']],
+  ['apps/kv-server', ['apps/kv-server'], ['apps/kv-server']],
+  ['apps/playground', [], ['apps/playground']],
+  ['tooling/tasks', [], ['packages/*', 'apps/kv-server']],
+])('builds the programs that the tests of %s can start', (folder, quick, long) => {
+  expect(requiredBuilds([join(ROOT, folder, 'test/any.test.ts')])).toEqual(quick)
+  expect(requiredBuilds([join(ROOT, folder, 'test/any.long.test.ts')])).toEqual(long)
+})

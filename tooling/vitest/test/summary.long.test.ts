@@ -1,0 +1,36 @@
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { ROOT } from '../workspace.js'
+
+/** Runs a fixture file, and returns the exit code and the last line of output. */
+function runFixture(file: string, env = { CORACLE_ALL_TESTS: '' }): unknown[] {
+  const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
+  const { status, stdout } = spawnSync(process.execPath, [vitest, 'run', file], {
+    cwd: join(import.meta.dirname, 'fixtures'),
+    encoding: 'utf8',
+    env: { ...process.env, ...env },
+  })
+  return [status, stdout.trimEnd().split('\n').at(-1)]
+}
+
+test('a successful run ends with its test count', () => {
+  expect(runFixture('passes')).toEqual([0, '2 passed, 0 failed'])
+})
+
+test.each([
+  ['failed tests and hooks', 'tests', /^1 passed, 2 failed, 2 skipped$/],
+  ['an import error', 'throws-on-import', /^0 passed, 1 failed$/],
+  ['a file without tests', 'empty', /^0 passed, 1 failed$/],
+  ['an unhandled rejection', 'unhandled', /^1 passed, 1 failed$/],
+  ['a timeout', 'endless', /^0 passed, 1 failed$/],
+  ['a crashed worker', 'dies', /^0 passed, [12] failed$/],
+  ['a filter that matches no file', 'no-such-file', /^0 passed, 1 failed$/],
+])('the summary and the exit code report %s', (_, file, summary) => {
+  expect(runFixture(file)).toEqual([1, expect.stringMatching(summary)])
+})
+
+test('a skipped test fails the run only if CORACLE_ALL_TESTS is set', () => {
+  expect(runFixture('skips')).toEqual([0, '0 passed, 0 failed, 1 skipped'])
+  expect(runFixture('skips', { CORACLE_ALL_TESTS: 'true' })).toEqual([1, '0 passed, 1 failed'])
+})
