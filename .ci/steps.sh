@@ -7,7 +7,7 @@
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 exec </dev/null
 
-export CI=true
+export CI=true TURBO_TELEMETRY_DISABLED=1
 # No step may query the metadata service of the machine that runs it.
 export AWS_EC2_METADATA_DISABLED=true
 unset AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI

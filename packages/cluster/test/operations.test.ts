@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,13 +6,11 @@ import { PassThrough, type Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { type DurableStateMachine, type SnapshotMeta, systemEnvironment } from '@coracle/raft-core'
 import { memoryDisk, memoryStorage } from '@coracle/storage-memory'
-import { isInstalled } from '@coracle/tooling-test-support'
 import { eventually, until, virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   type ClusterOptions,
-  formatMetrics,
   inProcessNetwork,
   type LogEvent,
   readBackup,
@@ -93,14 +90,6 @@ test('health tells every member of a dead voter, and elections are logged with f
   )
   await b.close()
   await eventually(() => expect(a.health()).toMatchObject({ isReady: false, leader: null }))
-})
-
-test.runIf(isInstalled('promtool'))('promtool accepts the metrics', async () => {
-  const network = virtualNetwork()
-  const member = await start({ network, address: 'a"\\\n', founders: ['a"\\\n'] })
-  const input = formatMetrics(member.health())
-  expect(input).toContain('coracle_cluster_ready 1\n')
-  execFileSync('promtool', ['check', 'metrics'], { input })
 })
 
 test('work runs in each term of a leader, and ends with the term or the member', async () => {

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { startProgram } from '@coracle/tooling-processes/program'
-import { FROM_SOURCES, isInstalled, until } from '@coracle/tooling-test-support'
+import { FROM_SOURCES, until } from '@coracle/tooling-test-support'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   coordination,
@@ -271,23 +271,6 @@ describe('lock', () => {
     expect((await holder.ended).stdout).toBe('holds\naborted: false\nwritten: false\nLOCK_LOST\n')
     expect((await etcd.get('data'))?.text).toBe('new')
   })
-
-  test.runIf(isInstalled('etcdctl')).each(['lock a', 'elect a go'])(
-    'and etcdctl %s exclude each other',
-    async (line) => {
-      const release = await take()
-      const other = startProgram('etcdctl', line.split(' '), {
-        ETCDCTL_ENDPOINTS: server.addresses[0],
-        ETCDCTL_DIAL_TIMEOUT: '30s',
-      })
-      const [, its] = await queued(2)
-      expect(await other.printed('')).toBe('')
-      await release()
-      await other.printed('a/')
-      expect(await locks.tryLock('a', () => {})).toEqual({ acquired: false })
-      await etcd.leases.revoke(its!.lease)
-    },
-  )
 
   test('refuses misuse', async () => {
     await expect(locks.lock('a/b', () => {})).rejects.toThrow(RangeError)

@@ -3,13 +3,12 @@ import { EventEmitter } from 'node:events'
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { METHODS } from '@coracle/etcd-protocol'
-import { eventually, isInstalled } from '@coracle/tooling-test-support'
+import { eventually } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Exchange, HttpDuplexCall } from '../src/server/gateway/http-call.ts'
 import { messageTooLarge } from '../src/server/gateway/http-errors.ts'
 import type { JsonCodec } from '../src/server/gateway/json-codec.ts'
 import { gatewayPaths } from '../src/server/gateway/paths.ts'
-import { etcdTests } from './etcd.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post, stream } from './http-client.ts'
 import { valuesAt } from './scrape.ts'
@@ -372,8 +371,4 @@ describe('every method of etcd has a path', () => {
         expect(() => JSON.parse(line) as unknown).not.toThrow()
     },
   )
-})
-
-describe.runIf(isInstalled('etcd'))('with etcd', () => {
-  etcdTests()
 })

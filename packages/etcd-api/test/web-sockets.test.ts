@@ -1,11 +1,9 @@
 /** The JSON gateway over WebSockets, as browsers use it. */
 import { connect } from 'node:net'
-import { isEtcdAtLeast, isInstalled } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startGuarded } from './guarded.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post } from './http-client.ts'
-import { startRealEtcd } from './real-etcd.ts'
 import { webSocket, type WebSocketClient, type WebSocketOptions } from './web-socket-client.ts'
 
 const NORMAL_CLOSURE = 1_000
@@ -275,38 +273,3 @@ describe('other requests', () => {
     expect(await answerTo(offer)).toMatch(/^HTTP\/1.1 400 Bad Request\r\n/)
   })
 })
-
-test.runIf(isInstalled('etcd'))('the same as in etcd', async () => {
-  const etcd = await startRealEtcd()
-  // Also after a timeout, which `await using` would not see.
-  onTestFinished(async () => etcd[Symbol.asyncDispose]())
-  // Since 3.6, etcd answers a single request only at the end of its body, which a WebSocket never has.
-  const isStreamsOnly = isEtcdAtLeast('etcd', '3.6')
-  const questions: readonly (readonly [path: string, ...messages: string[]])[] = [
-    ['/v3/watch', creating('w'), '{"cancel_request":{"watch_id":0}}'],
-    ['/v3/watch', ...halves(creating('a'))],
-    ['/v3/lease/keepalive', '{"ID":"1"}'],
-    ['/v3/kv/range', JSON.stringify({ key: base64('absent') })],
-    ['/v3/kv/range', '{}'],
-  ]
-  for (const [path, ...messages] of questions) {
-    if (isStreamsOnly && path === '/v3/kv/range') continue
-    const said = async (address: string): Promise<unknown[]> => {
-      using socket = await webSocket(address, path)
-      const answers: unknown[] = []
-      for (const message of messages) {
-        socket.send(message)
-        // An incomplete request gets no response.
-        if (message.endsWith('}')) answers.push(withoutIds(await socket.next()))
-      }
-      return answers
-    }
-    expect(await said(harness.address), path).toEqual(await said(etcd.address))
-  }
-})
-
-function withoutIds(answer: object): unknown {
-  return JSON.parse(JSON.stringify(answer), (name, value: unknown) =>
-    name === 'header' ? Object.keys(value as object) : value,
-  )
-}

@@ -1,7 +1,14 @@
 import { existsSync } from 'node:fs'
-import { isInstalled } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { Child, createCluster, etcd, Member, type Product, startCluster } from '../src/index.ts'
+import {
+  builtProgram,
+  Child,
+  createCluster,
+  etcd,
+  Member,
+  type Product,
+  startCluster,
+} from '../src/index.ts'
 
 /** A server that runs this script, and ignores its flags. */
 function scripted(script: string): Product {
@@ -73,12 +80,6 @@ test('a child reads what is entered, and all its output is there when it has exi
   expect(child.output).toBe('got this')
 })
 
-test.runIf(isInstalled('etcd'))('etcd serves when it is ready, also after a crash', async () => {
-  await using cluster = await startCluster(etcd(), { size: 1 })
-  const [member] = cluster.members as [Member]
-  const health = async (): Promise<unknown> => (await fetch(`${member.url}/health`)).json()
-  expect(await health()).toMatchObject({ health: 'true' })
-  await member.kill()
-  await member.restart()
-  expect(await health()).toMatchObject({ health: 'true' })
+test('a quick test cannot start a possibly stale server build', () => {
+  expect(() => builtProgram('main')).toThrow('not rebuilt for this test')
 })

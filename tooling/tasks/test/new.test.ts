@@ -25,6 +25,8 @@ test.each(places)('pnpm new %s %s creates %s', (kind, name, folder, factory) => 
   const text = files.map((file) => readFileSync(file, 'utf8')).join('\n')
   expect(text).toContain(`"name": "@coracle/${folder.split('/')[1]}"`)
   expect(text).toContain(`export ${kind === 'app' ? 'async function* ' : 'function '}${factory}`)
+  for (const script of ['build', 'test', 'lint', 'typecheck'])
+    expect(text).toContain(`"${script}": `)
   expect(text).not.toMatch(/\{\{|undefined/)
   expect(files.filter((file) => file.endsWith('.test.ts'))).toHaveLength(1)
 })

@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { workspacePackages } from '@coracle/tooling-vitest/workspace'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { libraries as findLibraries } from '../libraries.js'
@@ -19,6 +20,27 @@ const read = (...path: string[]): unknown => JSON.parse(textOf(...path))
 
 const libraries: { folder: string; manifest: Manifest }[] = findLibraries(root)
 const published = ['apps/kv-server', ...libraries.map(({ folder }) => folder)]
+
+// pnpm and turbo silently skip a package that lacks the requested script.
+test('every TypeScript package has the standard scripts', () => {
+  const missing = workspacePackages().flatMap(({ folder, manifest }) => {
+    if (!existsSync(join(root, folder, 'tsconfig.json'))) return []
+    const tests = join(root, folder, 'test')
+    const hasLongTests =
+      existsSync(tests) && readdirSync(tests, { recursive: true }).join().includes('.long.test.ts')
+    const isBuilt = folder.startsWith('apps/') || manifest.private !== true
+    return [
+      'test',
+      'lint',
+      'typecheck',
+      ...(isBuilt ? ['build'] : []),
+      ...(hasLongTests ? ['test:long'] : []),
+    ]
+      .filter((script) => manifest.scripts?.[script] === undefined)
+      .map((script) => `${folder}: ${script}`)
+  })
+  expect(missing).toEqual([])
+})
 
 test('every entry point of a library runs from its source inside the workspace', () => {
   const wrong = libraries.flatMap(({ folder, manifest }) =>

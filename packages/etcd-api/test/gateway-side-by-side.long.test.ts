@@ -1,5 +1,5 @@
 /** The same requests to etcd itself, if it is installed. The responses must be equal. */
-import { isEtcdAtLeast } from '@coracle/tooling-test-support'
+import { isEtcdAtLeast, isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type EtcdServer, startServer } from '../src/index.ts'
 import { base64, http, stream } from './http-client.ts'
@@ -118,7 +118,7 @@ const NONSENSE: readonly string[] = [
   '{"serializable":1}',
 ]
 
-export function etcdTests(): void {
+describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   let etcd: RealEtcd
   let ours: EtcdServer
   let address: string
@@ -196,7 +196,7 @@ export function etcdTests(): void {
       }
     })
   })
-}
+})
 
 /** Without values that differ between clusters, but with their fields. */
 function comparable(body: string | undefined): unknown {
