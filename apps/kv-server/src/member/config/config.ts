@@ -38,6 +38,8 @@ export interface ServerConfig extends Beginning, Security {
   readonly discovery: DiscoveryService | null
   /** False: this member joins an existing cluster, to which it was added. */
   readonly isNewCluster: boolean
+  /** With an empty data directory, this member adds itself to the cluster of its peers. */
+  readonly autoJoin: boolean
   /** Names the snapshot that the cluster was restored from, if any. Not a flag: the data directory has it. */
   readonly origin?: string | undefined
   /** The addresses of the other members, for a member that joins and has no membership yet. */
@@ -133,6 +135,7 @@ export function resolveConfig(
     initialCorruptCheck:
       settings['initial-corrupt-check'] || settings['feature-gates'].get(CORRUPT_CHECK) === true,
     isNewCluster: settings['initial-cluster-state'] === 'new',
+    autoJoin: settings['auto-join'],
     heartbeatMs: settings['heartbeat-interval'],
     electionMs: settings['election-timeout'],
     preVote: settings['pre-vote'],

@@ -1,6 +1,6 @@
 /** `member.json`: the member that a data directory belongs to. A member must not vote with another's log (§5.2). */
 import { existsSync } from 'node:fs'
-import { access, chmod, constants, readdir, readFile, stat } from 'node:fs/promises'
+import { access, chmod, constants, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
@@ -228,6 +228,15 @@ export async function recordIdentity(config: IdentifiedConfig): Promise<Identity
     await writeIdentity(dataDir, identity)
   })
   return identity
+}
+
+/** Undoes a first start. The log must be closed, and contain only the initial membership. */
+export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
+  const log = storageLocation({ dataDir })
+  await reportFailure(dataDir, async () => {
+    for (const name of await readFileNames(log)) await rm(join(log, name), { recursive: true })
+    await rm(join(dataDir, FILE))
+  })
 }
 
 /** Adds the checksum to the file of an earlier release. Call it when the log has confirmed the identity. */

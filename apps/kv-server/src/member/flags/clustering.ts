@@ -8,6 +8,7 @@ export interface ClusterSettings {
   /** Empty: not set, so this member is the only one. */
   readonly 'initial-cluster': string
   readonly 'initial-cluster-state': 'new' | 'existing'
+  readonly 'auto-join': boolean
   readonly 'initial-cluster-token': string
   /** Empty: not set. */
   readonly 'discovery-srv': string
@@ -41,6 +42,10 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
     ['new', 'existing'],
     'new',
     'bootstrap a new cluster, or join an existing one',
+  ),
+  'auto-join': onOff(
+    false,
+    'without data, join the cluster of the initial members; bootstrap only if all are empty',
   ),
   'initial-cluster-token': text(
     'token',

@@ -2,21 +2,13 @@
 import { memberIdOf } from '@coracle/etcd-api'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
-import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls } from './addresses.ts'
+import { fetchPeerViews, findBootstrapConflict, hasStarted, JoinError } from './bootstrap-rules.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
-/**
- * Connecting is brief, because the other members may not run yet. A member that accepts gets time for
- * TLS and its response: without that response, a member that has lost its data would start.
- */
-const BOOTSTRAP_TIMEOUTS = { connectTimeoutMs: 1_000, timeoutMs: 5_000 }
 /** Same timeout as in etcd. */
 const JOIN_TIMEOUT_MS = 10_000
-
-/** This member can neither bootstrap nor join the cluster of its flags. */
-export class JoinError extends DirectoryError {}
 
 /**
  * Queries the other members of the flags. A member that bootstraps must be unknown to a running cluster:
@@ -27,41 +19,41 @@ export async function bootstrapOrJoin(
   config: ServerConfig,
   tls: AskOptions['tls'],
 ): Promise<ServerConfig> {
+  if (!config.isNewCluster) return await join(config, tls)
+  for (const view of await fetchPeerViews(config, tls)) {
+    const conflict = findBootstrapConflict(config, view)
+    if (conflict !== null) throw new JoinError(conflict)
+  }
+  return config
+}
+
+async function join(config: ServerConfig, tls: AskOptions['tls']): Promise<ServerConfig> {
   const urls = config.initialMembers
     .filter(({ name }) => name !== config.name)
     .flatMap(({ peerUrls }) => peerUrls)
     .toSorted()
-  return config.isNewCluster ? await bootstrap(config, urls, tls) : await join(config, urls, tls)
-}
-
-async function bootstrap(
-  config: ServerConfig,
-  urls: readonly string[],
-  tls: AskOptions['tls'],
-): Promise<ServerConfig> {
-  const view = await askCluster(urls, { ...BOOTSTRAP_TIMEOUTS, tls })
-  const itself = view?.members.find(({ id }) => id === config.member.nodeId)
-  if (itself !== undefined && itself.clientUrls.length > 0)
-    throw new JoinError(`member ${config.member.nodeId} has already been bootstrapped`)
-  if (view?.removed.includes(config.member.nodeId) === true)
-    throw new JoinError(`member ${config.member.nodeId} has already been removed from the cluster`)
-  return config
-}
-
-async function join(
-  config: ServerConfig,
-  urls: readonly string[],
-  tls: AskOptions['tls'],
-): Promise<ServerConfig> {
   const view = await askCluster(urls, { timeoutMs: JOIN_TIMEOUT_MS, tls })
   if (view === null)
     throw new JoinError(
       'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
     )
-  const itself = findItself(config, view)
+  const { id } = findItself(config, view)
+  const known = [view, ...(await fetchPeerViews(config, tls))].flatMap(({ members }) => members)
+  if (known.some((each) => each.id === id && hasStarted(each)))
+    throw new JoinError(`member ${id} has already been bootstrapped`)
+  return toJoinedConfig(config, view, id)
+}
+
+/** The configuration of a member that was added to the cluster of `view` as `nodeId`. */
+export function toJoinedConfig(
+  config: ServerConfig,
+  view: ClusterView,
+  nodeId: string,
+): ServerConfig {
   return {
     ...config,
-    member: { ...config.member, id: memberIdOf(itself.id), nodeId: itself.id },
+    isNewCluster: false,
+    member: { ...config.member, id: memberIdOf(nodeId), nodeId },
     clusterId: BigInt(`0x${view.clusterId}`),
     origin: view.origin,
     contacts: view.members.map(({ id, peerUrls }) => ({ id, address: joinPeerUrls(peerUrls) })),
@@ -84,11 +76,9 @@ function findItself(
   const itself = view.members.find((remote) => haveSameUrls(member, remote))
   if (itself === undefined)
     throw new JoinError(`couldn't find local name "${name}" in the initial cluster configuration`)
-  if (itself.clientUrls.length > 0)
-    throw new JoinError(`member ${itself.id} has already been bootstrapped`)
   return itself
 }
 
-function haveSameUrls(a: InitialMember, b: RemoteMember): boolean {
+export function haveSameUrls(a: InitialMember, b: RemoteMember): boolean {
   return a.peerUrls.toSorted().join(',') === b.peerUrls.toSorted().join(',')
 }

@@ -23,10 +23,11 @@ import {
   STATE_PATH,
   VERSION_PATH,
 } from './protocol.ts'
+import { type PublishedSources, readPublished } from './published.ts'
 import { sendState } from './state-transfer.ts'
 
 /** The parts of a running member that answer requests. */
-export interface PeerAnswers {
+export interface PeerAnswers extends PublishedSources {
   /** In hexadecimal. */
   readonly clusterId: string
   readonly origin?: string | undefined
@@ -99,7 +100,8 @@ export function peerRoutes(answers: PeerAnswers): PeerRoutes {
       return refuse(response, 403, 'the peer port does not serve browsers: use a client URL')
     response.setHeader(CLUSTER_HEADER, answers.clusterId)
     const { method, url = '' } = request
-    if (method === 'GET' && url === MEMBERS_PATH) return sendJson(response, toClusterView(answers))
+    if (method === 'GET' && url === MEMBERS_PATH)
+      return sendJson(response, await toClusterView(answers))
     if (method === 'GET' && url === VERSION_PATH)
       return sendJson(response, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION })
     if (method !== 'POST') return refuse(response, 404, 'not found')
@@ -129,7 +131,8 @@ async function answerState(
   else await sendState(response, snapshot)
 }
 
-function toClusterView({ clusterId, origin, node, stateMachine }: PeerAnswers): ClusterView {
+async function toClusterView(answers: PeerAnswers): Promise<ClusterView> {
+  const { clusterId, origin, node } = answers
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>
     splitPeerUrls(address)
@@ -137,7 +140,7 @@ function toClusterView({ clusterId, origin, node, stateMachine }: PeerAnswers): 
     format: 1,
     clusterId,
     origin,
-    members: describeMembers(membership, stateMachine.members(), urls).map(
+    members: describeMembers(membership, await readPublished(answers), urls).map(
       ({ nodeId, name, peerUrls, clientUrls, isLearner }) => ({
         id: nodeId,
         name,

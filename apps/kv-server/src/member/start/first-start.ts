@@ -14,6 +14,7 @@ import { forgetRestored, readRestored, type Restored } from '../data-dir/restore
 import { systemDns } from '../discovery/dns.ts'
 import { settleBeginning, type SettleOptions } from '../discovery/settle.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
+import { autoJoin } from '../peers/auto-join.ts'
 import { bootstrapOrJoin } from '../peers/joining.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
 import { openStorage } from './storage.ts'
@@ -37,7 +38,10 @@ export async function startFirst(
   const settled =
     restored === null ? await settle(flags) : await settleRestored(flags, restored, settle)
   // Also after a restore: a member that is known to a running cluster has lost its votes and acknowledgements.
-  const config = await bootstrapOrJoin(settled, options.tls)
+  const config =
+    flags.autoJoin && restored === null
+      ? await autoJoin(settled, options)
+      : await bootstrapOrJoin(settled, options.tls)
   await using storage = await openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)

@@ -8,6 +8,7 @@ import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import {
   claimDirectory,
+  discardIdentity,
   recordMove,
   recordRemoval,
   RemovedError,
@@ -21,6 +22,7 @@ import { howToChangePort } from '../listen/port-advice.ts'
 import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
+import { RejoinError } from '../peers/bootstrap-gate.ts'
 import { hasMoved, findNewAddress } from '../peers/moving.ts'
 import { checkOrigin } from '../peers/origin.ts'
 import type { AskOptions } from '../peers/peer-client.ts'
@@ -64,7 +66,14 @@ export async function runMember(
   for (const warning of warnings) log.warn(warning)
   const manager = await openServiceManager(log)
   try {
-    await runUntil(faults, withHealthSocket(config), { log, tell, manager })
+    const run = (flags: ServerConfig): Promise<void> =>
+      runUntil(faults, withHealthSocket(flags), { log, tell, manager })
+    await run(config).catch(async (error: unknown) => {
+      if (!(error instanceof RejoinError)) throw error
+      log.info('found an existing cluster; joining it instead of bootstrapping')
+      await discardIdentity(config)
+      await run({ ...config, isNewCluster: false })
+    })
     return stopped()
   } catch (error) {
     if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
@@ -157,13 +166,17 @@ async function runUntil(
     await sealIdentity(config).catch((error: unknown) => log.warn(String(error)))
     const moving = address === null ? null : recordNewAddress(server, address, { config, log })
     const greeting = announceReady(server, config, { tell, manager })
+    let isRejoining = false
     try {
       logStart(config, log)
       await tuningGarbageCollection(() =>
         untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() }),
       )
+    } catch (error) {
+      isRejoining = error instanceof RejoinError
+      throw error
     } finally {
-      manager.stopping()
+      if (!isRejoining) manager.stopping()
       space[Symbol.dispose]()
       await server[Symbol.asyncDispose]()
       await Promise.all([moving, greeting])
@@ -250,7 +263,7 @@ interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachi
 /** Resolves when `stop` aborts. Rejects if the node fails, is removed or is refused first. */
 async function untilStopped(
   stop: AbortSignal,
-  { node }: Server,
+  { node, bootstrapFailure }: Server,
   { config, log, stateMachine, tls }: Watched,
 ): Promise<void> {
   using _ = warnOfOpenPort(config, stateMachine, log)
@@ -259,7 +272,8 @@ async function untilStopped(
     else stop.addEventListener('abort', () => resolve(null), { once: true })
   })
   const refused = checkOrigin(node, { ...config, tls, signal: stop }).then(() => aborted)
-  const failure = await Promise.race([aborted, refused, node.stopped])
+  const conflict = bootstrapFailure.then((error) => error ?? aborted)
+  const failure = await Promise.race([aborted, refused, conflict, node.stopped])
   if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()
   if (failure !== null) throw failure
 }

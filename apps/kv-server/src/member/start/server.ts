@@ -26,6 +26,7 @@ import {
   serveClients,
 } from '../listen/clients.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
+import { BootstrapGate } from '../peers/bootstrap-gate.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
 import type { Security } from '../tls/security.ts'
@@ -57,6 +58,8 @@ export interface Server extends AsyncDisposable {
    * false if the server is disposed or the node stops first.
    */
   readonly ready: Promise<boolean>
+  /** Resolves with an error if a peer shows that this member must not bootstrap, and otherwise with null. */
+  readonly bootstrapFailure: Promise<Error | null>
 }
 
 /** Resolves when clients and peers can connect, before there is a leader. */
@@ -71,6 +74,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     addOthers: async (own: string) => own + formatPriority(config),
   }
   const logEvent = logEvents(log)
+  const gate = peers && new BootstrapGate(config, () => toAskOptions(config, parts.security).tls)
   const node = await startNode<KvResult>({
     id: config.member.nodeId,
     ...(config.isNewCluster ? { membership: toInitialMembership(config.initialMembers) } : {}),
@@ -78,7 +82,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     ...(address === null ? {} : { address }),
     ...(signal === undefined ? {} : { signal }),
     storage: metrics.measureStorage(storage),
-    transport: metrics.measureTransport(transport),
+    transport: metrics.measureTransport(gate?.wrap(transport) ?? transport),
     stateMachine:
       durable === undefined
         ? stateMachine.cooperative(environment)
@@ -92,6 +96,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     handOver: false,
     ...nodeOptions(config),
   })
+  const bootstrapFailure = gate?.run(node, log) ?? Promise.resolve(null)
   try {
     if (config.initialCorruptCheck)
       await checkInitialCorruption(node, { ...toAskOptions(config, parts.security), stateMachine })
@@ -110,10 +115,11 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       origin: config.origin,
       node,
       stateMachine,
+      storage,
       durable,
       answerForwarded,
     })
-    member = new Member(config, { ...parts, node, stateMachine, api })
+    member = new Member(config, { ...parts, node, stateMachine, api, bootstrapFailure })
     return member
   } catch (error) {
     await node[Symbol.asyncDispose]()
@@ -177,7 +183,7 @@ async function checkInitialCorruption(
     )
 }
 
-interface MemberParts {
+interface MemberParts extends Pick<Server, 'bootstrapFailure'> {
   readonly node: RaftNode<KvResult>
   readonly stateMachine: KvStateMachine
   readonly api: RunningEtcdServer
@@ -188,6 +194,7 @@ interface MemberParts {
 class Member implements Server {
   readonly node: RaftNode<KvResult>
   readonly ready: Promise<boolean>
+  readonly bootstrapFailure: Promise<Error | null>
   /** It has applied a proposal of its own, and so all that was committed before its start. */
   isReady = false
   readonly #api: RunningEtcdServer
@@ -203,6 +210,7 @@ class Member implements Server {
     this.#stateMachine = parts.stateMachine
     this.#log = parts.log
     this.#electionMs = config.electionMs
+    this.bootstrapFailure = parts.bootstrapFailure
     this.ready = this.#publish(config)
     remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
     const asking = (): ReturnType<typeof toAskOptions> => toAskOptions(config, parts.security)
@@ -243,6 +251,7 @@ class Member implements Server {
 
   async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
+    if ((await this.bootstrapFailure) !== null) return false
     const isPublished = await publishMember(this.node, toMemberAttributes(config), { signal })
     if (!isPublished) return false
     this.isReady = true

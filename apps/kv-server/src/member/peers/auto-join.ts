@@ -1,0 +1,128 @@
+/**
+ * `--auto-join`: a member with an empty data directory adds itself to the cluster of its peers. It sends the
+ * requests of `member remove` and `member add --auto-promote` to the leader's peer port, as a follower would.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { memberIdOf, nodeIdOf } from '@coracle/etcd-api'
+import { codecsOf, fromBigInt, type Init, type RequestOf, toUnsigned } from '@coracle/etcd-protocol'
+import { memberNotFound, notLeader } from '@coracle/etcd-protocol/errors'
+import type { Methods } from '@coracle/etcd-protocol/wire'
+import { explain } from '../../base/log/explain.ts'
+import type { Log } from '../../base/log/log.ts'
+import type { ServerConfig } from '../config/config.ts'
+import { joinPeerUrls } from './addresses.ts'
+import {
+  fetchPeerViews,
+  fetchView,
+  hasStarted,
+  isEstablished,
+  JoinError,
+} from './bootstrap-rules.ts'
+import { haveSameUrls, toJoinedConfig } from './joining.ts'
+import { type AskOptions, forwardCall } from './peer-client.ts'
+import type { ClusterView } from './protocol.ts'
+
+const RETRY_MS = 1_000
+const REQUEST_TIMEOUT_MS = 10_000
+
+interface JoinOptions extends Pick<AskOptions, 'tls'> {
+  readonly log: Log
+  readonly signal: AbortSignal
+}
+
+/** Retries until the member is added. Returns `config` unchanged if it may try to bootstrap instead. */
+export async function autoJoin(config: ServerConfig, options: JoinOptions): Promise<ServerConfig> {
+  const { tls, log, signal } = options
+  let mayBootstrap = config.isNewCluster
+  let reported = ''
+  for (;;) {
+    signal.throwIfAborted()
+    const views = (await fetchPeerViews(config, tls)).filter(isEstablished)
+    mayBootstrap &&= views.length === 0
+    if (mayBootstrap) return config
+    try {
+      return await register(config, views, options)
+    } catch (error) {
+      if (error instanceof JoinError) throw error
+      const reason = explain(error)
+      if (reason !== reported) log.warn({ reason }, 'cannot join the cluster yet; retrying')
+      reported = reason
+    }
+    await sleep(RETRY_MS)
+  }
+}
+
+/** Safe to retry after an unknown outcome: a learner that an earlier attempt added is replaced. */
+async function register(
+  config: ServerConfig,
+  views: readonly ClusterView[],
+  { tls, log }: JoinOptions,
+): Promise<ServerConfig> {
+  const [view] = views
+  if (view === undefined) throw new Error('no member of an existing cluster responds')
+  await checkUnambiguous(config, views, tls)
+  const removed = views.flatMap((each) => each.removed)
+  const members = views.flatMap((each) => each.members).filter(({ id }) => !removed.includes(id))
+  const listed = members.filter((each) => haveSameUrls(config.member, each))
+  // A voter that was added manually may be needed for the quorum, so it cannot be replaced.
+  if (listed[0] !== undefined && listed.every((each) => !each.isLearner && !hasStarted(each)))
+    return toJoinedConfig(config, view, listed[0].id)
+  const others = members.filter((each) => !listed.includes(each))
+  const cluster = { ...view, members: [...new Map(others.map((each) => [each.id, each])).values()] }
+  for (const id of new Set(listed.map((each) => each.id))) {
+    const ID = fromBigInt(memberIdOf(id))
+    await callLeader('etcdserverpb.Cluster/MemberRemove', { ID }, cluster, tls).then(
+      () => log.warn({ 'member-id': id }, 'removed the previous member with these peer URLs'),
+      (error: unknown) => {
+        if (!(error instanceof Error && error.message === memberNotFound.message)) throw error
+      },
+    )
+  }
+  const request = { peerURLs: config.member.peerUrls, isLearner: true }
+  const added = await callLeader('coracle.Cluster/MemberAddWithPromotion', request, cluster, tls)
+  if (!added.member) throw new Error('the response of the leader names no new member')
+  const id = nodeIdOf(toUnsigned(added.member.ID))
+  log.info({ 'member-id': id, 'cluster-id': view.clusterId }, 'joined the cluster as a learner')
+  return toJoinedConfig(config, cluster, id)
+}
+
+async function checkUnambiguous(
+  { member }: ServerConfig,
+  views: readonly ClusterView[],
+  tls: AskOptions['tls'],
+): Promise<void> {
+  const ids = new Set(views.map(({ clusterId }) => clusterId))
+  if (ids.size > 1)
+    throw new JoinError(
+      `cannot join: the members in --initial-cluster belong to different clusters (${[...ids].join(', ')}); stop the members of the wrong cluster`,
+    )
+  // This process is not listening yet. A copy of a member's configuration must not evict that member.
+  if ((await fetchView(member.peerUrls, tls)) !== null)
+    throw new JoinError(
+      `cannot join: another member is running at ${joinPeerUrls(member.peerUrls)}; give this member its own peer URLs`,
+    )
+}
+
+/** Tries every member, because a view does not name the leader. */
+async function callLeader<Path extends keyof Methods>(
+  path: Path,
+  request: Init<RequestOf<Path>>,
+  { clusterId, members }: ClusterView,
+  tls: AskOptions['tls'],
+): Promise<Methods[Path]['response']> {
+  const { requests, responses } = codecsOf(path)
+  const call = { path: `/${path}`, request: requests.encode(request) }
+  const options = { clusterId, tls, timeoutMs: REQUEST_TIMEOUT_MS }
+  let cause: unknown
+  for (const { id, peerUrls } of members) {
+    const leader = { id, address: joinPeerUrls(peerUrls) }
+    const answer = await forwardCall({ ...call, leader }, options).catch((error: unknown) => {
+      cause = error
+      return null
+    })
+    if (answer === null) continue
+    if ('response' in answer) return responses.decode(answer.response)
+    if (answer.message !== notLeader.message) throw new Error(answer.message)
+  }
+  throw new Error('no leader responds', cause === undefined ? {} : { cause })
+}

@@ -1,0 +1,56 @@
+/** Decides from the views of its peers whether a member with an empty log may bootstrap. */
+import type { ServerConfig } from '../config/config.ts'
+import { DirectoryError } from '../data-dir/identity.ts'
+import { type AskOptions, askCluster } from './peer-client.ts'
+import type { ClusterView, RemoteMember } from './protocol.ts'
+
+/** The connect timeout is short because the other members may not be running yet. */
+const TIMEOUTS = { connectTimeoutMs: 1_000, timeoutMs: 5_000 }
+
+/** This member can neither bootstrap nor join the cluster that its flags describe. */
+export class JoinError extends DirectoryError {}
+
+/** The views of the other initial members that respond. A single view may be out of date. */
+export async function fetchPeerViews(
+  { initialMembers, member }: ServerConfig,
+  tls: AskOptions['tls'],
+): Promise<readonly ClusterView[]> {
+  const others = initialMembers.filter(({ id }) => id !== member.id)
+  const views = await Promise.all(others.map(({ peerUrls }) => fetchView(peerUrls, tls)))
+  return views.filter((view) => view !== null)
+}
+
+export function fetchView(
+  urls: readonly string[],
+  tls: AskOptions['tls'],
+): Promise<ClusterView | null> {
+  return askCluster(urls, { ...TIMEOUTS, tls })
+}
+
+/** A member publishes its client URLs when it first reaches a leader. */
+export function hasStarted({ clientUrls }: RemoteMember): boolean {
+  return clientUrls.length > 0
+}
+
+/** Whether the cluster has ever had a leader, and so may hold data. */
+export function isEstablished({ members }: ClusterView): boolean {
+  return members.some(hasStarted)
+}
+
+/** The reason why this member must not bootstrap, or null if the view shows none. */
+export function findBootstrapConflict(config: ServerConfig, view: ClusterView): string | null {
+  const { nodeId } = config.member
+  if (view.members.some((each) => each.id === nodeId && hasStarted(each)))
+    return `member ${nodeId} has already been bootstrapped`
+  if (view.removed.includes(nodeId))
+    return `member ${nodeId} has already been removed from the cluster`
+  const isOther = view.clusterId !== config.clusterId.toString(16)
+  // A restored cluster deliberately replaces the old one, whose members may still be running.
+  if (!isOther || !isEstablished(view) || config.origin !== undefined) return null
+  const urls = view.members.flatMap(({ peerUrls }) => peerUrls).join(',')
+  return (
+    `cannot bootstrap a new cluster: a member in --initial-cluster already belongs to cluster ${view.clusterId} (${urls}). ` +
+    'To join that cluster, run `coracle member add`, and start this member with an empty data directory and ' +
+    '--initial-cluster-state=existing. Otherwise, correct --initial-cluster and --initial-cluster-token'
+  )
+}

@@ -1,0 +1,38 @@
+/** The attributes that members have published, including those in log entries that are not applied yet. */
+import {
+  decodeCommand,
+  type KvStateMachine,
+  type MemberAttributes,
+} from '@coracle/kv-state-machine'
+import type { RaftNode, Storage } from '@coracle/raft-core'
+
+const BATCH = { maxBytes: 1 << 20 }
+
+export interface PublishedSources {
+  readonly node: Pick<RaftNode, 'status'>
+  readonly stateMachine: KvStateMachine
+  readonly storage: Pick<Storage, 'entries'>
+}
+
+/**
+ * After a restart, the tail of the log stays unapplied until there is a leader. It may hold the only evidence
+ * that a peer with an empty log has run before.
+ */
+export async function readPublished({
+  node,
+  stateMachine,
+  storage,
+}: PublishedSources): Promise<readonly MemberAttributes[]> {
+  const { membership, appliedIndex, firstIndex, durableIndex } = node.status()
+  const published = new Map(stateMachine.members().map((each) => [each.id, each]))
+  let next = Math.max(appliedIndex + 1, firstIndex)
+  while (next <= durableIndex && membership.peers.some(({ id }) => !published.has(id))) {
+    const entries = await storage.entries(next, durableIndex + 1, BATCH)
+    for (const { type, data } of entries) {
+      const command = type === 'command' ? decodeCommand(data) : null
+      if (command?.type === 'publish-member') published.set(command.request.id, command.request)
+    }
+    next += entries.length
+  }
+  return [...published.values()]
+}

@@ -1,0 +1,111 @@
+/** A member with an empty data directory must not create a second cluster or elect a lagging member. */
+import { rm } from 'node:fs/promises'
+import { eventually } from '@coracle/tooling-test-support'
+import { describe, expect, test } from 'vitest'
+import { adminOf } from './admin.ts'
+import { createCluster, expectAllHold, putSomewhere, type TestMember } from './members.ts'
+
+type Three = [TestMember, TestMember, TestMember]
+
+const AUTO_JOIN = { flags: ['--auto-join'] }
+const DATA = new Map([['key', 'acknowledged']])
+
+async function wipe(member: TestMember): Promise<void> {
+  await member.kill()
+  await rm(member.plan.dataDir, { recursive: true, force: true })
+  member.log.length = 0
+}
+
+async function createStoppedCluster() {
+  const cluster = await createCluster({ size: 3 })
+  await Promise.all(cluster.members.map(wipe))
+  return cluster
+}
+
+function logged(member: TestMember, text: string): Promise<unknown> {
+  return member.logged((line) => line.text.includes(text))
+}
+
+async function startAlone(member: TestMember): Promise<void> {
+  await member.restart({ flags: [`--initial-cluster=${member.plan.name}=${member.peerUrl}`] })
+  await putSomewhere([member], 'key', 'acknowledged')
+}
+
+/** Stops all members, and leaves the only copy of a write on the third. */
+async function loseDisk([emptied, lagging, intact]: Three): Promise<void> {
+  await Promise.all([emptied, lagging, intact].map((member) => member.ready()))
+  await eventually(() => lagging.client.get('key'))
+  await lagging.stop()
+  await putSomewhere([emptied, intact], 'key', 'acknowledged')
+  await Promise.all([intact.kill(), wipe(emptied)])
+}
+
+async function expectThreeVoters(members: Three): Promise<void> {
+  await Promise.all(members.map((member) => member.ready()))
+  await eventually(() => expectAllHold(members, 'key', DATA))
+  using admin = adminOf(members[0].address)
+  expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
+}
+
+test('a majority bootstraps, and a late initial member can restore the quorum', async () => {
+  await using cluster = await createStoppedCluster()
+  const [first, second, late] = cluster.members as Three
+  await Promise.all([first.restart(), second.restart()])
+  await putSomewhere([first, second], 'key', 'acknowledged')
+  await first.kill()
+  await late.restart()
+  await expectAllHold([second, late], 'key', DATA)
+})
+
+test('a member does not bootstrap if a listed peer belongs to another cluster', async () => {
+  await using cluster = await createStoppedCluster()
+  const [single, early, late] = cluster.members as Three
+  await logged(early.start(), 'started member')
+  await startAlone(single)
+  await expect(late.restart()).rejects.toThrow('already belongs to cluster')
+  await expect(early.ready()).rejects.toThrow('already belongs to cluster')
+})
+
+test('an emptied member that starts first does not elect a lagging member', async () => {
+  await using cluster = await createCluster({ size: 3 })
+  const [emptied, lagging, intact] = cluster.members as Three
+  await loseDisk([emptied, lagging, intact])
+  await logged(emptied.start(), 'started member')
+  lagging.start()
+  await expect(emptied.ready()).rejects.toThrow('has already been bootstrapped')
+  // The data directory is initialized now, which must not disable the check.
+  await expect(emptied.restart()).rejects.toThrow('has already been bootstrapped')
+  await Promise.all([intact.restart(), lagging.ready()])
+  await expectAllHold([lagging, intact], 'key', DATA)
+})
+
+describe('--auto-join', () => {
+  test('new members wait for a member that is down, and then join its cluster', async () => {
+    await using cluster = await createStoppedCluster()
+    const [single, ...added] = cluster.members as Three
+    await startAlone(single)
+    await single.kill()
+    await Promise.all(added.map((member) => logged(member.start(AUTO_JOIN), 'waiting for all')))
+    single.start(AUTO_JOIN)
+    await expectThreeVoters([single, ...added])
+  })
+
+  test('an emptied member replaces itself once the others have a quorum', async () => {
+    await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
+    const [emptied, lagging, intact] = cluster.members as Three
+    await loseDisk([emptied, lagging, intact])
+    await logged(emptied.start(AUTO_JOIN), 'started member')
+    lagging.start(AUTO_JOIN)
+    await logged(emptied, 'no leader responds')
+    intact.start(AUTO_JOIN)
+    await expectThreeVoters([emptied, lagging, intact])
+  })
+
+  test('a copy of the configuration does not evict a running member', async () => {
+    await using cluster = await createCluster({ size: 3 })
+    await cluster.ready()
+    const [member] = cluster.members as Three
+    member.start({ flags: ['--auto-join', `--data-dir=${member.plan.dataDir}-copy`] })
+    await expect(member.ready()).rejects.toThrow('another member is running at')
+  })
+})
