@@ -1,4 +1,4 @@
-# Image of one member. Build it from the root of the repository:
+# The server image. Build it from the root of the repository:
 #   docker build -f apps/kv-server/deploy/Dockerfile -t coracle .
 FROM node:24-slim AS build
 WORKDIR /coracle
@@ -10,12 +10,12 @@ RUN npx -y pnpm@12 --config.node-linker=hoisted --filter=@coracle/server deploy 
 FROM node:24-slim
 COPY --from=build /server /usr/local/lib/coracle
 COPY apps/kv-server/deploy/image /usr/local/bin
-# Manifests for etcd, kubeadm's among them, run the command `etcd`.
+# Existing etcd manifests, including kubeadm's, run the command `etcd`.
 RUN ln -sf /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
     ln -sf coracle /usr/local/bin/etcd && \
     install -d -o node -g node -m 700 /var/lib/etcd /usr/local/lib/coracle/compile-cache
 
-# Flags override these. Clients connect from outside the container, so localhost is not enough.
+# Flags override these defaults. Clients connect from outside the container, so localhost is not enough.
 ENV NODE_ENV=production \
     NODE_OPTIONS=--max-semi-space-size=8 \
     ETCD_DATA_DIR=/var/lib/etcd \

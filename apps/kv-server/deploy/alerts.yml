@@ -24,7 +24,7 @@ groups:
           summary: '{{ $labels.instance }} knows no leader.'
 
       - alert: CoracleMemberLags
-        # Members are scraped at different times, so it is compared with the others' past.
+        # Members are scraped at different times, so compare with earlier samples from the other members.
         expr: max by (job) (coracle_raft_commit_index{job=~"coracle.*"} offset 1m) - on (job) group_right coracle_raft_applied_index > 5000
         for: 5m
         labels: { severity: warning }
@@ -97,7 +97,7 @@ groups:
           summary: 'A backup agent of {{ $labels.job }} reports a problem.'
 
       - alert: CoracleAuditLogBehind
-        # Under load some lines always wait, but the amount then also falls.
+        # A backlog is normal under load, so alert only if it never shrinks.
         expr: coracle_audit_pending_bytes{job=~"coracle.*"} > 0 and resets(coracle_audit_pending_bytes[5m]) == 0
         for: 5m
         labels: { severity: warning }

@@ -1,8 +1,8 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 39e8898905619411d63813e2bc8d4f599c216f0e0006e6a53d99a0b747d8209c
+# 20e3f9f803e8daace57f5b5f91f4962bbb463fa3f7993d9d18f55cc196363aea
 ---
 # Source: coracle/templates/disruption-budget.yaml
-# A drain evicts one member at a time.
+# Node drains may evict only one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -21,7 +21,7 @@ spec:
 
 ---
 # Source: coracle/templates/initial-cluster.yaml
-# Only a member's first start reads these. In the pod template, a change of them would restart all members.
+# These settings apply only to members without data. In the pod template, changing them would restart all members.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -34,6 +34,7 @@ metadata:
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
   ETCD_INITIAL_CLUSTER_STATE: new
+  ETCD_AUTO_JOIN: 'true'
 
 ---
 # Source: coracle/templates/services.yaml
@@ -55,7 +56,7 @@ spec:
     - { name: client, port: 2379, targetPort: client }
 ---
 # Source: coracle/templates/services.yaml
-# Headless: a DNS name for each member, also before it is ready, because readiness needs a quorum.
+# Gives each member a DNS name. Names must resolve before the pods are ready, because readiness needs a quorum.
 apiVersion: v1
 kind: Service
 metadata:
@@ -87,11 +88,14 @@ metadata:
     app.kubernetes.io/instance: coracle
     app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    checksum/rollout: "d83ff18ebeb7732914cd40bc68387635f95d28a9386aff4da1cc23a2e70f2c95"
 spec:
   replicas: 3
   serviceName: coracle-members
   # Readiness needs a quorum, so members must not wait for each other.
   podManagementPolicy: Parallel
+  updateStrategy: { type: RollingUpdate }
   selector:
     matchLabels:
       app.kubernetes.io/name: coracle
@@ -108,7 +112,7 @@ spec:
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
-        # The user `node` of the image.
+        # The image's `node` user.
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
@@ -127,14 +131,14 @@ spec:
           env:
             - name: ETCD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # A subdirectory, because the volume's root may belong to another user.
+            # Use a subdirectory, because the volume's root may belong to another user.
             - { name: ETCD_DATA_DIR, value: /var/lib/etcd/data }
             - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: coracle.default }
             - { name: ETCD_LISTEN_PEER_URLS, value: 'http://0.0.0.0:2380' }
             - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: 'http://$(ETCD_NAME).coracle-members.default.svc:2380' }
             - { name: ETCD_LISTEN_CLIENT_URLS, value: 'http://0.0.0.0:2379' }
             - { name: ETCD_ADVERTISE_CLIENT_URLS, value: 'http://$(ETCD_NAME).coracle-members.default.svc:2379' }
-            # Health checks and metrics without a client certificate.
+            # Serves probes and metrics without requiring a client certificate.
             - { name: ETCD_LISTEN_METRICS_URLS, value: 'http://0.0.0.0:2381' }
           ports:
             - { name: client, containerPort: 2379 }

@@ -152,6 +152,18 @@ test.runIf(isInstalled('helm'))('a backup pod with a service account needs no se
   expect(pod.containers[0].envFrom).toBeUndefined()
 })
 
+test.runIf(isInstalled('helm'))('the chart renders with the reused values of 0.3', () => {
+  expect(render(['backup=null', 'autoJoin=null', 'updateStrategy=null'])).toBe(render())
+  const pod = renderBackupPod('backup.envSecret=aws', 'backup.keep=null')
+  expect(pod.containers[0].args).toContain('--keep=14d')
+})
+
+test.runIf(isInstalled('helm'))('auto-join is enabled unless disabled or unsupported', () => {
+  expect(render()).toContain('ETCD_AUTO_JOIN')
+  for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
+    expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
+})
+
 test('the manifests have the checksum of the chart', compareChecksum)
 
 /** The environment of a pod. */

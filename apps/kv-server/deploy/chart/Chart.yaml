@@ -1,6 +1,6 @@
 apiVersion: v2
 name: coracle
-description: A distributed key-value store that speaks etcd's API
+description: A distributed key-value store compatible with the etcd API
 type: application
 version: 0.4.0
 appVersion: 0.4.0

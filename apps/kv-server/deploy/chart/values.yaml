@@ -1,22 +1,27 @@
 # Number of members. Use an odd number: the cluster tolerates the loss of fewer than half.
 replicas: 3
-# `existing` when adding or replacing members of a running cluster: see the notes that `helm install` prints.
+# `existing` prevents members from bootstrapping a cluster. Upgrading a running release sets it automatically.
 initialClusterState: new
+# Pods with an empty volume join the running cluster as learners. The first bootstrap then waits for all pods.
+# If false, a majority of the pods can bootstrap, and members are added with `coracle member add`.
+autoJoin: true
+# With `OnDelete`, an upgrade restarts no pods. Use it to repair a pod that is down without losing quorum.
+updateStrategy: RollingUpdate
 
 image:
-  # Build it with apps/kv-server/deploy/Dockerfile and push it to a registry that your nodes can pull from.
+  # Build the image with apps/kv-server/deploy/Dockerfile and push it to a registry that your nodes can pull from.
   repository: coracle
   # Default: the version of this chart.
   tag: ''
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Further environment variables, such as ETCD_QUOTA_BACKEND_BYTES: '8589934592'.
+# Additional environment variables, such as ETCD_QUOTA_BACKEND_BYTES: '8589934592'.
 env: {}
 
 persistence:
   size: 8Gi
-  # Default: the default storage class. fsync latency of the disks limits write throughput.
+  # Default: the default storage class. The disks' fsync latency limits write throughput.
   storageClass: ''
 
 resources:
@@ -24,31 +29,32 @@ resources:
     cpu: 250m
     memory: 512Mi
 
-# Names of secrets with tls.crt, tls.key and ca.crt, as cert-manager creates them. They enable mutual TLS:
+# Names of Secrets with tls.crt, tls.key and ca.crt, in cert-manager's format. They enable mutual TLS:
 # connections need a client certificate signed by ca.crt. For the release `coracle` in the namespace
 # `default`, both certificates need these DNS names:
 #   *.coracle-members.default.svc
 #   *.coracle-members.default.svc.cluster.local   (members verify peers by reverse DNS)
-# and the client one also coracle.default.svc.
+# The certificate in clientSecret also needs coracle.default.svc.
 tls:
   clientSecret: ''
   peerSecret: ''
 
-# A continuous backup, in pods of its own.
+# Continuous backup. The backup agent runs in a separate Deployment.
 backup:
-  # Such as s3://bucket/prod. Default: no backup.
+  # The archive URL, such as s3://bucket/prod. Default: no backup.
   to: ''
+  # The retention period.
   keep: 14d
-  # One works, and the others wait.
+  # One agent is active, and the others are on standby.
   replicas: 1
-  # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and as needed AWS_REGION, AWS_ENDPOINT_URL and
+  # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_REGION, AWS_ENDPOINT_URL and
   # ETCDCTL_USER.
   envSecret: ''
   # An existing service account that is bound to an IAM role. It replaces the access key; envSecret is then optional.
   serviceAccountName: ''
-  # A secret whose entry `key` encrypts the archive, as from `openssl rand -hex 32`. Default: no encryption.
+  # A secret with the archive's encryption key in `key` (`openssl rand -hex 32`). Default: no encryption.
   keySecret: ''
-  # Like tls.clientSecret, with the certificate of the runner. Default: that one.
+  # A secret with the agent's client certificate. Default: tls.clientSecret.
   tlsSecret: ''
   resources:
     requests:

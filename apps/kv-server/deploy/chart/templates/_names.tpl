@@ -1,6 +1,6 @@
 {{/*
-At most 52 characters: Kubernetes appends 11 for a label of the pods, which may have 63. The hash keeps
-shortened names apart.
+Limited to 52 characters, because Kubernetes appends 11 in a pod label of at most 63. A hash keeps
+truncated names unique.
 */}}
 {{- define "coracle.name" -}}
 {{- $name := contains "coracle" .Release.Name | ternary .Release.Name (printf "%s-coracle" .Release.Name) }}
@@ -12,7 +12,7 @@ app.kubernetes.io/name: coracle
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* Another name, or the services would send clients to the pods of the backup. */}}
+{{/* Backup pods use a different name so that the Services do not route clients to them. */}}
 {{- define "coracle.backupSelector" -}}
 app.kubernetes.io/name: coracle-backup
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -32,7 +32,17 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ if .Values.tls.peerSecret }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{/* The domain below which each pod has a DNS name. */}}
+{{/* The DNS domain of the member pods. */}}
 {{- define "coracle.domain" -}}
 {{ include "coracle.name" . }}-members.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* Non-empty if the image is pinned to 0.4 or earlier, which lacks --listen-health and --auto-join. */}}
+{{- define "coracle.isOldImage" -}}
+{{ if regexMatch "^v?0[.][0-4]([^0-9]|$)" (toString .Values.image.tag) }}true{{ end }}
+{{- end }}
+
+{{/* Non-empty if members join automatically. `autoJoin` is missing from the reused values of older charts. */}}
+{{- define "coracle.autoJoin" -}}
+{{ if not (or (eq (toString .Values.autoJoin) "false") (include "coracle.isOldImage" .)) }}true{{ end }}
 {{- end }}

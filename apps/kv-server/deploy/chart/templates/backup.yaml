@@ -1,8 +1,8 @@
-{{- if .Values.backup.to }}
+{{- /* With `--reuse-values`, the defaults come from the previous chart, which may have no `backup`. */}}
+{{- if (.Values.backup | default dict).to }}
 {{- $name := include "coracle.name" . }}
 {{- $tlsSecret := and .Values.tls.clientSecret (.Values.backup.tlsSecret | default .Values.tls.clientSecret) }}
-{{- /* `--reuse-values` keeps a pinned image, and releases up to 0.4 have no --listen-health. */}}
-{{- $hasProbes := not (regexMatch "^v?0[.][0-4]([^0-9]|$)" (toString .Values.image.tag)) }}
+{{- $hasProbes := not (include "coracle.isOldImage" .) }}
 {{- if not (or .Values.backup.envSecret .Values.backup.serviceAccountName) }}
 {{- fail "set backup.envSecret to a secret with the AWS variables, or backup.serviceAccountName to use an IAM role" }}
 {{- end }}
@@ -12,7 +12,7 @@ metadata:
   name: {{ $name }}-backup
   labels: {{- include "coracle.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.backup.replicas }}
+  replicas: {{ dig "replicas" 1 .Values.backup }}
   # No pod is ready while the active agent reports a problem, so an update must not wait for ready pods.
   strategy:
     rollingUpdate: { maxUnavailable: 100% }
@@ -47,7 +47,7 @@ spec:
             - backup
             - run
             - {{ printf "--to=%s" .Values.backup.to | quote }}
-            - {{ printf "--keep=%s" .Values.backup.keep | quote }}
+            - {{ printf "--keep=%s" (.Values.backup.keep | default "14d") | quote }}
             - --scratch-dir=/scratch
             - --endpoints={{ include "coracle.clientScheme" . }}://{{ $name }}.{{ .Release.Namespace }}.svc:2379
             {{- if .Values.backup.keySecret }}

@@ -1,4 +1,4 @@
-# A drain evicts one member at a time.
+# Node drains may evict only one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

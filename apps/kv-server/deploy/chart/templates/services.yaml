@@ -9,7 +9,7 @@ spec:
   ports:
     - { name: client, port: 2379, targetPort: client }
 ---
-# Headless: a DNS name for each member, also before it is ready, because readiness needs a quorum.
+# Gives each member a DNS name. Names must resolve before the pods are ready, because readiness needs a quorum.
 apiVersion: v1
 kind: Service
 metadata:
