@@ -1,0 +1,131 @@
+/** A stand-in for the scheduler and the kubelet. It runs pods as processes and reports their readiness. */
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Child, describeExit, type Exit } from '@coracle/tooling-processes'
+import type { ControlPlane } from './control-plane.ts'
+import { addressOf, type Pod, prepareProcess } from './pod.ts'
+
+const SYNC_MS = 500
+const RESTART_DELAY_MS = 10_000
+
+interface Worker {
+  readonly name: string
+  child?: Child
+  exit?: Exit | undefined
+  isTerminating?: boolean
+  syncing?: Promise<void> | undefined
+  restartAtMs: number
+  failedProbes: number
+  reported?: string
+}
+
+export class Kubelet implements AsyncDisposable {
+  /** Pods with these names are killed, and are not restarted. */
+  readonly down: Set<string> = new Set()
+  readonly #directory = mkdtempSync(join(tmpdir(), 'coracle-kubelet-'))
+  readonly #workers = new Map<string, Worker>()
+  readonly #api: ControlPlane
+  readonly #programOf: (image: string) => string
+  readonly #running: Promise<void>
+  #isDisposed = false
+
+  constructor(api: ControlPlane, programOf: (image: string) => string) {
+    this.#api = api
+    this.#programOf = programOf
+    this.#running = this.#run()
+  }
+
+  /** The end of the latest log of each pod. */
+  logs(): string {
+    const latest = new Map([...this.#workers.values()].map(({ name, child }) => [name, child]))
+    return [...latest].map(([name, child]) => `--- ${name}\n${child?.output ?? ''}`).join('\n')
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isDisposed) {
+      for (const pod of (await this.#api.call<{ items: Pod[] }>('pods')).items) {
+        const { uid, name } = pod.metadata
+        const worker = this.#workers.get(uid) ?? { name, restartAtMs: 0, failedProbes: Infinity }
+        this.#workers.set(uid, worker)
+        worker.syncing ??= this.#sync(pod, worker)
+          .catch((error: unknown) => console.log(`  ${name} will be retried: ${String(error)}`))
+          .finally(() => (worker.syncing = undefined))
+      }
+      await sleep(SYNC_MS)
+    }
+  }
+
+  async #sync(pod: Pod, worker: Worker): Promise<void> {
+    const { name, uid, deletionTimestamp } = pod.metadata
+    const running = worker.exit === undefined ? worker.child : undefined
+    if (deletionTimestamp !== undefined) {
+      if (!worker.isTerminating) running?.kill('SIGTERM')
+      worker.isTerminating = true
+      if (Date.now() > Date.parse(deletionTimestamp)) running?.kill('SIGKILL')
+      const options = { gracePeriodSeconds: 0, preconditions: { uid } }
+      if (running === undefined) await this.#api.call(`pods/${name}`, 'DELETE', options)
+      return
+    }
+    if (this.down.has(name)) running?.kill('SIGKILL')
+    else if (running === undefined && performance.now() >= worker.restartAtMs)
+      await this.#start(pod, worker)
+    if (worker.child !== undefined) await this.#report(pod, worker)
+  }
+
+  async #start(pod: Pod, worker: Worker): Promise<void> {
+    const { name, uid } = pod.metadata
+    const { args, env } = await prepareProcess(this.#api, pod, this.#directory)
+    const binding = { metadata: { name, uid }, target: { name: 'node' } }
+    if (!pod.spec.nodeName) await this.#api.call(`pods/${name}/binding`, 'POST', binding)
+    const program = this.#programOf(pod.spec.containers[0].image)
+    worker.child = new Child([process.execPath, program, ...args], { env })
+    worker.exit = undefined
+    const onExit = (exit: Exit): void => {
+      if (exit.code !== 0) console.log(`  ${name} failed: ${describeExit(exit)}`)
+      worker.exit = exit
+      worker.failedProbes = Infinity
+      worker.restartAtMs =
+        pod.spec.restartPolicy === 'Never' ? Infinity : performance.now() + RESTART_DELAY_MS
+    }
+    worker.child.exited.then(onExit, console.error)
+  }
+
+  async #report(pod: Pod, worker: Worker): Promise<void> {
+    const { name, uid } = pod.metadata
+    worker.failedProbes = (await probe(pod)) ? 0 : worker.failedProbes + 1
+    const threshold = pod.spec.containers[0].readinessProbe?.failureThreshold ?? 1
+    const ready = worker.exit === undefined && worker.failedProbes < threshold ? 'True' : 'False'
+    const outcome = worker.exit?.code === 0 ? 'Succeeded' : 'Failed'
+    const phase = worker.restartAtMs === Infinity ? outcome : 'Running'
+    if (worker.reported === phase + ready) return
+    const conditions = [{ type: 'Ready', status: ready, lastTransitionTime: new Date() }]
+    const patch = { metadata: { uid }, status: { phase, conditions } }
+    await this.#api.call(`pods/${name}/status`, 'PATCH', patch)
+    worker.reported = phase + ready
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true
+    await this.#running
+    for (const worker of this.#workers.values()) {
+      await worker.syncing
+      await worker.child?.[Symbol.asyncDispose]()
+    }
+    await rm(this.#directory, { recursive: true })
+  }
+}
+
+async function probe({ metadata, spec }: Pod): Promise<boolean> {
+  const [{ readinessProbe, ports }] = spec.containers
+  if (readinessProbe === undefined) return true
+  const { httpGet, timeoutSeconds } = readinessProbe
+  const { containerPort } = ports!.find(({ name }) => name === httpGet.port)!
+  const url = `http://${addressOf(metadata.name)}:${containerPort}${httpGet.path}`
+  return await fetch(url, { signal: AbortSignal.timeout(1_000 * timeoutSeconds) }).then(
+    ({ ok }) => ok,
+    () => false,
+  )
+}

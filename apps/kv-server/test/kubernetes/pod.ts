@@ -1,0 +1,111 @@
+/** Translates a pod into a local process: volumes become directories, and DNS names become loopback addresses. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { ControlPlane } from './control-plane.ts'
+
+interface Named {
+  readonly name: string
+}
+
+interface Resource {
+  readonly metadata: Named & { readonly uid: string; readonly deletionTimestamp?: string }
+  readonly data?: Readonly<Record<string, string>>
+}
+
+interface Container extends Named {
+  readonly image: string
+  readonly args?: readonly string[]
+  readonly env?: readonly (Named & { readonly value?: string })[]
+  readonly envFrom?: readonly { readonly configMapRef?: Named; readonly secretRef?: Named }[]
+  readonly ports?: readonly (Named & { readonly containerPort: number })[]
+  readonly volumeMounts: readonly (Named & { readonly mountPath: string })[]
+  readonly readinessProbe?: {
+    readonly httpGet: { readonly path: string; readonly port: string }
+    readonly timeoutSeconds: number
+    readonly failureThreshold: number
+  }
+}
+
+interface Volume extends Named {
+  readonly persistentVolumeClaim?: { readonly claimName: string }
+  readonly secret?: { readonly secretName: string }
+}
+
+export interface Pod extends Resource {
+  readonly spec: {
+    readonly nodeName?: string
+    readonly restartPolicy: 'Always' | 'Never'
+    readonly containers: readonly [Container]
+    readonly volumes: readonly Volume[]
+  }
+}
+
+/** Each member has its own address, and other pods share one. The process ID separates concurrent runs. */
+export function addressOf(pod: string): string {
+  const ordinal = /^coracle-(\d)$/.exec(pod)?.[1] ?? 99
+  return `127.22.${process.pid % 256}.${Number(ordinal) + 1}`
+}
+
+export async function prepareProcess(
+  api: ControlPlane,
+  pod: Pod,
+  directory: string,
+): Promise<{ readonly args: readonly string[]; readonly env: Record<string, string> }> {
+  const { name } = pod.metadata
+  const [container] = pod.spec.containers
+  const mounts = await mountVolumes(api, pod, directory)
+  const localize = (value: string): string => {
+    const local = value
+      .replaceAll(/(coracle-\d)\.coracle-members\.default\.svc/g, (_, each: string) =>
+        addressOf(each),
+      )
+      .replace('coracle.default.svc', addressOf('coracle-0'))
+      .replace(/0\.0\.0\.0|(?<==)(?=:\d+$)/, addressOf(name))
+    const mount = [...mounts].find(([path]) => local.includes(path))
+    return mount === undefined ? local : local.replace(...mount)
+  }
+  const env: Record<string, string> = {}
+  for (const { configMapRef, secretRef } of container.envFrom ?? []) {
+    if (secretRef) Object.assign(env, await readSecret(api, secretRef.name))
+    else Object.assign(env, (await api.call<Resource>(`configmaps/${configMapRef!.name}`)).data)
+  }
+  // The chart's only `valueFrom` is the pod name.
+  for (const each of container.env ?? [])
+    env[each.name] = each.value?.replaceAll(/\$\((\w+)\)/g, (_, key: string) => env[key]!) ?? name
+  return { args: (container.args ?? []).map(localize), env: mapValues(env, localize) }
+}
+
+async function mountVolumes(
+  api: ControlPlane,
+  { metadata, spec }: Pod,
+  directory: string,
+): Promise<ReadonlyMap<string, string>> {
+  const mounts = new Map<string, string>()
+  for (const { name, mountPath } of spec.containers[0].volumeMounts) {
+    const { persistentVolumeClaim: claim, secret } = spec.volumes.find(
+      (each) => each.name === name,
+    )!
+    const owner = claim
+      ? (await api.call<Resource>(`persistentvolumeclaims/${claim.claimName}`)).metadata
+      : metadata
+    if (owner.deletionTimestamp && !spec.nodeName)
+      throw new Error(`unschedulable: ${owner.name} is being deleted`)
+    const path = join(directory, owner.uid, name)
+    await mkdir(path, { recursive: true })
+    const files = secret ? await readSecret(api, secret.secretName) : {}
+    for (const [file, content] of Object.entries(files)) await writeFile(join(path, file), content)
+    mounts.set(mountPath, path)
+  }
+  return mounts
+}
+
+async function readSecret(api: ControlPlane, name: string): Promise<Record<string, string>> {
+  return mapValues((await api.call<Resource>(`secrets/${name}`)).data ?? {}, atob)
+}
+
+function mapValues(
+  record: Readonly<Record<string, string>>,
+  map: (value: string) => string,
+): Record<string, string> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value)]))
+}

@@ -1,0 +1,126 @@
+/** A Helm release with mutual TLS, and a write load that records every acknowledged write. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { builtProgram } from '@coracle/tooling-processes'
+import { Authority } from '../authority.ts'
+import { directClient, listTexts } from '../direct-client.ts'
+import type { ControlPlane } from './control-plane.ts'
+import { addressOf } from './pod.ts'
+import { waitFor } from './wait.ts'
+
+export const DEPLOY: string = join(import.meta.dirname, '../../deploy')
+const CHART = join(DEPLOY, 'chart')
+const HOSTS = [0, 1, 2, 3, 4].map((ordinal) => addressOf(`coracle-${ordinal}`))
+
+export class Release implements AsyncDisposable {
+  readonly acknowledged: Set<string> = new Set()
+  readonly #api: ControlPlane
+  readonly #authority = new Authority()
+  readonly #root = this.#authority.issue({ commonName: 'root' })
+  readonly #clients = HOSTS.map((host) =>
+    directClient(`${host}:2379`, {
+      ca: this.#authority.ca,
+      cert: this.#root.cert,
+      key: this.#root.key,
+    }),
+  )
+  #attempts = 0
+
+  constructor(api: ControlPlane) {
+    this.#api = api
+  }
+
+  async createSecrets(): Promise<void> {
+    // The members' certificate names no user. Their outgoing connections come from 127.0.0.1.
+    const member = this.#authority.issue({ hosts: ['127.0.0.1', ...HOSTS] })
+    for (const [name, { cert, key }] of Object.entries({ member, root: this.#root })) {
+      const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.#authority.ca }
+      await this.#api.call('secrets', 'POST', { metadata: { name }, stringData })
+    }
+  }
+
+  async install(values: string, chart: string = CHART): Promise<void> {
+    const tls = '--set=tls.clientSecret=member,tls.peerSecret=member'
+    await this.#api.run('helm', 'install', 'coracle', chart, tls, `--set=${values}`)
+  }
+
+  async upgrade(values: string, ...flags: string[]): Promise<void> {
+    const args = ['--reuse-values', `--set=${values}`, ...flags]
+    await this.#api.run('helm', 'upgrade', 'coracle', CHART, ...args)
+  }
+
+  async uninstall(): Promise<void> {
+    await this.#api.run('helm', 'uninstall', 'coracle')
+    await this.#api.run('kubectl', 'delete', 'pvc', '-l', 'app.kubernetes.io/instance=coracle')
+    await waitFor('all pods are deleted', async () => {
+      assert.deepEqual((await this.#api.call<{ items: unknown[] }>('pods')).items, [])
+    })
+  }
+
+  /** Runs a client command as root. */
+  async coracle(...args: string[]): Promise<string> {
+    const env = {
+      ETCDCTL_ENDPOINTS: `https://${HOSTS[0]}:2379`,
+      ETCDCTL_CACERT: this.#authority.caFile,
+      ETCDCTL_CERT: this.#root.certFile,
+      ETCDCTL_KEY: this.#root.keyFile,
+      ETCDCTL_COMMAND_TIMEOUT: '60s',
+    }
+    const command = [builtProgram('main'), ...args]
+    return (await promisify(execFile)(process.execPath, command, { env })).stdout
+  }
+
+  async enableAuthentication(): Promise<void> {
+    await this.coracle('user', 'add', 'root', '--no-password')
+    await this.coracle('user', 'grant-role', 'root', 'root')
+    await this.coracle('auth', 'enable')
+  }
+
+  /** Waits for the rollout. All pods must then be voters of one cluster, and have every acknowledged write. */
+  async verify(replicas: number): Promise<void> {
+    await this.#api.run('kubectl', 'rollout', 'status', 'statefulset/coracle')
+    for (const client of this.#clients.slice(0, replicas)) {
+      const expected = [...this.acknowledged]
+      let found: ReadonlyMap<string, string> = new Map()
+      await waitFor(`a member serves reads, and lists ${replicas} voters`, async () => {
+        found = await listTexts(client, 'load/')
+        const { members } = await client.raw.call('etcdserverpb.Cluster/MemberList', {})
+        return members.length === replicas && members.every(({ isLearner }) => !isLearner)
+      })
+      const lost = expected.filter((key) => found.get(key) !== key)
+      assert.deepEqual(lost, [], 'acknowledged writes were lost')
+    }
+  }
+
+  /** Writes to every pod, even if it is not ready, until the result is disposed. */
+  startLoad(): AsyncDisposable {
+    const stop = new AbortController()
+    const writers = this.#clients.map(async (client) => {
+      while (!stop.signal.aborted) {
+        const key = `load/${this.#attempts++}`
+        const response = await client.put(key, key, { timeoutMs: 5_000 }).catch(() => null)
+        if (response !== null) this.acknowledged.add(key)
+        await sleep(response === null ? 500 : 25)
+      }
+    })
+    return {
+      async [Symbol.asyncDispose]() {
+        stop.abort()
+        await Promise.all(writers)
+      },
+    }
+  }
+
+  async awaitWrites(): Promise<void> {
+    const target = this.acknowledged.size + 50
+    await waitFor('more writes are acknowledged', () => this.acknowledged.size >= target)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()))
+    this.#authority[Symbol.dispose]()
+  }
+}
