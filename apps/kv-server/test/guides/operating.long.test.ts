@@ -112,7 +112,7 @@ systemctl restart coracle
   })
 
   test('to Kubernetes raises the quota', async () => {
-    const [configure, usage] = blocksOf('operate/kubernetes')
+    const [configure, usage] = blocksOf('operate/kubernetes').slice(-2)
     await c.run(configure)
     const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
     expect(metrics).toContain(`etcd_server_quota_backend_bytes ${8 * 2 ** 30}`)
