@@ -24,6 +24,8 @@ catalog:
   '@preact/signals': ^2.12.0
   '@types/d3-hierarchy': ^3.1.7
   '@types/damerau-levenshtein': ^1.0.2
+  '@types/express': ^5.0.0
+  '@types/express-session': ^1.18.0
   '@types/node': ^20.19.0
   '@types/pg': ^8.23.1
   '@types/ws': ^8.18.1

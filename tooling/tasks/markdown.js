@@ -1,10 +1,10 @@
-/** Reads links, headings and commands from a page of Markdown, for the site and for tests. */
+/** Extracts links, headings and code from Markdown, for the documentation site and tests. */
 
 /** @param {string} page */
 const withoutBlocks = (page) => page.replaceAll(/^ *```.*?^ *```$/gms, '')
 
 /**
- * The targets of all links and pictures, except URLs.
+ * Returns all link and image targets, except absolute URLs.
  * @param {string} page
  */
 export function linksOf(page) {
@@ -12,7 +12,7 @@ export function linksOf(page) {
 }
 
 /**
- * The anchor of a heading, made as GitHub makes it, so that a link works there and on the site.
+ * Returns a heading's GitHub-style anchor, so that links work both on GitHub and on the site.
  * @param {string} heading
  */
 export function anchorOf(heading) {
@@ -28,11 +28,12 @@ export function anchorsOf(page) {
 }
 
 /**
- * The lines that install our packages from a clone, with the names of these and of any others.
+ * Returns each `npm install … vendor` command, with its Coracle and third-party package names.
  * @param {string} page
  */
 export function findInstallLines(page) {
-  return [...page.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
+  const unwrapped = page.replaceAll(/ \\\n +/g, ' ')
+  return [...unwrapped.matchAll(/^npm install .*\$\(.* vendor (.+)\)(.*)/gm)].map(
     ([command, ours = '', others = '']) => ({
       command,
       ours: ours.split(' ').map((name) => `@coracle/${name}`),
@@ -42,12 +43,12 @@ export function findInstallLines(page) {
 }
 
 /**
- * The content of each block of code in one of these languages.
+ * Returns the contents of fenced code blocks, without list indentation.
  * @param {string} page
- * @param {readonly string[]} languages
+ * @param {readonly string[]} [languages] Defaults to all languages.
  */
 export function findBlocks(page, languages) {
-  return [...page.matchAll(/^```(\w*)\n(.*?)^```$/gms)]
-    .filter(([, language = '']) => languages.includes(language))
-    .map(([, , code = '']) => code)
+  return [...page.matchAll(/^( *)```(\w*)[^\n]*\n(.*?)^\1```$/gms)]
+    .filter(([, , language = '']) => languages?.includes(language) ?? true)
+    .map(([, indent, , code = '']) => code.replaceAll(new RegExp(`^${indent}`, 'gm'), ''))
 }

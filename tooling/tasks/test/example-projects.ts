@@ -1,4 +1,4 @@
-/** The project in which a reader of a page tries its examples. */
+/** Temporary projects for compiling and running documentation examples. */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,14 +17,14 @@ export function readPage(page: string): string {
   return readFileSync(join(root, page), 'utf8')
 }
 
-/** The packages that a text has its reader install, without their versions. */
+/** Returns the package names in a page's install commands, without versions. */
 export function installedBy(text: string): readonly string[] {
   return findInstallLines(text)
     .flatMap(({ ours, others }) => [...ours, ...others])
     .map((name) => name.replace(/@\d+$/, ''))
 }
 
-/** An empty project with these packages: ours as they were last built, and others from this package. */
+/** Creates a temporary project with symlinks to the given workspace and third-party packages. */
 export async function projectWith(names: Iterable<string>): Promise<string> {
   const project = await mkdtemp(join(tmpdir(), 'coracle-readme-'))
   onTestFinished(() => rm(project, { recursive: true }))

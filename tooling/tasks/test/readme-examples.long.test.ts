@@ -7,30 +7,34 @@ import { promisify } from 'node:util'
 import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
+import { stripTypes } from '../strip-types.js'
 import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
 
 interface Example {
   readonly page: string
   readonly code: string
   readonly installed: readonly string[]
-  /** The blocks of its page that it may import. */
+  /** Code blocks on the same page that the example can import. */
   readonly modules: readonly string[]
 }
 
 const run = promisify(execFile)
 const TIMEOUT_MS = 60_000
-/** A block that begins with its file's name is a module for the others, or a test for Vitest. */
-const MODULE = /^\/\/ ([\w-]+\.mjs)\n/
-const VITEST = /^\/\/ \S+\.test\.mjs: npx vitest run\n/
+/** A leading file name comment marks a block as an importable module or a Vitest test. */
+const MODULE = /^\/\/ ([\w-]+)\.mts\n/
+const VITEST = /^\/\/ \S+\.test\.mts: npx vitest run\n/
+/** Complete programs have imports, and print output or define tests. Other blocks are fragments. */
+const PROGRAM = /^import .*(console\.log|'node:test'|'vitest')/ms
 
-/** Resolves with the output. */
+/** Runs an example in an empty project and returns its stdout. */
 async function runExample({ code, installed, modules }: Omit<Example, 'page'>): Promise<string> {
   expect(code, 'Node 20 has no `using`').not.toMatch(/^\s*(await )?using /m)
-  expect(code, 'an example ends by itself').not.toContain('process.exit')
+  expect(code, 'examples must exit naturally').not.toContain('process.exit')
   const cwd = await projectWith(installed)
-  for (const module of modules) await writeFile(join(cwd, MODULE.exec(module)![1]!), module)
+  for (const module of modules)
+    await writeFile(join(cwd, `${MODULE.exec(module)![1]}.mjs`), stripTypes(module))
   const file = VITEST.test(code) ? 'example.test.mjs' : 'example.mjs'
-  await writeFile(join(cwd, file), code)
+  await writeFile(join(cwd, file), stripTypes(code))
   const args = VITEST.test(code) ? ['node_modules/vitest/vitest.mjs', 'run', '--no-color'] : [file]
   const options = {
     cwd,
@@ -43,7 +47,7 @@ async function runExample({ code, installed, modules }: Omit<Example, 'page'>): 
   return stdout
 }
 
-/** Gives an example the server that its reader has running. */
+/** Wraps a client example so that it connects to a temporary server. */
 function withServer({ code, installed, ...example }: Example): Example {
   const program = `
     import { startServer } from '@coracle/etcd-api'
@@ -56,25 +60,25 @@ function withServer({ code, installed, ...example }: Example): Example {
 function examplesOf(page: string): Example[] {
   const text = readPage(page)
   const installed = installedBy(text)
-  const blocks: string[] = findBlocks(text, ['js'])
+  const blocks: string[] = findBlocks(text, ['ts'])
   const modules = blocks.filter((code) => MODULE.test(code))
   return blocks
-    .filter((code) => !MODULE.test(code))
+    .filter((code) => !MODULE.test(code) && PROGRAM.test(code))
     .map((code) => ({ page, code, installed, modules }))
 }
 
 test.each([...folders])(
-  'the first example of %s runs and ends in an empty project',
+  'the first %s README example runs to completion in an empty project',
   { timeout: 2 * TIMEOUT_MS },
   async (name, folder) => {
     const page = await readFile(join(folder, 'README.md'), 'utf8')
-    const [, before = '', code = ''] = /^(.*?)```[jt]s\n(.*?)```/s.exec(page) ?? []
+    const [, before = '', code = ''] = /^(.*?)```ts\n(.*?)```/s.exec(page) ?? []
     expect(code).toContain(`from '${name}`)
     await runExample({ code, installed: installedBy(before), modules: [] })
   },
 )
 
-test("the README's example compiles in strict TypeScript, and runs twice on the same data", async () => {
+test('the root README example compiles and restarts on existing data', async () => {
   const page = readPage('README.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
   const ports = await freePorts(3)
@@ -94,25 +98,25 @@ test("the README's example compiles in strict TypeScript, and runs twice on the 
 })
 
 const REPLICAS = 'apps/docs/start/replica.md'
-/** It has a test file of its own. */
+/** Covered by service-pages.long.test.ts. */
 const SERVICE = 'apps/docs/start/service.md'
 const guides = ['apps/docs/start', 'apps/docs/build']
   .flatMap((part) => readdirSync(join(root, part)).map((name) => `${part}/${name}`))
   .filter((page) => page !== REPLICAS && page !== SERVICE)
 
 test.each(guides.flatMap(examplesOf))(
-  'example %$, of $page, passes its tests or prints what its comments say',
+  'example %$ in $page produces the documented output',
   { timeout: 2 * TIMEOUT_MS },
   async (example) => {
     const { code } = example
     const output = await runExample(code.includes('etcdClient(') ? withServer(example) : example)
-    const promised = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
-    expect(output).toEqual(promised ?? expect.stringMatching(/ pass [1-9]|Tests +[1-9]\d* passed/))
+    const expected = code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
+    expect(output).toEqual(expected ?? expect.stringMatching(/ pass [1-9]|Tests +[1-9]\d* passed/))
   },
 )
 
 test(
-  'the three replicas of the guide see all visits, and end on Ctrl-C',
+  'the replica tutorial converges on three processes and exits on SIGINT',
   { timeout: 2 * TIMEOUT_MS },
   async () => {
     const { code, installed } = examplesOf(REPLICAS)[0]!
@@ -120,9 +124,9 @@ test(
     const cwd = await projectWith(installed)
     const program = code.replaceAll(
       /:700(\d)/g,
-      (_, place: string) => `:${ports[Number(place) - 1]}`,
+      (_, digit: string) => `:${ports[Number(digit) - 1]}`,
     )
-    await writeFile(join(cwd, 'visits.mjs'), program)
+    await writeFile(join(cwd, 'visits.mjs'), stripTypes(program))
     const options = { cwd, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const
     const replicas = ports.map((port) => run(process.execPath, ['visits.mjs', port], options))
     const lists: string[] = []

@@ -1,4 +1,4 @@
-/** The two pages that run a service on three embedded members, followed as their reader would. */
+/** End-to-end tests for the embedded server tutorial and production guide. */
 import { type ChildProcess, exec, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rename, writeFile } from 'node:fs/promises'
@@ -7,12 +7,13 @@ import { promisify } from 'node:util'
 import { freePorts } from '@coracle/tooling-test-support'
 import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
+import { stripTypes } from '../strip-types.js'
 import { installedBy, projectWith, readPage, root } from './example-projects.ts'
 
-const PATIENTLY = { timeout: 60_000, interval: 200 }
+const POLLING = { timeout: 60_000, interval: 200 }
 const LONG = { timeout: 240_000 }
 const MEMBERS = [0, 1, 2]
-/** A request that makes its call only after the signal to stop, and one that tells whether it has arrived. */
+/** `/slow` starts a transaction after SIGTERM. `/arrived` succeeds once `/slow` is in flight. */
 const SLOW_ROUTES = `let arrived
 const routes = {
   'GET /arrived': () => arrived.toString(),
@@ -23,15 +24,18 @@ const routes = {
     return await db.transaction(placeOrder)
   },`
 
-/** Writes the programs of the page into a new project. Their elections and backups are quicker than by default. */
+/** Writes the page's programs to a new project, adding test routes and shorter timers. */
 async function prepare(page: string, files: readonly string[]): Promise<string> {
   const cwd = await projectWith(installedBy(page))
-  const programs: string[] = findBlocks(page, ['js'])
+  const programs: string[] = findBlocks(page, ['ts', 'js']).map(stripTypes)
   expect(programs).toHaveLength(files.length)
   for (const [at, code] of programs.entries())
     await writeFile(
       join(cwd, files[at]!),
-      code.replace('startEmbedded({', '$& tickMs: 40,').replace('backup: {', '$& intervalMs: 200,'),
+      code
+        .replace('startEmbedded({', '$& tickMs: 40,')
+        .replace('backup: {', '$& intervalMs: 200,')
+        .replace('const routes = {', SLOW_ROUTES),
     )
   return cwd
 }
@@ -54,8 +58,8 @@ async function stop(child: ChildProcess, signal: NodeJS.Signals): Promise<number
   return child.exitCode
 }
 
-/** The body of the answer. A request that fails is repeated, as the pages tell clients to do. */
-async function ask(
+/** Retries a request until it succeeds, and returns the response body. */
+async function fetchText(
   port: number,
   request: string,
   headers: Record<string, string> = {},
@@ -67,11 +71,11 @@ async function ask(
     body = await response.text()
     return response.status
   }
-  await expect.poll(send, PATIENTLY).toBe(200)
+  await expect.poll(send, POLLING).toBe(200)
   return body.trim()
 }
 
-/** Resolves when the archive has the latest write to the database with this name. */
+/** Waits until the database's latest write is backed up. */
 async function awaitBackup(clientPort: number, database: string): Promise<void> {
   const fetchFirst = async (range: object): Promise<{ value: string; mod_revision: string }> => {
     const request = { method: 'POST', body: JSON.stringify(range) }
@@ -82,49 +86,45 @@ async function awaitBackup(clientPort: number, database: string): Promise<void> 
   const latest = await fetchFirst({ ...keys, sort_target: 'MOD', sort_order: 'DESCEND' })
   const fetchSaved = async (): Promise<number> =>
     JSON.parse(atob((await fetchFirst({ key: btoa('.coracle/backup/status') })).value)).revision
-  await expect.poll(fetchSaved, PATIENTLY).toBeGreaterThanOrEqual(Number(latest.mod_revision))
+  await expect.poll(fetchSaved, POLLING).toBeGreaterThanOrEqual(Number(latest.mod_revision))
 }
 
+test('the tutorial service recovers from a crash and an accidental deletion', LONG, async () => {
+  const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
+  const ports: Record<string, number[]> = { 71: peers, 72: clients, 81: web }
+  const page = readPage('apps/docs/start/service.md')
+    .replaceAll(
+      /(\d\d)00 \+ (\w+)/g,
+      (_, kind: string, n: string) => `[${ports[kind]!.join()}][${n} - 1]`,
+    )
+    .replaceAll(':7201', `:${clients[0]}`)
+  const cwd = await prepare(page, ['notes.mjs'])
+  const startMember = (at: number): ChildProcess => start(['notes.mjs', `${at + 1}`], { cwd })
+
+  const first = MEMBERS.map(startMember)
+  expect(await fetchText(web[0]!, 'PUT /milk')).toBe('milk')
+  for (const port of web) expect(await fetchText(port, 'GET /')).toBe('milk')
+  await stop(first[0]!, 'SIGKILL')
+  expect(await fetchText(web[1]!, 'PUT /oars')).toBe('milk oars')
+  first[0] = startMember(0)
+  expect(await fetchText(web[0]!, 'GET /')).toBe('milk oars')
+
+  const coracle = `"${process.execPath}" "${join(root, 'apps/kv-server/dist/main.js')}"`
+  const [, putBack] = /^coracle (backup put-back .*\n.*)/m.exec(page)!
+  await awaitBackup(clients[0]!, 'app')
+  const before = new Date().toISOString()
+  expect(await fetchText(web[2]!, 'DELETE /oars')).toBe('milk')
+  await promisify(exec)(`${coracle} ${putBack} --yes`, { cwd, env: { before } })
+  expect(await fetchText(web[0]!, 'GET /')).toBe('milk oars')
+  expect(await Promise.all(first.map((child) => stop(child, 'SIGINT')))).toEqual([0, 0, 0])
+})
+
 test(
-  'the first service outlives a process, ends on Ctrl-C, and has a deletion undone',
+  'the production service keeps its data across a restart, a restore and quorum recovery',
   LONG,
   async () => {
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
-    const ports: Record<string, number[]> = { 71: peers, 72: clients, 81: web }
-    const page = readPage('apps/docs/start/service.md')
-      .replaceAll(
-        /(\d\d)00 \+ (\w+)/g,
-        (_, kind: string, n: string) => `[${ports[kind]!.join()}][${n} - 1]`,
-      )
-      .replaceAll(':7201', `:${clients[0]}`)
-    const cwd = await prepare(page, ['notes.mjs'])
-    const startMember = (at: number): ChildProcess => start(['notes.mjs', `${at + 1}`], { cwd })
-
-    const first = MEMBERS.map(startMember)
-    expect(await ask(web[0]!, 'PUT /milk')).toBe('milk')
-    for (const port of web) expect(await ask(port, 'GET /')).toBe('milk')
-    await stop(first[0]!, 'SIGKILL')
-    expect(await ask(web[1]!, 'PUT /oars')).toBe('milk oars')
-    first[0] = startMember(0)
-    expect(await ask(web[0]!, 'GET /')).toBe('milk oars')
-
-    const coracle = `"${process.execPath}" "${join(root, 'apps/kv-server/dist/main.js')}"`
-    const [, putBack] = /^coracle (backup put-back .*\n.*)/m.exec(page)!
-    await awaitBackup(clients[0]!, 'app')
-    const before = new Date().toISOString()
-    expect(await ask(web[2]!, 'DELETE /oars')).toBe('milk')
-    await promisify(exec)(`${coracle} ${putBack} --yes`, { cwd, env: { before } })
-    expect(await ask(web[0]!, 'GET /')).toBe('milk oars')
-    expect(await Promise.all(first.map((child) => stop(child, 'SIGINT')))).toEqual([0, 0, 0])
-  },
-)
-
-test(
-  'the service for production keeps its orders through a rollout and two disasters',
-  LONG,
-  async () => {
-    const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
-    const page = readPage('apps/docs/operate/service.md').replace('const routes = {', SLOW_ROUTES)
+    const page = readPage('apps/docs/operate/service.md')
     const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
     const founders = peers.map((port) => `127.0.0.1:${port}`)
     const optionsOf = (at: number) => ({
@@ -141,22 +141,22 @@ test(
     })
     const startMember = (at: number): ChildProcess => start(['service.mjs'], optionsOf(at))
     const order = (at: number, key: string): Promise<string> =>
-      ask(web[at]!, 'POST /orders', { 'idempotency-key': key })
+      fetchText(web[at]!, 'POST /orders', { 'idempotency-key': key })
 
     let processes = MEMBERS.map(startMember)
-    for (const port of web) await ask(port, 'GET /ready')
+    for (const port of web) await fetchText(port, 'GET /ready')
     const id = await order(0, 'first')
 
     const slow = fetch(`http://127.0.0.1:${web[0]}/slow`, { method: 'POST' })
-    await ask(web[0]!, 'GET /arrived')
+    await fetchText(web[0]!, 'GET /arrived')
     expect(await stop(processes[0]!, 'SIGTERM')).toBe(0)
     const { status, headers } = await slow
     expect([status, headers.get('connection')]).toEqual([200, 'close'])
     expect(await order(1, 'first')).toBe(id)
     processes[0] = startMember(0)
-    expect(await ask(web[0]!, 'GET /orders')).toBe('2')
+    expect(await fetchText(web[0]!, 'GET /orders')).toBe('2')
     await awaitBackup(clients[0]!, 'shop')
-    const metrics = await ask(web[0]!, 'GET /metrics')
+    const metrics = await fetchText(web[0]!, 'GET /metrics')
     for (const name of page.match(/coracle_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `)
 
     for (const [action, emptied, restarted] of [
@@ -167,7 +167,7 @@ test(
       for (const at of emptied) await rename(join(cwd, `data-${at}`), join(cwd, `${action}-${at}`))
       await promisify(execFile)(process.execPath, ['rescue.mjs', action], optionsOf(0))
       processes = restarted.map(startMember)
-      for (const at of restarted) expect(await ask(web[at]!, 'GET /orders')).toBe('2')
+      for (const at of restarted) expect(await fetchText(web[at]!, 'GET /orders')).toBe('2')
     }
   },
 )

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { findBlocks } from '../markdown.js'
+import { stripTypes } from '../strip-types.js'
 import { installedBy, projectWith, readPage } from './example-projects.ts'
 
 const run = promisify(execFile)
@@ -24,11 +25,11 @@ async function nodeWithSqlite(cwd: string): Promise<string> {
 test('the SQLite state machine in the guide passes the conformance suite', async () => {
   const page = readPage('apps/docs/build/state-machine.md')
   const cwd = await projectWith(installedBy(page))
-  const blocks: string[] = findBlocks(page, ['js'])
-  for (const file of ['events.mjs', 'events-test.mjs'])
+  const blocks: string[] = findBlocks(page, ['ts'])
+  for (const name of ['events', 'events-test'])
     await writeFile(
-      join(cwd, file),
-      blocks.find((code) => code.startsWith(`// ${file}\n`))!,
+      join(cwd, `${name}.mjs`),
+      stripTypes(blocks.find((code) => code.startsWith(`// ${name}.mts\n`))!),
     )
   const { stdout } = await run(await nodeWithSqlite(cwd), ['events-test.mjs'], { cwd, env: {} })
   expect(stdout).toContain('durableIndex is correct after a restore')

@@ -1,22 +1,27 @@
-/** The beginnings of the READMEs, which are what a new user tries first. */
+/** Loads and runs the introductory examples from package READMEs. */
 import { match } from 'node:assert/strict'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { findBlocks, findInstallLines } from '../markdown.js'
+import { stripTypes } from '../strip-types.js'
 
 export const REPLICA_EXAMPLE = { ...readExample('replica'), prints: /^1$/m }
 
-/** The examples that are tried with every package manager, runtime and test runner. */
+/** Examples tested with every package manager, runtime and test runner. */
 export const MAIN_EXAMPLES = [
   { ...readExample('tables'), prints: /A1.*ada/s },
   REPLICA_EXAMPLE,
   { ...readExample('coordination'), prints: /^paid with token \d+$/m },
 ]
 
-/** The install line and the first example of a library's README. */
+/** Returns a README's install command and first example, converted to JavaScript. */
 function readExample(name) {
   const page = readFileSync(`packages/${name}/README.md`, 'utf8')
-  return { name, install: findInstallLines(page)[0].command, code: findBlocks(page, ['js'])[0] }
+  return {
+    name,
+    install: findInstallLines(page)[0].command,
+    code: stripTypes(findBlocks(page, ['ts'])[0]),
+  }
 }
 
 /** `runtime` is the command that runs a file, such as `node`. */
@@ -26,13 +31,13 @@ export async function runExample(project, { name, code, prints }, runtime) {
   match(await project.run(`${runtime} ${name}.mjs`), prints)
 }
 
-/** The example of `replica` would go on counting where its last run ended. */
+/** Resets the `replica` example, whose counter persists between runs. */
 export function removeData(project) {
   rmSync(join(project.folder, 'data'), { recursive: true, force: true })
 }
 
-/** Splits a module into its imports and the rest, which can then be the body of a function. */
+/** Splits a module into its imports and a body that can be wrapped in a function. */
 export function splitImports(code) {
-  const IMPORT = /^import .*\n/gm
+  const IMPORT = /^import [^;]*;\n/gm
   return { imports: code.match(IMPORT).join(''), body: code.replaceAll(IMPORT, '') }
 }

@@ -89,8 +89,8 @@ async function tryCopies(project) {
 
 async function tryTestRunners(project) {
   // The first line of a recipe names its file and the command that runs it.
-  const recipes = findBlocks(readFileSync('packages/etcd-api/README.md', 'utf8'), ['js'])
-    .map((code) => /^\/\/ (\S+\.test\.js): (.+)\n[^]*/.exec(code))
+  const recipes = findBlocks(readFileSync('packages/etcd-api/README.md', 'utf8'), ['ts', 'js'])
+    .map((code) => /^\/\/ (\S+\.test\.(?:mts|js)): (.+)\n[^]*/.exec(code))
     .filter((recipe) => recipe !== null)
   equal(recipes.length, 2, 'the README of etcd-api has a recipe for Vitest and one for Jest')
   for (const [code, file, command] of recipes) {
@@ -99,7 +99,7 @@ async function tryTestRunners(project) {
   }
   for (const { name, code } of MAIN_EXAMPLES) {
     const { imports, body } = splitImports(code)
-    const requires = imports.replaceAll(/import (.*) from (.*)/g, 'const $1 = require($2)')
+    const requires = imports.replaceAll(/import ([^;]*) from (.*);/g, 'const $1 = require($2);')
     project.write(`examples/${name}.test.js`, `${requires}${asTest(body)}`)
   }
   await runJest(project, 'examples/')
@@ -200,11 +200,18 @@ async function tryEsbuild(project, home) {
 
 async function tryNextJs({ home }) {
   const project = newProject(home)
-  await project.installTools('next@16', 'react@19', 'react-dom@19')
+  await project.installTools(
+    'next@16',
+    'react@19',
+    'react-dom@19',
+    'typescript@5',
+    '@types/react@19',
+    '@types/node@20',
+  )
   await project.run(REPLICA_EXAMPLE.install)
   // The first line of each block names its file.
-  for (const code of findBlocks(PAGE, ['js', 'jsx']))
-    project.write(code.match(/\S+\.m?js/)[0], code)
+  for (const code of findBlocks(PAGE, ['ts', 'tsx', 'js', 'jsx']))
+    project.write(code.match(/\S+\.m?[jt]sx?/)[0], code)
   project.write(
     'app/layout.js',
     'export default ({ children }) => <html><body>{children}</body></html>',

@@ -1,0 +1,112 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import ts from 'typescript'
+import { expect, test } from 'vitest'
+import { findBlocks } from '../markdown.js'
+import { AMBIENT_MODULES, CONTEXTS } from './example-contexts.ts'
+import { folders, installedBy, projectWith, readPage, root } from './example-projects.ts'
+
+const MAX_COLUMNS = 80
+/** A leading comment can name an example's file, so that other examples can import it. */
+const FILE_NAME = /^\/\/ (\S+\.m?ts)\b/
+const compilerOptions = {
+  strict: true,
+  module: 'nodenext',
+  target: 'esnext',
+  lib: ['esnext'],
+  types: ['node'],
+  allowImportingTsExtensions: true,
+  skipLibCheck: true,
+  noEmit: true,
+}
+
+function listPages(...patterns: string[]): string[] {
+  const args = ['ls-files', '-co', '--exclude-standard', ...patterns]
+  return execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim().split('\n')
+}
+
+/** Returns the names that a module imports or declares at the top level. */
+function topLevelNames(code: string): string[] {
+  const names: string[] = []
+  function visit(node: ts.Node): void {
+    const name = ts.getNameOfDeclaration(node as ts.Declaration)
+    if (name === undefined) node.forEachChild(visit)
+    else if (ts.isIdentifier(name)) names.push(name.text)
+    else name.forEachChild(visit)
+  }
+  const declarations = [
+    ts.isImportDeclaration,
+    ts.isVariableStatement,
+    ts.isFunctionDeclaration,
+    ts.isTypeAliasDeclaration,
+  ]
+  for (const statement of ts.createSourceFile('example.mts', code, ts.ScriptTarget.Latest)
+    .statements)
+    if (declarations.some((matches) => matches(statement))) visit(statement)
+  return names
+}
+
+/** Yields the path and source of each file needed to compile a page's examples. */
+function* sourceFiles(page: string): Generator<[string, string]> {
+  const context = CONTEXTS.get(page) ?? ''
+  const provided = topLevelNames(context)
+  yield [`${page}/context.mts`, `${context}\nexport { ${provided.join()} }`]
+  for (const [index, code] of findBlocks(readPage(page), ['ts']).entries()) {
+    const file = FILE_NAME.exec(code)?.[1]
+    if (file !== undefined) {
+      yield [`${page}/${file}`, code]
+      continue
+    }
+    const declared = topLevelNames(code)
+    const missing = provided.filter((name) => !declared.includes(name))
+    // Appending the import preserves line numbers in compiler errors.
+    yield [
+      `${page}/example-${index + 1}.mts`,
+      `${code}import { ${missing.join()} } from './context.mts'`,
+    ]
+  }
+}
+
+test('user-facing TypeScript examples compile in strict mode', async () => {
+  const pages = listPages(
+    '*README.md',
+    'apps/docs/*.md',
+    ':!apps/docs/design',
+    ':!apps/docs/internals',
+  )
+  const thirdParty = pages
+    .map(readPage)
+    .flatMap(installedBy)
+    .filter((name) => !name.startsWith('@coracle/'))
+  const cwd = await projectWith([...folders.keys(), ...thirdParty, '@types/node'])
+  const files = new Map([
+    ['tsconfig.json', JSON.stringify({ compilerOptions })],
+    ['ambient.d.ts', AMBIENT_MODULES],
+    ...pages.flatMap((page) => [...sourceFiles(page)]),
+  ])
+  for (const [file, code] of files) {
+    await mkdir(dirname(join(cwd, file)), { recursive: true })
+    await writeFile(join(cwd, file), code)
+  }
+  const tsc = join(root, 'node_modules/.bin/tsc')
+  const { stdout, status } = spawnSync(tsc, ['--pretty', 'false'], { cwd, encoding: 'utf8' })
+  expect(stdout).toBe('')
+  expect(status).toBe(0)
+})
+
+test(`code blocks in the manual fit in ${MAX_COLUMNS} columns`, () => {
+  const tooLong = listPages('README.md', 'packages/*/README.md', 'apps/docs/*.md').flatMap(
+    (page) => {
+      const text = readPage(page)
+      // Mermaid blocks are rendered as diagrams, so their source width does not matter.
+      const diagrams = findBlocks(text, ['mermaid'])
+      return findBlocks(text)
+        .filter((code) => !diagrams.includes(code))
+        .flatMap((code) => code.split('\n'))
+        .filter((line) => line.length > MAX_COLUMNS)
+        .map((line) => `${page}: ${line}`)
+    },
+  )
+  expect(tooLong).toEqual([])
+})

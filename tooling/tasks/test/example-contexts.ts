@@ -1,0 +1,112 @@
+/** Declarations for names that documentation fragments use without defining. */
+import { findBlocks } from '../markdown.js'
+import { readPage } from './example-projects.ts'
+
+/** Types for modules that are unavailable on Node 20. */
+export const AMBIENT_MODULES = `
+  declare module '@harperfast/rocksdb-js'
+  declare module 'node:sqlite' {
+    type Value = null | number | bigint | string | Uint8Array
+    export class DatabaseSync {
+      constructor(path: string)
+      exec(sql: string): void
+      close(): void
+      prepare(sql: string): {
+        run(...values: Value[]): { lastInsertRowid: number | bigint }
+        get(): Record<string, Value> | undefined
+        all(): Record<string, Value>[]
+      }
+    }
+  }`
+
+const TABLES = `
+  import { createReadStream } from 'node:fs'
+  import { restoreEmbeddedAt, startEmbedded } from '@coracle/embedded'
+  import { database, JobError, queue, table, typed } from '@coracle/tables'
+  import type { OpenDatabase, TransactionTables } from '@coracle/tables'
+  declare const db: OpenDatabase<typeof tables>
+  declare const id: string, cursor: string | undefined`
+
+const HELP_DESK = `${TABLES}
+  const tables = {
+    users: table(),
+    orders: table<{ price: number }>(),
+    tickets: table<typeof ticket, [string, string]>(),
+    hooks: queue<{ tenant: string; id: string }>(),
+  }
+  declare const tenant: string, ticket: { title: string }
+  declare function deliver(hook: { tenant: string; id: string }): Promise<void>
+  declare function findUrl(tenant: string): Promise<string>`
+
+const SHOP = `${TABLES}
+  import { coordination } from '@coracle/coordination'
+  const tables = {
+    stock: table<{ count: number }>(),
+    orders: table({
+      schema: typed<{ buyer: string; item: string }>(),
+      indexes: { byBuyer: { on: ['buyer'] } },
+    }),
+  }
+  declare const buyer: string, item: string, header: string, signal: AbortSignal
+  declare const response: import('node:http').ServerResponse
+  declare const lock: ReturnType<typeof coordination>['lock']
+  declare function chargeAll(tx: TransactionTables<typeof tables>): void
+  declare function placeOrder(tx: TransactionTables<typeof tables>): string`
+
+const NODE_LAYERS = `
+  import type { Membership, Storage, Transport } from '@coracle/raft-core'
+  declare const membership: Membership, storage: Storage, transport: Transport`
+
+const GUIDES = {
+  'apps/docs/build/jobs.md': HELP_DESK,
+  'apps/docs/build/observing-tables.md': HELP_DESK,
+  'apps/docs/build/tables.md': SHOP,
+  'apps/docs/operate/backup.md': HELP_DESK,
+  'apps/docs/start/choosing.md': `${firstExample('raft-core')}
+    declare const id: string, stateMachine: StateMachine`,
+}
+
+const READMES = {
+  cluster: `${firstExample('cluster')}
+    declare function sendPendingMail(signal: AbortSignal): Promise<void>`,
+  coordination: `${firstExample('coordination')}
+    declare const signal: AbortSignal`,
+  embedded: `${firstExample('embedded')}
+    import { createReadStream, createWriteStream } from 'node:fs'
+    import { pipeline } from 'node:stream/promises'
+    import { restoreEmbedded, restoreEmbeddedAt } from '@coracle/embedded'
+    declare const app: import('fastify').FastifyInstance`,
+  'etcd-api': `${NODE_LAYERS}
+    import { kvStateMachine } from '@coracle/kv-state-machine'
+    import { startNode } from '@coracle/raft-core'
+    const stateMachine = kvStateMachine()
+    const node = await startNode({ id: 'a', stateMachine, storage, transport })`,
+  'etcd-client': `${firstExample('etcd-client')}
+    declare const endpoints: string[]`,
+  'kv-state-machine': NODE_LAYERS,
+  'raft-core': firstExample('raft-core'),
+  replica: `${firstExample('replica')}
+    ${firstExample('replica', 'const jobs =')}
+    import { z } from 'zod'
+    const orders = defineMachine({ initial: () => ({}), commands: { dropOldOrders() {} } })
+    const shop = await startReplica(orders, { location: '' })
+    declare const idempotencyKey: string, anotherKey: string`,
+  simulator: `
+    import { simulate, type Workload } from '@coracle/simulator'
+    import { memoryDisk } from '@coracle/storage-memory'
+    import { memoryNetwork } from '@coracle/transport-memory'
+    declare const workload: Required<Workload<string, string>>
+    const { open, draw, encode, model } = workload`,
+  tables: HELP_DESK,
+}
+
+/** Maps a page path to a module whose top-level names are in scope for that page's examples. */
+export const CONTEXTS: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(GUIDES),
+  ...Object.entries(READMES).map(([name, code]) => [`packages/${name}/README.md`, code] as const),
+])
+
+function firstExample(name: string, containing = ''): string {
+  const blocks: string[] = findBlocks(readPage(`packages/${name}/README.md`), ['ts'])
+  return blocks.find((code) => code.includes(containing))!
+}
