@@ -5,6 +5,7 @@ export default library({
   protocol: 'src/protocol/index.ts',
   codec: 'src/codec/index.ts',
   checks: 'src/checks.ts',
+  log: 'src/log.ts',
   transport: 'src/transport/index.ts',
   conformance: 'src/conformance/index.ts',
 })

@@ -19,7 +19,7 @@ export {
 } from './data/offline.ts'
 export { checkBumps, raise } from './data/raise.ts'
 export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
-export { consoleLog, guardLog, type Log, type LogEvent } from './log.ts'
+export { consoleLog, guardLog, type Log, type LogEvent } from '@coracle/raft-core/log'
 export type { Leadership } from './member/lead.ts'
 export type { Member, Operations, RunningMember } from './member/member.ts'
 export { startMember } from './member/start-member.ts'

@@ -16,7 +16,7 @@ import {
 } from '@coracle/raft-core/checks'
 import type { DiskSpace } from '@coracle/storage-file'
 import { resolveNumbers } from '@coracle/raft-core/transport'
-import { consoleLog, guardLog, type Log } from './log.ts'
+import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
 import type { SocketOptions } from './network/sockets.ts'
 import type { Network } from './network/network.ts'
 import { name as nonEmpty, optional } from './shape.ts'

@@ -1,8 +1,8 @@
 /** The options of a runner, and what its parts share. */
 import { randomUUID } from 'node:crypto'
-import { consoleLog, guardLog, type Log } from '@coracle/cluster'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
+import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
 import type { Archive } from '../archive/archive.ts'
 import { type ArchiveOptions, checkArchiveOptions, resolveScratch } from '../archive/open.ts'
 

@@ -1,5 +1,5 @@
 import { type DiskSpace, diskSpace } from '@coracle/storage-file'
-import type { Log } from '../log.ts'
+import type { Log } from '@coracle/raft-core/log'
 
 /**
  * Lets the files of a member outlast a full disk or a lack of descriptors, and logs both.

@@ -1,4 +1,9 @@
-import { bindContext } from '@coracle/raft-core'
+/**
+ * The operator log that `@coracle/cluster` and `@coracle/backup` share.
+ *
+ * @packageDocumentation
+ */
+import { bindContext } from './async-context.ts'
 
 /** An event for operators. The `type` and the `fields` are part of the API; the message may change. */
 export interface LogEvent {
