@@ -10,7 +10,11 @@ import {
   type RunningMember,
   startMember,
 } from '@coracle/cluster'
-import { type ClusteredServer, type EtcdServerOptions, startServer } from '@coracle/etcd-api'
+import {
+  type ClusteredServer,
+  type EtcdServerOptions,
+  startClusteredServer,
+} from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
@@ -129,21 +133,37 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const page = new MetricsPage(log, systemEnvironment())
   const metrics = page.ofServer
   try {
-    const server = await startServer({
-      listen: listenClients,
-      corsOrigins,
-      ...(browserHosts === undefined ? {} : { browserHosts }),
-      limits: {
-        quotaBackendBytes: QUOTA_BYTES,
-        maxTxnOps: MAX_TXN_OPS,
-        ...limits,
-        maxRequestBytes,
+    const server = await startClusteredServer(
+      {
+        listen: listenClients,
+        corsOrigins,
+        ...(browserHosts === undefined ? {} : { browserHosts }),
+        limits: {
+          quotaBackendBytes: QUOTA_BYTES,
+          maxTxnOps: MAX_TXN_OPS,
+          ...limits,
+          maxRequestBytes,
+        },
+        auth,
+        audit,
+        slowRequests,
+        ...(autoCompaction === null ? {} : { autoCompaction }),
+        cluster: (parts) =>
+          startMember({
+            maxCommandBytes: maxRequestBytes,
+            ...member,
+            ...parts,
+            location,
+            space,
+            wrapNetwork: forwarding.wrapNetwork,
+            wrapStorage: (storage) => metrics.measureStorage(storage),
+            trace(event) {
+              parts.trace?.(event)
+              member.trace?.(event)
+            },
+          }),
       },
-      auth,
-      audit,
-      slowRequests,
-      ...(autoCompaction === null ? {} : { autoCompaction }),
-      parts: {
+      {
         name: member.address,
         stateMachine: keys.stateMachine,
         forward: forwarding.forward,
@@ -153,21 +173,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },
-      cluster: (parts) =>
-        startMember({
-          maxCommandBytes: maxRequestBytes,
-          ...member,
-          ...parts,
-          location,
-          space,
-          wrapNetwork: forwarding.wrapNetwork,
-          wrapStorage: (storage) => metrics.measureStorage(storage),
-          trace(event) {
-            parts.trace?.(event)
-            member.trace?.(event)
-          },
-        }),
-    })
+    )
     forwarding.server = server
     page.add(() => formatMetrics(server.member.health()))
     const embedded = toEmbedded(server, keys, startBackup?.(server))

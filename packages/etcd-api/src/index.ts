@@ -14,10 +14,11 @@ export {
   startServer,
   type StartServerOptions,
 } from './embedded/start-server.ts'
-export type {
-  ClusteredServer,
-  ClusteredServerOptions,
-  StartedMember,
+export {
+  type ClusteredServer,
+  type ClusteredServerOptions,
+  startClusteredServer,
+  type StartedMember,
 } from './embedded/clustered-server.ts'
 export {
   type ClusterMember,

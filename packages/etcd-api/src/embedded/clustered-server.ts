@@ -17,7 +17,7 @@ import { embeddedAccess } from '../server/http/access-control.ts'
 import { type EtcdServerOptions, type RunningEtcdServer, serveEtcd } from '../server/server.ts'
 import { Clients } from './clients.ts'
 import type { Controls } from './controls.ts'
-import { type EmbeddedOptions, type Member, publish } from './member.ts'
+import { checkEmbedded, type EmbeddedOptions, type Member, publish } from './member.ts'
 
 const REPUBLISH_MS = 100
 
@@ -40,20 +40,17 @@ export interface ClusteredServerOptions<Started extends StartedMember>
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
   ) => Promise<Started>
-  /**
-   * For `@coracle/embedded`, which disposes the state machine after the server.
-   *
-   * @internal
-   */
-  readonly parts?: Pick<
-    EtcdServerOptions,
-    'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
-  > & {
-    /** In the member list. Default: the id. */
-    readonly name: string | undefined
-    /** If false, the server starts before its name is in that list. */
-    readonly waitForMajority: boolean
-  }
+}
+
+/** For `@coracle/embedded`, which disposes the state machine after the server. */
+type MemberParts = Pick<
+  EtcdServerOptions,
+  'stateMachine' | 'forward' | 'statistics' | 'metrics' | 'isDiskFull' | 'serverVersion'
+> & {
+  /** In the member list. Default: the id. */
+  readonly name: string | undefined
+  /** If false, the server starts before its name is in that list. */
+  readonly waitForMajority: boolean
 }
 
 /** Without `reset` and `advanceTime`, which would end the locks of other processes. */
@@ -63,10 +60,17 @@ export interface ClusteredServer<Started extends StartedMember>
   readonly member: Started
 }
 
+/**
+ * Starts a cluster member with `options.cluster`, and serves the etcd API on it.
+ *
+ * @internal
+ */
 export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
+  parts?: MemberParts,
 ): Promise<ClusteredServer<Started>> {
-  const { cluster, listen = [], parts, ...others } = options
+  checkEmbedded(options)
+  const { cluster, listen = [], ...others } = options
   checkFunction('cluster', cluster)
   if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
   const { environment = systemEnvironment() } = options
