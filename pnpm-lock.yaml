@@ -766,9 +766,6 @@ importers:
 
   packages/backup:
     dependencies:
-      '@coracle/cluster':
-        specifier: workspace:^
-        version: link:../cluster
       '@coracle/coordination':
         specifier: workspace:^
         version: link:../coordination
@@ -808,6 +805,9 @@ importers:
 
   packages/cluster:
     dependencies:
+      '@coracle/etcd-protocol':
+        specifier: workspace:^
+        version: link:../etcd-protocol
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
@@ -891,6 +891,9 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:^
         version: link:../etcd-api
+      '@coracle/etcd-protocol':
+        specifier: workspace:^
+        version: link:../etcd-protocol
       '@coracle/kv-state-machine':
         specifier: workspace:^
         version: link:../kv-state-machine
@@ -1165,6 +1168,9 @@ importers:
       '@coracle/etcd-client':
         specifier: workspace:^
         version: link:../etcd-client
+      '@coracle/etcd-protocol':
+        specifier: workspace:^
+        version: link:../etcd-protocol
     devDependencies:
       '@coracle/backup':
         specifier: workspace:*

@@ -1,4 +1,5 @@
 /** The health of a cluster as one member sees it, and the same as metrics. */
+import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { ClusterId, LogIndex, NodeId, Peer, Term } from '@coracle/raft-core'
 
 export interface Health {
@@ -100,17 +101,5 @@ export function toMetrics(health: Health): readonly Metric[] {
  * response.end(formatMetrics(member.health()))
  */
 export function formatMetrics(health: Health): string {
-  const lines = toMetrics(health).flatMap(({ name, help, type, samples }) => [
-    `# HELP ${name} ${help}`,
-    `# TYPE ${name} ${type}`,
-    ...samples.map(({ labels, value }) => `${name}${formatLabels(labels)} ${value}`),
-  ])
-  return `${lines.join('\n')}\n`
-}
-
-function formatLabels(labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(
-    ([name, value]) => `${name}="${value.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`,
-  )
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+  return formatFamilies(toMetrics(health))
 }

@@ -1,14 +1,13 @@
 /** One page of metrics for a process: those of its server, of its cluster, and of what the service adds. */
 import type { Log } from '@coracle/cluster'
 import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
+import { mergeMetrics } from '@coracle/etcd-protocol/metrics'
 import type { Environment } from '@coracle/raft-core'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'
 
 /** Returns metrics in the text format of Prometheus, as `metrics` of a database of tables does. */
 export type MetricsSource = () => string | Promise<string>
 
-/** What a line is about: the help or the type of a metric, or a series. */
-const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
 /** Half the time for which Prometheus waits by default. */
 const SOURCE_TIMEOUT_MS = 5_000
 
@@ -35,7 +34,7 @@ export class MetricsPage {
 
   async #addSources(own: string): Promise<string> {
     const texts = await Promise.all(Array.from(this.#sources, (source) => this.#ask(source)))
-    return merge([own, ...texts])
+    return mergeMetrics([own, ...texts])
   }
 
   /** A source that fails or hangs must not hide the others. */
@@ -60,24 +59,4 @@ export class MetricsPage {
       Promise.resolve(source()).then(resolve, reject)
     }).finally(() => cancel())
   }
-}
-
-/**
- * Two databases have the same metrics, and prom-client's defaults have some of the server's. The format wants
- * the lines of a metric together, and one for each subject, so the first stays.
- */
-function merge(texts: readonly string[]): string {
-  const metrics = new Map<string, Map<string, string>>()
-  for (const text of texts) {
-    let name = ''
-    for (const line of text.split('\n')) {
-      const [subject, described] = SUBJECT.exec(line) ?? []
-      if (subject === undefined) continue
-      name = described ?? name
-      const lines = metrics.get(name) ?? new Map<string, string>()
-      metrics.set(name, lines)
-      if (!lines.has(subject)) lines.set(subject, `${line}\n`)
-    }
-  }
-  return [...metrics.values()].flatMap((lines) => [...lines.values()]).join('')
 }

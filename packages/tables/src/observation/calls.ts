@@ -2,12 +2,13 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { LockLostError } from '@coracle/coordination'
 import { ClientError } from '@coracle/etcd-client'
+import type { Family, Labels, Sample } from '@coracle/etcd-protocol/metrics'
 import { TablesError, type TablesErrorCode } from '../base/errors.ts'
 import type { Attempt, Body } from '../commit/attempt.ts'
 import type { Store } from '../commit/store.ts'
 import type { Kind } from '../tables/context.ts'
 import { type Run, runOutermost } from '../tables/nesting.ts'
-import { Durations, type Family, type Labels, type Sample, toSamples } from './exposition.ts'
+import { Durations, toSamples } from './exposition.ts'
 
 /**
  * The message of the tracing channel `coracle.tables` of `node:diagnostics_channel`. All events of a call

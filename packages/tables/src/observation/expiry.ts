@@ -1,11 +1,11 @@
 /** How far the deletion of expired rows is behind. It is read from the cluster, so it also shows a stalled sweeper. */
+import type { Family } from '@coracle/etcd-protocol/metrics'
 import type { Store } from '../commit/store.ts'
 import { toKeyText } from '../format/bytes.ts'
 import { EXPIRY, formatIndexName } from '../format/catalog.ts'
 import { listDueRanges } from '../format/expiry-times.ts'
 import { decodeKey } from '../format/keys.ts'
 import type { Reader } from '../inspection/reader.ts'
-import type { Family } from './exposition.ts'
 
 /** Never rejects. The value is NaN if the member does not respond. */
 export async function describeExpiry(

@@ -1,21 +1,10 @@
 /** Metrics in the text format of Prometheus. */
-
-export type Labels = Readonly<Record<string, string>>
-
-export interface Sample {
-  readonly labels: Labels
-  readonly value: number
-  /** Of a histogram: `_bucket`, `_sum` or `_count`. */
-  readonly suffix?: string
-}
-
-export interface Family {
-  /** Without the prefix of this package. */
-  readonly name: string
-  readonly type: 'counter' | 'gauge' | 'histogram'
-  readonly help: string
-  readonly samples: readonly Sample[]
-}
+import {
+  type Family,
+  formatFamilies,
+  type Labels,
+  type Sample,
+} from '@coracle/etcd-protocol/metrics'
 
 /** A sample for each of the values, which has its name as one more label. */
 export function toSamples(
@@ -30,23 +19,14 @@ export function toSamples(
 }
 
 /** Every sample also gets the `shared` labels. */
-export function formatFamilies(families: readonly Family[], shared: Labels): string {
-  const lines = families.flatMap(({ name, type, help, samples }) => [
-    `# HELP coracle_tables_${name} ${help}\n`,
-    `# TYPE coracle_tables_${name} ${type}\n`,
-    ...samples.map(
-      ({ labels, value, suffix = '' }) =>
-        `coracle_tables_${name}${suffix}{${formatLabels({ ...shared, ...labels })}} ${value}\n`,
-    ),
-  ])
-  return lines.join('')
-}
-
-function formatLabels(labels: Labels): string {
-  const escape = (text: string): string => text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escape(value)}"`)
-    .join(',')
+export function formatTableMetrics(families: readonly Family[], shared: Labels): string {
+  return formatFamilies(
+    families.map((family) => ({
+      ...family,
+      name: `coracle_tables_${family.name}`,
+      samples: family.samples.map((each) => ({ ...each, labels: { ...shared, ...each.labels } })),
+    })),
+  )
 }
 
 /** From a read in the process to the default timeout. */

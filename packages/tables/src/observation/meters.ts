@@ -7,7 +7,7 @@ import type { AttemptCounts } from '../queues/delivery.ts'
 import type { Kind } from '../tables/context.ts'
 import { CallMeter } from './calls.ts'
 import { describeExpiry } from './expiry.ts'
-import { formatFamilies } from './exposition.ts'
+import { formatTableMetrics } from './exposition.ts'
 import { describeQueues } from './queues.ts'
 
 /** Well below the default scrape timeout of Prometheus, which is ten seconds. */
@@ -49,6 +49,6 @@ export class Meters {
     ])
     stopTimer()
     const calls = CallMeter.describe(Object.values(this.calls))
-    return formatFamilies([...calls, ...queues, expiry], { database: store.prefix })
+    return formatTableMetrics([...calls, ...queues, expiry], { database: store.prefix })
   }
 }

@@ -1,10 +1,11 @@
 /** The metrics of queues: what the workers of this process have done, and what the cluster holds. */
+import type { Family } from '@coracle/etcd-protocol/metrics'
 import { prefixRange } from '../format/keys.ts'
 import { countByState, fetchOldest } from '../inspection/jobs.ts'
 import type { Reader } from '../inspection/reader.ts'
 import type { AttemptCounts } from '../queues/delivery.ts'
 import { QueueLayout } from '../queues/jobs.ts'
-import { type Family, toSamples } from './exposition.ts'
+import { toSamples } from './exposition.ts'
 
 interface QueueState {
   readonly jobs: Readonly<Record<'waiting' | 'running' | 'dead', number>>

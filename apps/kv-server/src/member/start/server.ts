@@ -15,6 +15,7 @@ import {
   systemEnvironment,
   type Transport,
 } from '@coracle/raft-core'
+import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
@@ -122,8 +123,14 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
 }
 
 function formatPriority({ leaderPriority }: ServerConfig): string {
-  const name = 'coracle_leader_priority'
-  return `# HELP ${name} The --leader-priority of this member.\n# TYPE ${name} gauge\n${name} ${leaderPriority}\n`
+  return formatFamilies([
+    {
+      name: 'coracle_leader_priority',
+      type: 'gauge',
+      help: 'The --leader-priority of this member.',
+      samples: [{ labels: {}, value: leaderPriority }],
+    },
+  ])
 }
 
 /** The minimum election timeout after a start. */

@@ -1,0 +1,78 @@
+/**
+ * The Prometheus text format. prom-client renders the server's registry, but it cannot render
+ * synchronously or merge text from other sources. This entry point imports nothing.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+
+export type Labels = Readonly<Record<string, string>>
+
+export interface Sample {
+  readonly labels: Labels
+  readonly value: number
+  /** Of a histogram: `_bucket`, `_sum` or `_count`. */
+  readonly suffix?: string
+}
+
+export interface Family {
+  readonly name: string
+  readonly type: 'counter' | 'gauge' | 'histogram'
+  readonly help: string
+  readonly samples: readonly Sample[]
+}
+
+/** What a line is about: the help or the type of a metric, or a series. */
+const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
+const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
+const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm
+
+export function formatFamilies(families: readonly Family[]): string {
+  const lines = families.flatMap(({ name, type, help, samples }) => [
+    `# HELP ${name} ${help}\n`,
+    `# TYPE ${name} ${type}\n`,
+    ...samples.map(
+      ({ labels, value, suffix = '' }) => `${name}${suffix}${formatLabels(labels)} ${value}\n`,
+    ),
+  ])
+  return lines.join('')
+}
+
+function formatLabels(labels: Labels): string {
+  const pairs = Object.entries(labels).map(
+    ([name, value]) => `${name}="${value.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`,
+  )
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+}
+
+/**
+ * Two databases have the same metrics, and prom-client's defaults have some of the server's. The format wants
+ * the lines of a metric together, and one for each subject, so the first stays.
+ */
+export function mergeMetrics(texts: readonly string[]): string {
+  const metrics = new Map<string, Map<string, string>>()
+  for (const text of texts) {
+    let name = ''
+    for (const line of text.split('\n')) {
+      const [subject, described] = SUBJECT.exec(line) ?? []
+      if (subject === undefined) continue
+      name = described ?? name
+      const lines = metrics.get(name) ?? new Map<string, string>()
+      metrics.set(name, lines)
+      if (!lines.has(subject)) lines.set(subject, `${line}\n`)
+    }
+  }
+  return [...metrics.values()].flatMap((lines) => [...lines.values()]).join('')
+}
+
+/** Sorts the labels of every series in the text. */
+export function sortAllLabels(text: string): string {
+  return text.replaceAll(SEVERAL_LABELS, sortLabels)
+}
+
+/** As Go writes them, since scripts search for whole lines: by name, and the bound of a bucket last. */
+function sortLabels(text: string): string {
+  const labels = (text.match(LABEL) ?? []).toSorted()
+  const isBound = (label: string): boolean => label.startsWith('le=')
+  return [...labels.filter((label) => !isBound(label)), ...labels.filter(isBound)].join(',')
+}
