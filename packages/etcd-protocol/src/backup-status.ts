@@ -11,13 +11,6 @@ export const BACKUP_KEYS = {
 } as const
 
 /**
- * What a put-back writes in place of the catalog of a database of `@coracle/tables`, whose calls then wait.
- *
- * @internal
- */
-export const CLOSED_CATALOG = '{"format":"put-back"}'
-
-/**
  * The value of the status key, as JSON.
  *
  * @internal

@@ -7,7 +7,6 @@
 export {
   BACKUP_KEYS,
   type BackupStatus,
-  CLOSED_CATALOG,
   measureBackupAge,
   parseBackupStatus,
 } from './backup-status.ts'
@@ -40,3 +39,4 @@ export {
   fieldsOf,
   type MethodCodecs,
 } from './schema.ts'
+export { CLOSED_CATALOG, TablesLayout } from './tables-layout.ts'

@@ -6,9 +6,9 @@ import {
   type Operation,
   type Pair,
 } from '@coracle/etcd-client'
-import { BACKUP_KEYS, CLOSED_CATALOG } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
-import { CATALOG, DELETION_MARKERS, isClosed, toText } from './databases.ts'
+import { isClosed, toText } from './databases.ts'
 
 export interface ApplyOptions {
   /** Stops it after the current transaction. */
@@ -78,7 +78,7 @@ export class Writer {
    * and no service sees or builds on a state in between, even after a kill.
    */
   async #putBackDatabase(database: string): Promise<void> {
-    const key = Buffer.from(database + CATALOG, 'latin1')
+    const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
     const commits = this.#commits
     this.#options.signal?.throwIfAborted()
     await this.#signpost(database, { isClosed: true })
@@ -135,7 +135,9 @@ export class Writer {
       if (others.length > 0) await this.#write(others, [own])
       else {
         // Without its marker, a transaction that has listed keys before does not rely on their being there.
-        const markers = { prefix: Buffer.from(database + DELETION_MARKERS, 'latin1') }
+        const markers = {
+          prefix: Buffer.from(new TablesLayout(database).deletionMarkers, 'latin1'),
+        }
         if (await this.#commit([own], [toOperation(catalog), { delete: markers }])) return
       }
     }

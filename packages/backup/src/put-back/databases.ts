@@ -3,16 +3,8 @@
  * under its prefix. The rows of a table are under `TABLE/`, and an index is under `TABLE.INDEX/`. All keys
  * here have one character for each byte.
  */
-import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
+import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError } from '../base/error.ts'
-
-export const CATALOG = '.catalog'
-/** Each tells transactions that keys of a table were deleted. They are no data, and are not put back. */
-export const DELETION_MARKERS = '.deleted/'
-/** How far new indexes are filled. */
-const FILL_CURSORS = '.filled/'
-/** A process that commits has such a key. By that, a database without a catalog is known. */
-const SESSION = /(?<=\/)\.sessions\/[\da-f]+$/
 
 interface Catalog {
   readonly format: unknown
@@ -22,15 +14,16 @@ interface Catalog {
 
 /** The prefixes of all databases that a key or a prefix may be a part of. The longest is the last. */
 export function listOuterDatabases(key: string): readonly string[] {
-  return Array.from(key.slice(0, -1).matchAll(/\//g), ({ index }) => key.slice(0, index + 1))
+  return TablesLayout.listPrefixes(key.slice(0, -1))
 }
 
 /** The prefix of the database, if this pair is its catalog or one of its sessions. */
 export function findDatabase(key: string, value: Uint8Array | undefined): string | null {
   if (value === undefined) return null
-  if (key.endsWith(`/${CATALOG}`)) return parse(value) && key.slice(0, -CATALOG.length)
-  const session = SESSION.exec(key)
-  return session && key.slice(0, session.index)
+  const database = TablesLayout.parseCatalogKey(key)
+  if (database !== undefined) return parse(value) && database
+  // A process that commits has such a key. By that, a database without a catalog is known.
+  return TablesLayout.parseSessionKey(key) ?? null
 }
 
 export function isClosed(catalog: Uint8Array | undefined): boolean {
@@ -39,10 +32,11 @@ export function isClosed(catalog: Uint8Array | undefined): boolean {
 
 /** Throws `PART_OF_DATABASE` if this pair of a backup is a closed catalog, which nobody would open again. */
 export function checkOpen(key: string, value: Uint8Array): void {
-  if (key.endsWith(`/${CATALOG}`) && isClosed(value))
+  const database = TablesLayout.parseCatalogKey(key)
+  if (database !== undefined && isClosed(value))
     throw new BackupError(
       'PART_OF_DATABASE',
-      `at that moment, another put-back had changed a part of the database ${toText(key.slice(0, -CATALOG.length))}, and nothing was changed now: choose a moment before or after it`,
+      `at that moment, another put-back had changed a part of the database ${toText(database)}, and nothing was changed now: choose a moment before or after it`,
     )
 }
 
@@ -53,10 +47,14 @@ export function checkPart(prefix: string, key: string, value: Uint8Array | undef
   const { indexes, features = [] } = parse(value as Uint8Array) as Catalog
   // Jobs with keys or groups rely on keys beside their queue, and the catalog does not say which has them.
   const known = features.length === 0 ? indexes : undefined
-  const spaces = known?.flatMap(({ table, name }) => [`${table}/`, `${table}.${name}/`])
+  const layout = new TablesLayout('')
+  const spaces = known?.flatMap(({ table, name }) => [
+    layout.space(table),
+    layout.space(TablesLayout.indexName(table, name)),
+  ])
   const part = toText(prefix.slice(database.length))
   // A catalog that is closed, or of a later format, may have any index.
-  const isConcerned = [CATALOG, FILL_CURSORS, ...(spaces ?? [''])].some(
+  const isConcerned = [layout.catalog, layout.fillCursors, ...(spaces ?? [''])].some(
     (space) => space.startsWith(part) || part.startsWith(space),
   )
   if (!isConcerned) return

@@ -1,6 +1,6 @@
 /** Compares the keys under a prefix with those of a backup. */
 import { type Bytes, type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
-import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import { BACKUP_KEYS, TablesLayout } from '@coracle/etcd-protocol'
 import type { KeyValue, KvContents } from '@coracle/kv-state-machine'
 import { checkBytes, checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { toLatin1 } from '../base/bytes.ts'
@@ -9,15 +9,7 @@ import { nullIf } from '../follow/source.ts'
 import type { BackupState } from '../restore/open-state.ts'
 import { fetchStatus } from '../run/status.ts'
 import { type ApplyOptions, type Plan, type Step, Writer } from './apply.ts'
-import {
-  CATALOG,
-  checkOpen,
-  checkPart,
-  DELETION_MARKERS,
-  findDatabase,
-  listOuterDatabases,
-  toText,
-} from './databases.ts'
+import { checkOpen, checkPart, findDatabase, listOuterDatabases, toText } from './databases.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** Empty for all keys. */
@@ -75,7 +67,7 @@ export async function planPutBack(
   const { signal, allowStale = false } = options
   await checkTimeline(client, state, signal)
   const prefix = toLatin1(Buffer.from(options.prefix))
-  const outer = listOuterDatabases(prefix).map((database) => database + CATALOG)
+  const outer = listOuterDatabases(prefix).map((database) => new TablesLayout(database).catalog)
   const saved = await readSaved(
     state.contents,
     (key) => key.startsWith(prefix) || outer.includes(key),
@@ -159,7 +151,10 @@ async function compare(
   for (const name of missing) add(name)
   const steps = [...differences].flatMap(([name, step]) => {
     const database = listOuterDatabases(name).findLast((each) => databases.has(each)) ?? null
-    return database && name.startsWith(database + DELETION_MARKERS) ? [] : { ...step, database }
+    // Deletion markers are not data, so they are not restored.
+    return database && name.startsWith(new TablesLayout(database).deletionMarkers)
+      ? []
+      : { ...step, database }
   })
   return { steps: steps.sort((a, b) => Buffer.compare(a.key, b.key)), leased, revision }
 }

@@ -1,8 +1,8 @@
 /** Where a snapshot gets its keys: by the shortcut if there is one, and otherwise by requests. */
 import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
+import { TablesLayout } from '@coracle/etcd-protocol'
 import { hasMessage } from '../base/errors.ts'
 import { prefixRange, type Range, successor } from '../format/keys.ts'
-import { TURN_LOCK } from '../format/layout.ts'
 import type { Store } from './store.ts'
 import { type Stored, toFound, toStored } from './stored.ts'
 
@@ -152,7 +152,7 @@ export class Source {
     const { reservations, locks } = this.#store.layout
     return [
       { range: prefixRange(reservations), limit: MAX_RESERVATIONS },
-      { range: prefixRange(`${locks}${TURN_LOCK}/`), limit: 1 },
+      { range: prefixRange(`${locks}${TablesLayout.TURN_LOCK}/`), limit: 1 },
     ]
   }
 

@@ -1,10 +1,10 @@
 /** What all parts of one database share. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, Clock } from '@coracle/etcd-client/carrier'
+import { TablesLayout } from '@coracle/etcd-protocol'
 import { formatError, isTablesError } from '../base/errors.ts'
 import { Pacer } from '../base/pacer.ts'
 import { Tasks } from '../base/waiting.ts'
-import { Layout } from '../format/layout.ts'
 import { type GivenSizes, Limits, type Sizes } from './limits.ts'
 import { Link } from './link.ts'
 import { Shortcut } from './shortcut.ts'
@@ -28,7 +28,7 @@ export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
   readonly shortcut: Shortcut
   readonly clock: Clock
   readonly pacer: Pacer
-  readonly layout: Layout
+  readonly layout: TablesLayout
   readonly tasks: Tasks
   /** Aborts when the database makes no more requests. Calls that are left end with its reason. */
   readonly closed: AbortSignal
@@ -61,7 +61,7 @@ export function openStore(etcd: EtcdClient, { onError, ...settings }: Settings):
     warnings.add(what)
   }
   const link = new Link({ etcd, clock, closed: closed.signal, report })
-  const layout = new Layout(settings.prefix)
+  const layout = new TablesLayout(settings.prefix)
   const probe = (): Promise<unknown> => link.txn({ success: [{ get: layout.catalog }] })
   const limits = new Limits({ etcd, clock, closed: closed.signal, probe }, settings.limits)
   return {

@@ -5,6 +5,7 @@
  * out. The version follows from the contents. It is 1, which release 0.3 reads, unless the database has
  * something that release 0.3 would damage.
  */
+import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { busy, TablesError } from '../base/errors.ts'
 import { formatField, type StoredField } from './fields.ts'
 import { isPlainObject, parseJson } from './json.ts'
@@ -31,12 +32,10 @@ export interface Catalog {
 export const EXPIRY = '_expiry'
 
 const LATEST_FORMAT = 2
-/** `@coracle/backup` writes this in place of the catalog while rows and indexes do not agree. */
-export const PUT_BACK = '{"format":"put-back"}'
 
 export function parseCatalog(key: string, text: string | undefined): Catalog {
   if (text === undefined) return { indexes: [], features: [] }
-  if (text === PUT_BACK) throw busy('a put-back from a backup is changing the database')
+  if (text === CLOSED_CATALOG) throw busy('a put-back from a backup is changing the database')
   const stored = parseJson(key, text)
   const { format, indexes, features = [] } = isPlainObject(stored) ? stored : {}
   const isKnown = format === 1 || format === LATEST_FORMAT
@@ -58,7 +57,7 @@ export function formatCatalog({ indexes, features }: Catalog): string {
 
 /** As `table.index`. */
 export function formatIndexName({ table, name }: Pick<StoredIndex, 'table' | 'name'>): string {
-  return `${table}.${name}`
+  return TablesLayout.indexName(table, name)
 }
 
 export function findIndex({ indexes }: Catalog, name: string): StoredIndex | undefined {

@@ -4,6 +4,7 @@
  * The catalog lists only indexes. So the names are taken from the keys, and a queue is told from a table by
  * the lists beside it, or else by its first key and value.
  */
+import type { TablesLayout } from '@coracle/etcd-protocol'
 import { toKeyText, toText } from '../format/bytes.ts'
 import {
   type Catalog,
@@ -17,7 +18,6 @@ import {
 import { formatField, type StoredField } from '../format/fields.ts'
 import { isPlainObject } from '../format/json.ts'
 import { decodeKey, prefixRange, successor } from '../format/keys.ts'
-import type { Layout } from '../format/layout.ts'
 import { KEYS_AND_GROUPS, QueueLayout } from '../queues/jobs.ts'
 import { countByState } from './jobs.ts'
 import { type ByteRange, maybeParse, type Reader, toRest } from './reader.ts'
@@ -211,7 +211,7 @@ function listBeside(spaces: Spaces, name: string): string[] {
 }
 
 /** The first key after a space, whatever bytes it holds: `0` follows the slash. */
-function toEnd({ prefix }: Layout, space: string): string {
+function toEnd({ prefix }: TablesLayout, space: string): string {
   return `${prefix}${space}0`
 }
 

@@ -1,7 +1,7 @@
 /** Reads the keys of a database as they are stored, damaged ones too, without a quorum. A page is read at one revision. */
+import { TablesLayout } from '@coracle/etcd-protocol'
 import type { CallOptions, EtcdClient, Pair, RangeOptions } from '@coracle/etcd-client'
 import { Clock } from '@coracle/etcd-client/carrier'
-import { Layout } from '../format/layout.ts'
 
 /** A key that is not UTF-8 can become an end of what is left of a range. */
 export interface ByteRange {
@@ -21,7 +21,7 @@ const PAGE_BYTES = 1 << 20
 const VALUES_PER_REQUEST = 10
 
 export class Reader {
-  readonly layout: Layout
+  readonly layout: TablesLayout
   /** The wall clock at the beginning, in milliseconds since 1970. */
   readonly date: number
   /** 0 until the first read is answered. */
@@ -31,7 +31,7 @@ export class Reader {
 
   /** Every request is made with the options. */
   constructor(etcd: EtcdClient, prefix: string, options: CallOptions = {}) {
-    this.layout = new Layout(prefix)
+    this.layout = new TablesLayout(prefix)
     this.date = new Clock(etcd).date()
     this.#etcd = etcd
     this.#options = options

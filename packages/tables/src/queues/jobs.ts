@@ -1,5 +1,6 @@
 /** Where the jobs of a queue are. This is a stored format. */
 import { randomBytes } from 'node:crypto'
+import type { TablesLayout } from '@coracle/etcd-protocol'
 import { TablesError } from '../base/errors.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import {
@@ -11,7 +12,6 @@ import {
   type Range,
   SEPARATOR,
 } from '../format/keys.ts'
-import type { Layout } from '../format/layout.ts'
 import type { Job } from './definition.ts'
 
 /** A job as it is stored. */
@@ -57,7 +57,7 @@ export class QueueLayout {
   readonly line: string
   readonly #keys: string
 
-  constructor(layout: Layout, name: string) {
+  constructor(layout: TablesLayout, name: string) {
     this.name = name
     this.jobs = layout.space(name)
     this.claims = layout.space(`${name}.claims`)

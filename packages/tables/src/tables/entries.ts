@@ -4,6 +4,7 @@
  * The key of an entry is the row's values, followed by the row's key unless the index is unique. So two
  * transactions that claim the same unique values conflict on one key. The value is the row's key.
  */
+import type { TablesLayout } from '@coracle/etcd-protocol'
 import { formatError, TablesError } from '../base/errors.ts'
 import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
 import { readField } from '../format/fields.ts'
@@ -16,10 +17,14 @@ import {
   type Scalar,
   SEPARATOR,
 } from '../format/keys.ts'
-import type { Layout } from '../format/layout.ts'
 
 /** The keys of a row's entries: none if it is not in the index, and several only with `each`. */
-export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: unknown): string[] {
+export function toEntryKeys(
+  layout: TablesLayout,
+  index: StoredIndex,
+  key: Key,
+  row: unknown,
+): string[] {
   if (!isPlainObject(row)) return []
   const values = index.on.map((field) => readField(row, field))
   if (values.includes(undefined)) return []
@@ -34,7 +39,7 @@ export function toEntryKeys(layout: Layout, index: StoredIndex, key: Key, row: u
 
 /** As `toEntryKeys`, for a row that was read: one that cannot be in the index is UNREADABLE. */
 export function toStoredEntryKeys(
-  layout: Layout,
+  layout: TablesLayout,
   index: StoredIndex,
   key: Key,
   row: unknown,
@@ -68,7 +73,7 @@ export function parseRowKey(space: string, stored: string): Key {
 
 /** A damaged row has no entry to be found, and must not keep a put or a delete from repairing it. */
 export function findOldEntries(
-  layout: Layout,
+  layout: TablesLayout,
   index: StoredIndex,
   key: Key,
   text: string | undefined,

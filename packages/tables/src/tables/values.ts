@@ -1,9 +1,10 @@
 /** The values of one database: its catalog, and what fits into its commits. */
+import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { Draft } from '../commit/draft.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, formatCatalog, parseCatalog, PUT_BACK } from '../format/catalog.ts'
+import { type Catalog, formatCatalog, parseCatalog } from '../format/catalog.ts'
 import { formatJson } from '../format/json.ts'
 
 const PUT_BACK_MS = 250
@@ -50,7 +51,7 @@ function recallCatalog(attempt: Attempt, text: string | undefined): Catalog {
   const { store } = attempt
   const known = parsed.get(store)
   if (known !== undefined && known.text === text) return known.catalog
-  if (text === PUT_BACK) {
+  if (text === CLOSED_CATALOG) {
     const reason = 'calls wait for a put-back from a backup; if that has stopped, repeat it'
     store.warn(reason)
     attempt.postpone(store.clock.sleep(PUT_BACK_MS, store.closed), new Error(reason))

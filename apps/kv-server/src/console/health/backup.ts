@@ -5,6 +5,7 @@ import {
   CLOSED_CATALOG,
   measureBackupAge,
   parseBackupStatus,
+  TablesLayout,
 } from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
@@ -71,7 +72,7 @@ async function findClosed(
     .map(({ keyText }) => keyText.slice(BACKUP_KEYS.putBack.length))
   const local = { ...options, serializable: true, timeoutMs: TIMEOUT_MS }
   const catalogs = await Promise.allSettled(
-    databases.map((database) => etcd.get(`${database}.catalog`, local)),
+    databases.map((database) => etcd.get(new TablesLayout(database).catalog, local)),
   )
   return databases.filter((_, at) => {
     const catalog = catalogs[at]

@@ -1,5 +1,6 @@
 /** Finds the databases of tables among the keys. No list of them is stored. */
 import type { Key, RequestOf, ResponseOf } from '@coracle/console/api'
+import { TablesLayout } from '@coracle/etcd-protocol'
 import { isDatabase, Reader } from '@coracle/tables/inspect'
 import { children } from '../children.ts'
 import { toFailure } from '../failure.ts'
@@ -37,8 +38,7 @@ export async function enclosingDatabase(
   { key }: RequestOf<'enclosingDatabase'>,
   caller: Caller,
 ): Promise<Key | null> {
-  for (const { index } of [...key.matchAll(/\//g)].slice(0, MAX_DEPTH)) {
-    const prefix = key.slice(0, index + 1)
+  for (const prefix of TablesLayout.listPrefixes(key).slice(0, MAX_DEPTH)) {
     if (await isDatabase(openReader(prefix, caller)).catch(falseIfDenied)) return prefix
   }
   return null

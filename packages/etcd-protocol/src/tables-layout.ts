@@ -3,8 +3,13 @@
  *
  * A space is the keys of one table, index or list of a queue: all that share the text up to the first
  * `/` after the prefix. What belongs to the database itself begins with a dot, which no name does.
+ *
+ * @internal
  */
-export class Layout {
+export class TablesLayout {
+  /** The lock through which processes with conflicts take turns. */
+  static readonly TURN_LOCK = 'turn'
+
   readonly prefix: string
   /** The indexes that every writer must maintain. */
   readonly catalog: string
@@ -16,6 +21,8 @@ export class Layout {
   /** What slow transactions have read, and ask other processes not to write. */
   readonly reservations: string
   readonly deletionMarkers: string
+  /** How far new indexes are filled. */
+  readonly fillCursors: string
 
   constructor(prefix: string) {
     this.prefix = prefix
@@ -25,6 +32,31 @@ export class Layout {
     this.locks = `${prefix}.locks/`
     this.reservations = `${prefix}.reservations/`
     this.deletionMarkers = `${prefix}.deleted/`
+    this.fillCursors = `${prefix}.filled/`
+  }
+
+  /** The prefixes of all databases that could contain the key, shortest first. */
+  static listPrefixes(key: string): string[] {
+    const prefixes: string[] = []
+    for (let end = key.indexOf('/'); end >= 0; end = key.indexOf('/', end + 1))
+      prefixes.push(key.slice(0, end + 1))
+    return prefixes
+  }
+
+  /** The database prefix, if the key is that of a catalog. */
+  static parseCatalogKey(key: string): string | undefined {
+    return key.endsWith('/.catalog') ? key.slice(0, -'.catalog'.length) : undefined
+  }
+
+  /** The database prefix, if the key is that of a session. */
+  static parseSessionKey(key: string): string | undefined {
+    const match = /\/\.sessions\/[\da-f]+$/.exec(key)
+    return match ? key.slice(0, match.index + 1) : undefined
+  }
+
+  /** The name of the space of an index. */
+  static indexName(table: string, index: string): string {
+    return `${table}.${index}`
   }
 
   /** The name is that of a table or queue, `table.index`, `queue.claims` or `queue.dead`. */
@@ -45,7 +77,7 @@ export class Layout {
 
   /** The key of the last row that was put into an index that is being filled. */
   fillCursor(index: string): string {
-    return `${this.prefix}.filled/${index}`
+    return this.fillCursors + index
   }
 
   /** Exists once all rows under an expiry index were checked for invalid times. */
@@ -59,5 +91,9 @@ export class Layout {
   }
 }
 
-/** The lock through which processes with conflicts take turns. */
-export const TURN_LOCK = 'turn'
+/**
+ * What a put-back writes in place of the catalog of a database of `@coracle/tables`, whose calls then wait.
+ *
+ * @internal
+ */
+export const CLOSED_CATALOG = '{"format":"put-back"}'
