@@ -17,7 +17,7 @@ export {
   type RestoreOptions,
   restoreSnapshot,
 } from './data/offline.ts'
-export { checkBumps, raise } from './data/raise.ts'
+export { checkBumps, raise, raiseRevision } from './data/raise.ts'
 export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
 export { consoleLog, guardLog, type Log, type LogEvent } from '@coracle/raft-core/log'
 export type { Leadership } from './member/lead.ts'

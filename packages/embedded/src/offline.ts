@@ -11,7 +11,7 @@ import {
   type BackupSource,
   checkBumps,
   checkEmpty,
-  raise,
+  raiseRevision,
   recoverMember,
   type RestoreOptions,
   restoreSnapshot,
@@ -73,7 +73,10 @@ export async function restoreEmbedded(
     throw new RangeError('the backup is damaged: it ends too early, or has no checksum')
   await file.checkDigest()
   const saved = await file.contents()
-  const contents = toFirstContents(saved, raise(saved.revision, bumpRevision, systemEnvironment()))
+  const contents = toFirstContents(
+    saved,
+    raiseRevision(saved.revision, bumpRevision, systemEnvironment()),
+  )
   const last = file.info ?? toInfo(saved)
   await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location })
   return file.info ?? NO_INFO
@@ -97,7 +100,7 @@ export async function restoreEmbeddedAt(
   await using state = await openBackup({ ...source, scratch: source.scratch ?? directory })
   const first = state.toFirstContents({ bumpRevision })
   // The clock also exceeds the revisions of an earlier restore that was never backed up.
-  const revision = raise(
+  const revision = raiseRevision(
     first.revision,
     bumpRevision === undefined ? undefined : 0,
     systemEnvironment(),
@@ -130,7 +133,7 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   await using keys = openKeys(directory)
   await using log = fileStorage({ location })
   await skipRevisions(log, keys.stateMachine, recovery, (revision) =>
-    raise(revision, bumpRevision, systemEnvironment()),
+    raiseRevision(revision, bumpRevision, systemEnvironment()),
   )
   return recovery
 }
