@@ -98,3 +98,22 @@ test('voters that close together are not just demoted while a learner is catchin
 test('a second member of release 0.2 gets the vote for which its start waits', () => {
   expect(repair([member('a'), member('B', { sender: null })])).toEqual(['promote-learner B'])
 })
+
+const placed = (id: string, zone: string, leaderPriority = 1, isPreferred = false) =>
+  member(id, { zone, phaseMs: 1_000, sender: { leaderPriority, isPreferred } as Sender })
+
+test('zone placement keeps and promotes the members with the highest priority', () => {
+  const voters = [placed('a', 'x'), placed('b', 'x', 5), placed('c', 'y')]
+  expect(repair([...voters, placed('D', 'z'), placed('E', 'z', 2)])).toEqual([
+    'promote-learner E',
+    'demote-voter a',
+  ])
+})
+
+test('the learner with the highest priority replaces the voter in its zone, unless that is preferred', () => {
+  const others = [placed('a', 'x'), placed('b', 'y'), placed('D', 'z', 5)]
+  expect(repair([...others, placed('c', 'z')])).toEqual(['promote-learner D', 'demote-voter c'])
+  expect(repair([...others, placed('c', 'z', 5)])).toEqual([])
+  expect(repair([...others, placed('c', 'z', 1, true)])).toEqual([])
+  expect(repair([...others, member('c', { zone: 'z' })])).toEqual([])
+})

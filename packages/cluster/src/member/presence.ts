@@ -28,7 +28,7 @@ export class Presence {
         ? this.#data.atStart.commitIndex
         : Math.min(status.commitIndex, status.durableIndex)
     const { id, address } = this.#self
-    const { voters, isPreferred, zone } = this.#settings
+    const { voters, isPreferred, zone, node } = this.#settings
     const clusterId = this.#data.findClusterId(commitIndex)
     return {
       id,
@@ -38,6 +38,7 @@ export class Presence {
       phase: this.phase,
       voters,
       isPreferred,
+      leaderPriority: node.leaderPriority,
       zone,
     }
   }

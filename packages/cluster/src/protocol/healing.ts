@@ -16,6 +16,7 @@ import {
   isUnheard,
   listCandidates,
   listVoters,
+  priorityOf,
 } from './standing.ts'
 import { countNeighbours } from './zones.ts'
 
@@ -52,6 +53,7 @@ const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
   leaveTwoVoters,
   spreadOverZones,
   returnVoteToPreferred,
+  promoteHighestPriority,
   removeAbsentLearner,
 ]
 
@@ -169,6 +171,20 @@ function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
     policy,
     ({ holder, spare, spread }) =>
       spread >= 0 && isPreferred(spare) && holder.sender?.isPreferred === false,
+  )
+}
+
+/** Only a voter can lead. Zones and `preferred` protect the quorum, so they take precedence. */
+function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
+  // A voter of an earlier release may have any priority.
+  const highest = Math.max(
+    ...listVoters(roster).map(({ sender }) => sender?.leaderPriority ?? Infinity),
+  )
+  return moveVote(
+    roster,
+    policy,
+    ({ holder, spare, spread }) =>
+      spread >= 0 && priorityOf(spare) > highest && (isPreferred(spare) || !isPreferred(holder)),
   )
 }
 

@@ -27,6 +27,8 @@ export interface Sender extends Peer {
   /** The number of voters that its options ask for. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
+  /** Missing up to release 0.4. */
+  readonly leaderPriority?: number | undefined
   readonly zone?: string | undefined
 }
 
@@ -147,6 +149,7 @@ const SENDER = optional(
     phase: oneOf('empty', 'checking', 'starting', 'serving', 'closing'),
     voters: optional(count),
     isPreferred: flag,
+    leaderPriority: optional(count),
     zone: optional(name),
   }),
 )

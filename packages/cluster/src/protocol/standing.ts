@@ -63,3 +63,7 @@ export function isClosing({ phase }: Standing): boolean {
 export function isPreferred({ sender }: Standing): boolean {
   return sender?.isPreferred === true
 }
+
+export function priorityOf({ sender }: Standing): number {
+  return sender?.leaderPriority ?? 1
+}
