@@ -132,6 +132,8 @@ export interface MemberStatus {
   readonly quotaUsedBytes: number
   /** 0 without recent writes. etcd does not tell. */
   readonly fsyncMs?: number
+  /** etcd and releases up to 0.4 do not report it. */
+  readonly leaderPriority?: number
 }
 
 export interface Alarm {

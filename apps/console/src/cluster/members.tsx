@@ -51,7 +51,7 @@ function Vitals({
   status: MemberStatus
   leaderIndex: number | undefined
 }) {
-  const { appliedIndex, fsyncMs, quotaUsedBytes, quotaBytes, version } = status
+  const { appliedIndex, fsyncMs, leaderPriority, quotaUsedBytes, quotaBytes, version } = status
   const share = quotaUsedBytes / quotaBytes
   return (
     <dl class="facts">
@@ -63,6 +63,7 @@ function Vitals({
       {fsyncMs !== undefined && (
         <Fact label="Disk sync, p99">{fsyncMs > 0 ? `≤ ${duration(fsyncMs)}` : 'idle'}</Fact>
       )}
+      {leaderPriority !== undefined && <Fact label="Leader priority">{leaderPriority}</Fact>}
       <Fact label="Version">{version}</Fact>
       <Fact label="Size">
         {appliedIndex > 0 ? bytes(quotaUsedBytes) : '–'}

@@ -12,7 +12,17 @@ import { formatBytes, formatDuration } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
 import { printIfRead } from './output.ts'
 
-const TITLES = ['NAME', 'ID', 'CLIENT URLS', 'ROLE', 'VERSION', 'SIZE', 'TERM', 'REVISION']
+const TITLES = [
+  'NAME',
+  'ID',
+  'CLIENT URLS',
+  'ROLE',
+  'VERSION',
+  'SIZE',
+  'TERM',
+  'REVISION',
+  'PRIORITY',
+]
 
 export const status: ClientCommand = {
   description:
@@ -53,8 +63,15 @@ function formatBackup({ to, revision, ageMs, runners }: BackupFacts): string {
 function formatCells(member: SurveyedMember): readonly string[] {
   const cells = [member.name, member.id, member.clientUrls.join(','), describeRole(member)]
   if (member.status === null) return cells
-  const { version, sizeBytes, term, revision } = member.status
-  return [...cells, version, formatBytes(sizeBytes), String(term), String(revision)]
+  const { version, sizeBytes, term, revision, leaderPriority = '' } = member.status
+  return [
+    ...cells,
+    version,
+    formatBytes(sizeBytes),
+    String(term),
+    String(revision),
+    String(leaderPriority),
+  ]
 }
 
 function describeRole(member: SurveyedMember): string {

@@ -93,7 +93,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))
   try {
-    const { electionTicks, tickMs } = await node.reconfigure({})
+    const { electionTicks, tickMs, leaderPriority } = await node.reconfigure({})
     server = await serveEtcd({
       ...others,
       ...embeddedAccess(others),
@@ -107,6 +107,7 @@ export async function startClusteredServer<Started extends StartedMember>(
       member: { id: memberIdOf(node.id) },
       electionTimeoutMs: electionTicks * tickMs,
       tickMs,
+      leaderPriority,
     })
     const member = { node, stateMachine, server, close }
     const name = parts?.name ?? node.id

@@ -14775,6 +14775,14 @@ export const coracle = ($root.coracle = (() => {
     ReportResponse.prototype.fsync_micros = $util.Long ? $util.Long.fromBits(0, 0, false) : 0
     ReportResponse.prototype.leader_changes = $util.emptyArray
     ReportResponse.prototype.silences = $util.emptyArray
+    ReportResponse.prototype.leader_priority = null
+
+    let $oneOfFields
+
+    $Object.defineProperty(ReportResponse.prototype, 'priority', {
+      get: $util.oneOfGetter(($oneOfFields = ['leader_priority'])),
+      set: $util.oneOfSetter($oneOfFields),
+    })
 
     ReportResponse.encode = function (message, writer, _depth) {
       if (!writer) writer = $Writer.create()
@@ -14821,6 +14829,11 @@ export const coracle = ($root.coracle = (() => {
             writer.uint32(50).fork(),
             _depth + 1,
           ).ldelim()
+      if (
+        message.leader_priority != null &&
+        $Object.hasOwnProperty.call(message, 'leader_priority')
+      )
+        writer.uint32(56).int64(message.leader_priority)
       if (message.$unknowns != null && $Object.hasOwnProperty.call(message, '$unknowns'))
         for (let i = 0; i < message.$unknowns.length; ++i) writer.raw(message.$unknowns[i])
       return writer
@@ -14897,6 +14910,12 @@ export const coracle = ($root.coracle = (() => {
             message.silences.push(
               $root.coracle.Silence.decode(reader, reader.size(), $undefined, _depth + 1),
             )
+            continue
+          }
+          case 7: {
+            if (wireType !== 0) break
+            message.leader_priority = reader.int64()
+            message.priority = 'leader_priority'
             continue
           }
         }

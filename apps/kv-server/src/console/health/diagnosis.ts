@@ -40,6 +40,8 @@ export interface StatusFacts {
   readonly errors: readonly string[]
   /** The 99th percentile of recent log writes. */
   readonly fsyncMs?: number
+  /** etcd and releases up to 0.4 do not report it. */
+  readonly leaderPriority?: number
 }
 
 export interface Finding {

@@ -71,6 +71,7 @@ export async function serveClients(
     audit,
     slowRequests: { ...config.slowRequests, warn: (fields, message) => log.warn(fields, message) },
     electionTimeoutMs: config.electionMs,
+    leaderPriority: config.leaderPriority,
     tickMs: config.heartbeatMs,
     limits: { ...api.limits, requestTimeoutMs: requestTimeoutMs(config) },
     auth: { ...api.auth, tokens: await loadAuthToken(config.authToken) },

@@ -52,6 +52,7 @@ export function inspectionService(
       status: readStatus(context),
       members: listMembers(context, node.status().membership),
       version: serverVersion,
+      leader_priority: context.options.leaderPriority,
       fsync_micros: await fsyncs?.p99Micros(),
       leader_changes: context.leadership.recentChanges.map(({ leader, term, at }) => ({
         leader: fromBigInt(memberIdOf(leader)),

@@ -65,6 +65,8 @@ export interface EtcdServicesOptions extends RequestLogOptions {
    * member has been silent. Default: none.
    */
   readonly tickMs?: number
+  /** The node's `leaderPriority`, which `coracle.Inspection` reports. Default: none. */
+  readonly leaderPriority?: number | undefined
   readonly auth?: EtcdAuthOptions
   /** Forwards calls that only the leader can execute. Default: followers reject them. */
   readonly forward?: Forward
