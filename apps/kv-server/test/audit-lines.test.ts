@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { CallRecord } from '@coracle/etcd-api'
 import { until } from '@coracle/tooling-test-support'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { AuditLines, openAuditLog } from '../src/member/audit/audit-lines.ts'
 
 const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
@@ -127,4 +127,20 @@ test('a named pipe holds nothing up, and its lines wait until its reader comes',
 
 test('a file that cannot be written names the flag', async () => {
   await expect(inFile('missing/audit')).rejects.toThrow(/^--audit-log-path: ENOENT.*missing/)
+})
+
+test('the log opens on a full volume, and writes its lines once there is space', async () => {
+  await using torn = await open(join(directory, 'full'), 'w')
+  await torn.write('{"ts":')
+  const write = vi
+    .spyOn(Object.getPrototypeOf(torn) as typeof torn, 'write')
+    .mockRejectedValue(Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }))
+  onTestFinished(() => write.mockRestore())
+  const messages: string[] = []
+  const { path, audit } = await inFile('full', messages)
+  audit.write(call('Put'))
+  await until(() => messages.some((message) => message.includes('ENOSPC')))
+  write.mockRestore()
+  await audit[Symbol.asyncDispose]()
+  expect(await readFile(path, 'utf8')).toMatch(/^{"ts":\n{.*}\n$/)
 })

@@ -1,6 +1,7 @@
 /** Where the audit log goes: a file, a named pipe, or standard output. */
 import { constants, write } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
+import { constants as os } from 'node:os'
 import { promisify } from 'node:util'
 
 export interface Destination extends AsyncDisposable {
@@ -12,24 +13,34 @@ export interface Destination extends AsyncDisposable {
 
 const NEWLINE = 0x0a
 
-/** Rejects if the file cannot be written. */
+/** Rejects if the file cannot be written, unless its volume is full. */
 export async function openDestination(path: string): Promise<Destination> {
   if (path === 'stdout') return standardOutput()
   if ((await stat(path).catch(() => null))?.isFIFO()) return namedPipe(path)
-  let file = await openFile(path)
+  let file = await openFile(path).catch(nullIfFull)
   return {
     async refresh() {
       const named = await stat(path, { bigint: true }).catch(() => null)
-      if (named?.ino === file.ino && named.dev === file.dev)
+      if (file !== null && named?.ino === file.ino && named.dev === file.dev)
         return named.isFile() && named.size === 0n
-      const { handle } = file
+      const previous = file
       file = await openFile(path)
-      await handle.close()
+      await previous?.handle.close()
       return true
     },
-    write: async (bytes) => (await file.handle.write(bytes)).bytesWritten,
-    [Symbol.asyncDispose]: () => file.handle.close(),
+    async write(bytes) {
+      file ??= await openFile(path)
+      return (await file.handle.write(bytes)).bytesWritten
+    },
+    [Symbol.asyncDispose]: async () => await file?.handle.close(),
   }
+}
+
+/** A full volume must not prevent a start. The first write opens the file again, and reports the error. */
+function nullIfFull(error: NodeJS.ErrnoException): null {
+  // Node.js has no error code for EDQUOT.
+  if (error.code === 'ENOSPC' || error.errno === -os.errno.EDQUOT) return null
+  throw error
 }
 
 async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint; ino: bigint }> {
