@@ -28,7 +28,16 @@ import { MetricsPage, type MetricsSource } from './metrics.ts'
 export interface EmbeddedOptions
   extends
     Omit<ClusterOptions, 'storage' | 'environment' | 'location'>,
-    Pick<EtcdServerOptions, 'auth' | 'audit' | 'slowRequests' | 'corsOrigins' | 'browserHosts'> {
+    Pick<
+      EtcdServerOptions,
+      | 'auth'
+      | 'audit'
+      | 'slowRequests'
+      | 'logRedaction'
+      | 'logRedactionSecret'
+      | 'corsOrigins'
+      | 'browserHosts'
+    > {
   /** The data directory. An empty one makes a new member. */
   readonly location: string
   /**
@@ -115,6 +124,8 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
     auth = {},
     audit,
     slowRequests,
+    logRedaction,
+    logRedactionSecret,
     backup,
     ...member
   } = options
@@ -147,6 +158,8 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         auth,
         audit,
         slowRequests,
+        logRedaction,
+        logRedactionSecret,
         ...(autoCompaction === null ? {} : { autoCompaction }),
         cluster: (parts) =>
           startMember({

@@ -224,3 +224,17 @@ test('members tell the least of their limits, also of one that has stopped', asy
   await b.close()
   expect(await ask()).toMatchObject(least)
 })
+
+test('the audit log redacts row keys after a restart', async () => {
+  const location = await newDirectory()
+  const first = await start({ location })
+  await first.client.put('app/.catalog', '')
+  await first.close()
+  const keys: unknown[] = []
+  const { client } = await start({
+    location,
+    audit: { write: ({ subject }) => void keys.push(subject?.['key']) },
+  })
+  await client.put('app/sessions/token', '')
+  expect(keys).toEqual([expect.stringContaining('app/sessions/\\#')])
+})

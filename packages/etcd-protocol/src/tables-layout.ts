@@ -70,6 +70,22 @@ export class TablesLayout {
     return end < 0 ? key : key.slice(0, end + 1)
   }
 
+  /** Whether a database exists here. One without indexes or deletions has no marker while it is idle. */
+  isMarked(hasPrefix: (prefix: string) => boolean): boolean {
+    // The first lookup rules out most prefixes.
+    return (
+      hasPrefix(`${this.prefix}.`) &&
+      [this.catalog, this.sessions, this.deletionMarkers].some(hasPrefix)
+    )
+  }
+
+  /** The end of the key that may contain application data: row keys, indexed fields, job keys or groups. */
+  findUserPart(key: string): string {
+    const space = this.findSpace(key)
+    const safe = [this.sessions, this.reservations, this.deletionMarkers, this.fillCursors]
+    return safe.includes(space) ? '' : key.slice(space.length)
+  }
+
   /** Every commit that deletes from the space of this key also rewrites the marker, or deletes it. */
   deletionMarker(key: string): string {
     return this.deletionMarkers + this.findSpace(key).slice(this.prefix.length, -1)

@@ -61,6 +61,16 @@ export function inspect(view: KeysView, scheduler: IoScheduler): KvInspection {
   }
 }
 
+/** Includes deleted keys that have not been compacted. */
+export function hasPrefix({ root }: Pick<KeysView, 'root'>, prefix: Key): boolean {
+  let isFound = false
+  scan(root, { from: prefix, to: null }, (page, slot) => {
+    isFound = page.key(slot).startsWith(prefix)
+    return false
+  })
+  return isFound
+}
+
 function* usage(view: KeysView, prefix: Key, limit: number): Task<KvUsageByChild> {
   const total = { keys: 0, liveBytes: 0, historyBytes: 0 }
   const children: (typeof total & { readonly key: Key })[] = []

@@ -56,6 +56,12 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
    * @internal
    */
   readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
+  /**
+   * Whether the index has a key, possibly deleted, with this Latin-1 prefix. Does no I/O, and is not counted as a read.
+   *
+   * @internal
+   */
+  readonly hasPrefix?: (prefix: string) => boolean
 }
 
 /** The operations of the state machine as tasks. */
@@ -73,6 +79,7 @@ export interface StateMachineTasks {
   snapshot(): AsyncIterable<Uint8Array>
   contents(): KvContents
   inspect(): KvInspection
+  hasPrefix(prefix: string): boolean
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>
 }
 
@@ -88,6 +95,7 @@ export function cooperative(
     snapshot: () => work.snapshot(),
     restore: (chunks) => work.restore(chunks),
     contents: () => work.contents(),
+    hasPrefix: (prefix) => work.hasPrefix(prefix),
     inspect: () => work.inspect(),
     range: (request, cancellable) => run(work.range(request, cancellable), cancellable),
     readTxn: (request, cancellable) => run(work.readTxn(request, cancellable), cancellable),

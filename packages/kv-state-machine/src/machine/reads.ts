@@ -17,7 +17,7 @@ import type { Readable } from '../engine/mvcc/reading.ts'
 import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import { MAX_HASHED_BYTES } from '../engine/sizes.ts'
-import { inspect } from '../kv/inspection.ts'
+import { hasPrefix, inspect } from '../kv/inspection.ts'
 import { lookUp } from '../kv/lookup.ts'
 import {
   checkRevision,
@@ -119,6 +119,7 @@ export class Reads {
       compactionHash: (revision) => this.#compactionHash(revision, scheduler),
       snapshot: () => this.snapshot(scheduler),
       contents: () => this.contents(scheduler),
+      hasPrefix: (prefix) => hasPrefix(this.visible, prefix),
       inspect: () => inspect(this.#freezeKeys(), scheduler),
     }
   }

@@ -65,6 +65,8 @@ export interface ServerConfig extends Beginning, Security {
   readonly slowRequests: { readonly requestMs: number; readonly applyMs: number }
   /** `stdout`, or the path of a file. Null: no audit log. */
   readonly auditLogPath: string | null
+  readonly logRedaction: boolean
+  readonly logRedactionSecretFile: string | null
   /** What only the client API reads, as it takes it. */
   readonly api: ApiOptions
   readonly peerTransport: 'tcp' | 'grpc'
@@ -150,6 +152,8 @@ export function resolveConfig(
       applyMs: Math.ceil(settings['warning-apply-duration']),
     },
     auditLogPath: resolveAuditLogPath(settings),
+    logRedaction: settings['log-redaction'],
+    logRedactionSecretFile: settings['log-redaction-secret-file'] || null,
     api: toApiOptions(settings),
     peerTransport: settings['peer-transport'],
     storage: settings.storage,

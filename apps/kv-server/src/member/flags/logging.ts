@@ -1,6 +1,6 @@
 /** Flags of the logs. */
 import { LOG_LEVELS, type LogLevel } from '../../base/log/levels.ts'
-import { duration, type Flag, type FlagsFor, list, oneOf, text } from './kinds.ts'
+import { duration, type Flag, type FlagsFor, list, oneOf, onOff, text } from './kinds.ts'
 
 export interface LogSettings {
   readonly 'log-level': LogLevel
@@ -13,6 +13,9 @@ export interface LogSettings {
   readonly 'warning-apply-duration': number
   /** `stdout`, or the path of a file. Empty: no audit log. */
   readonly 'audit-log-path': string
+  readonly 'log-redaction': boolean
+  /** Empty: a random secret. */
+  readonly 'log-redaction-secret-file': string
 }
 
 export const LOG_FLAGS: FlagsFor<LogSettings> = {
@@ -35,6 +38,12 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
     'path',
     '',
     'file, or stdout, for a JSON line per write, login and refusal',
+  ),
+  'log-redaction': onOff(true, 'hash the row and index keys of tables in the logs'),
+  'log-redaction-secret-file': text(
+    'path',
+    '',
+    'secret for those hashes (default: random per start)',
   ),
 }
 

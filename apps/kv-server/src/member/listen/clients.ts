@@ -11,6 +11,7 @@ import type { Log } from '../../base/log/log.ts'
 import { memberConsole } from '../../console/of-member.ts'
 import { loadAuthToken } from '../config/auth-token.ts'
 import type { ServerConfig } from '../config/config.ts'
+import { loadRedactionSecret } from '../config/redaction-secret.ts'
 import { formatUrl } from '../config/urls.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
 import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
@@ -69,6 +70,8 @@ export async function serveClients(
     ...(isCatchingUp === undefined ? {} : { isCatchingUp }),
     ...(admit === undefined ? {} : { admit }),
     audit,
+    logRedaction: config.logRedaction,
+    logRedactionSecret: await loadRedactionSecret(config.logRedactionSecretFile),
     slowRequests: { ...config.slowRequests, warn: (fields, message) => log.warn(fields, message) },
     electionTimeoutMs: config.electionMs,
     leaderPriority: config.leaderPriority,

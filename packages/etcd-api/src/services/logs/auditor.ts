@@ -5,6 +5,7 @@ import { counter, gauge } from '../metrics/collect.ts'
 import type { AuditLog } from '../options/request-logs.ts'
 import { type EndedCall, FEW_ITEMS, isDenial, toRecord } from './call-record.ts'
 import { callGuarded } from './guarded.ts'
+import type { Redaction } from './redaction.ts'
 
 /** All that a transaction may have by default. A refused one gets few, since anybody can send it. */
 const MAX_ITEMS = 128
@@ -14,6 +15,7 @@ export function auditor(
   log: AuditLog,
   context: ServiceContext,
   registry: Registry,
+  redaction: Redaction,
 ): (ended: EndedCall) => void {
   let records = 0
   let lost = 0
@@ -28,6 +30,10 @@ export function auditor(
     const isDenied = isDenial(ended.result)
     if (!isDenied && !ended.topic.isAudited(ended.request as never)) return
     records += 1
-    callGuarded(() => log.write(toRecord(ended, isDenied ? FEW_ITEMS : MAX_ITEMS, context)), lose)
+    const detail = {
+      maxItems: isDenied ? FEW_ITEMS : MAX_ITEMS,
+      toKeyText: redaction.forAuditLog(ended.request),
+    }
+    callGuarded(() => log.write(toRecord(ended, detail, context)), lose)
   }
 }

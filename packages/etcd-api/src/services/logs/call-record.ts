@@ -7,7 +7,7 @@ import { EtcdError } from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { CallRecord } from '../options/request-logs.ts'
-import { type Topic, toText } from './subjects.ts'
+import { type Circumstances, type Topic, toText } from './subjects.ts'
 
 /**
  * The metadata in which a member's console names the address of the browser. It counts only in a
@@ -48,7 +48,7 @@ export function isDenial(result: object): boolean {
 
 export function toRecord(
   ended: EndedCall,
-  maxItems: number,
+  detail: Pick<Circumstances, 'maxItems' | 'toKeyText'>,
   { authorizer, options }: Pick<ServiceContext, 'authorizer' | 'options'>,
 ): CallRecord {
   const { method, topic, request, call, peer, result } = ended
@@ -68,7 +68,7 @@ export function toRecord(
     certificate: certificate.length === 0 ? undefined : toText(certificate),
     remote: peer ?? browser ?? 'in-process',
     via: browser === undefined ? undefined : 'console',
-    subject: topic.describe(request as never, { response: response as never, maxItems, auth }),
+    subject: topic.describe(request as never, { ...detail, response: response as never, auth }),
     outcome: error === null ? 'ok' : classify(error, ended),
     error: error === null ? undefined : toText(error.message),
     revision: toSafeInteger(response?.header?.revision) || undefined,

@@ -12,6 +12,7 @@ import type { ServiceContext } from '../context/context.ts'
 import type { Method, Rpc } from '../context/method.ts'
 import { auditor } from './auditor.ts'
 import type { EndedCall } from './call-record.ts'
+import { Redaction } from './redaction.ts'
 import { canBeSlow, SlowRequests } from './slow-requests.ts'
 import { findTopic, NO_TOPIC } from './subjects.ts'
 
@@ -32,8 +33,10 @@ type StreamRpc = Extract<Rpc, { kind: 'server-stream' }>
 /** A log that is off wraps nothing. */
 export function requestLogs(context: ServiceContext, registry: Registry): RequestLogs {
   const { options, authorizer } = context
-  const audit = options.audit && auditor(options.audit, context, registry)
-  const slow = options.slowRequests && new SlowRequests(options.slowRequests, context, registry)
+  const redaction = new Redaction(options)
+  const audit = options.audit && auditor(options.audit, context, registry, redaction)
+  const slow =
+    options.slowRequests && new SlowRequests(options.slowRequests, context, registry, redaction)
   const now = (): number => options.environment.now()
   return {
     observe(rpc) {
@@ -72,6 +75,7 @@ function observeUnary(rpc: UnaryRpc, { audit, slow, now }: Observers): UnaryRpc[
     // A request that could not be decoded arrives as its refusal, and has asked for nothing.
     if (request instanceof EtcdError) return rpc.call(request, call)
     const { peer } = call
+    slow?.noteRequest(request)
     const startedAt = now()
     const end = (result: object): void => {
       audit?.({ method, topic, request, call, peer, result })

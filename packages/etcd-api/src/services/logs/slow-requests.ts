@@ -8,7 +8,7 @@ import { LongSpans } from '../metrics/long-spans.ts'
 import type { SlowRequestLog } from '../options/request-logs.ts'
 import { BoundedWarnings } from './bounded-warnings.ts'
 import { type EndedCall, FEW_ITEMS, toRecord } from './call-record.ts'
-import { toText } from './subjects.ts'
+import type { Redaction } from './redaction.ts'
 
 const REQUEST_MS = 300
 const APPLY_MS = 100
@@ -28,6 +28,7 @@ export class SlowRequests implements Disposable {
   readonly requestMs: number
   readonly #applyMs: number
   readonly #context: ServiceContext
+  readonly #redaction: Redaction
   readonly #requests: BoundedWarnings
   readonly #applies: BoundedWarnings
   /** For how long each call has waited for the cluster. */
@@ -36,11 +37,17 @@ export class SlowRequests implements Disposable {
   readonly #stop: () => void
   #count = 0
 
-  constructor(log: SlowRequestLog, context: ServiceContext, registry: Registry) {
+  constructor(
+    log: SlowRequestLog,
+    context: ServiceContext,
+    registry: Registry,
+    redaction: Redaction,
+  ) {
     const { environment } = context.options
     this.requestMs = log.requestMs ?? REQUEST_MS
     this.#applyMs = log.applyMs ?? APPLY_MS
     this.#context = context
+    this.#redaction = redaction
     this.#requests = new BoundedWarnings(log, 'request took too long')
     this.#applies = new BoundedWarnings(log, 'apply request took too long')
     const slow = { name: 'coracle_slow_requests_total', help: 'Calls that took too long.' }
@@ -50,13 +57,22 @@ export class SlowRequests implements Disposable {
     this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
   }
 
+  /** For every call, before it runs. */
+  noteRequest(request: object): void {
+    this.#redaction.noteRequest(request)
+  }
+
   /** For a call that has taken longer than `requestMs`. */
   warnOfCall(ended: EndedCall, startedAt: number): void {
     const { options, leadership, proposals, reads } = this.#context
     const now = options.environment.now()
     this.#count += 1
     this.#requests.add(now, now - startedAt, () => ({
-      ...toRecord(ended, FEW_ITEMS, this.#context),
+      ...toRecord(
+        ended,
+        { maxItems: FEW_ITEMS, toKeyText: this.#redaction.forSlowLog },
+        this.#context,
+      ),
       ms: this.#accountFor(ended.call, startedAt, now),
       elections: leadership.recentChanges.filter(({ at }) => at > startedAt).length,
       pending: proposals.pending + reads.pending,
@@ -68,7 +84,10 @@ export class SlowRequests implements Disposable {
     if (ms <= this.#applyMs) return
     this.#applies.add(this.#context.options.environment.now(), ms, () => ({
       command: work.type,
-      key: 'request' in work && 'key' in work.request ? toText(work.request.key) : undefined,
+      key:
+        'request' in work && 'key' in work.request
+          ? this.#redaction.forSlowLog(work.request.key)
+          : undefined,
       ms: { total: Math.round(ms) },
     }))
   }

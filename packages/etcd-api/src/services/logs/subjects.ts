@@ -9,8 +9,15 @@ import { txnWrites } from '../access/method-permissions.ts'
 
 export type Subject = Readonly<Record<string, unknown>>
 
+export type KeyFormatter = (key: Uint8Array) => string
+
+interface WithKeys {
+  /** Like `toText`, with redaction. */
+  readonly toKeyText: KeyFormatter
+}
+
 /** What a description may read besides the request. */
-export interface Circumstances<Response = never> {
+export interface Circumstances<Response = never> extends WithKeys {
   /** Null if the call has failed. */
   readonly response: Response | null
   /** How many items of a list are named. */
@@ -26,7 +33,7 @@ export interface Topic {
   readonly isAudited: (request: never) => boolean
 }
 
-const MAX_TEXT_BYTES = 256
+export const MAX_TEXT_BYTES = 256
 const NEEDS_ESCAPE = /[^ -~]|\\/
 
 /** Bounded, and safe for a terminal. No key is written with `\.`, so the mark of a cut is unambiguous. */
@@ -52,8 +59,8 @@ const TOPICS: Readonly<Record<string, Topic>> = {
   Compact: audited(({ revision }: wire.CompactionRequest) => ({
     revision: toSafeInteger(revision),
   })),
-  Watch: read(({ create_request: asked }: Partial<wire.WatchRequest>) =>
-    asked ? ofInterval(asked) : undefined,
+  Watch: read(({ create_request: asked }: Partial<wire.WatchRequest>, { toKeyText }) =>
+    asked ? ofInterval(asked, { toKeyText }) : undefined,
   ),
   LeaseGrant: audited(ofGrant),
   LeaseRevoke: audited(ofLease),
@@ -104,13 +111,18 @@ const TOPICS: Readonly<Record<string, Topic>> = {
   RoleAdd: audited(({ name }: wire.AuthRoleAddRequest) => ({ role: toText(name) })),
   RoleGet: read(ofRole),
   RoleDelete: audited(ofRole),
-  RoleGrantPermission: audited(({ name, perm }: wire.AuthRoleGrantPermissionRequest) => ({
-    role: toText(name),
-    ...(perm && { access: findName(wire.Permission_Type, perm.permType), ...ofInterval(perm) }),
-  })),
-  RoleRevokePermission: audited((request: wire.AuthRoleRevokePermissionRequest) => ({
+  RoleGrantPermission: audited(
+    ({ name, perm }: wire.AuthRoleGrantPermissionRequest, { toKeyText }) => ({
+      role: toText(name),
+      ...(perm && {
+        access: findName(wire.Permission_Type, perm.permType),
+        ...ofInterval(perm, { toKeyText }),
+      }),
+    }),
+  ),
+  RoleRevokePermission: audited((request: wire.AuthRoleRevokePermissionRequest, { toKeyText }) => ({
     ...ofRole(request),
-    ...ofInterval(request),
+    ...ofInterval(request, { toKeyText }),
   })),
   Follow: audited(({ following }: wire.FollowRequest) => ({ following })),
   Transition: audited(({ phase }: wire.TransitionRequest) => ({ phase: toText(phase) })),
@@ -134,38 +146,47 @@ export function findTopic(method: string): Topic {
   return TOPICS[method] ?? NO_TOPIC
 }
 
-function ofKey({ key }: { readonly key: Uint8Array }): Subject {
-  return { key: toText(key) }
+function ofKey({ key }: { readonly key: Uint8Array }, { toKeyText }: WithKeys): Subject {
+  return { key: toKeyText(key) }
 }
 
-function ofPrefix({ prefix }: wire.PrefixRequest): Subject {
-  return { prefix: toText(prefix) }
+function ofPrefix({ prefix }: wire.PrefixRequest, { toKeyText }: WithKeys): Subject {
+  return { prefix: toKeyText(prefix) }
 }
 
-function ofInterval({ key, range_end }: Pick<wire.RangeRequest, 'key' | 'range_end'>): Subject {
-  return { key: toText(key), end: range_end.length === 0 ? undefined : toText(range_end) }
+function ofInterval(
+  { key, range_end }: Pick<wire.RangeRequest, 'key' | 'range_end'>,
+  { toKeyText }: WithKeys,
+): Subject {
+  return { key: toKeyText(key), end: range_end.length === 0 ? undefined : toKeyText(range_end) }
 }
 
 function ofRange(
   request: wire.RangeRequest,
-  { response }: Circumstances<Partial<wire.RangeResponse>>,
+  { response, toKeyText }: Circumstances<Partial<wire.RangeResponse>>,
 ): Subject {
   return {
-    ...ofInterval(request),
+    ...ofInterval(request, { toKeyText }),
     limit: toSafeInteger(request.limit) || undefined,
     count: response ? toSafeInteger(response.count) : undefined,
   }
 }
 
-function ofPut({ key, value, lease }: wire.PutRequest): Subject {
-  return { key: toText(key), bytes: value.length, lease: toLeaseId(lease) }
+function ofPut({ key, value, lease }: wire.PutRequest, { toKeyText }: WithKeys): Subject {
+  return { key: toKeyText(key), bytes: value.length, lease: toLeaseId(lease) }
 }
 
 function ofDelete(
   request: wire.DeleteRangeRequest,
-  { response }: Pick<Circumstances<Partial<wire.DeleteRangeResponse>>, 'response'>,
+  {
+    response,
+    toKeyText,
+  }: Pick<Circumstances<Partial<wire.DeleteRangeResponse>>, 'response' | 'toKeyText'>,
 ): Subject {
-  return { ...ofInterval(request), deleted: response ? toSafeInteger(response.deleted) : undefined }
+  return {
+    ...ofInterval(request, { toKeyText }),
+    deleted: response ? toSafeInteger(response.deleted) : undefined,
+  }
 }
 
 type TxnAnswer = Partial<wire.TxnResponse> | null
@@ -173,14 +194,14 @@ type TxnAnswer = Partial<wire.TxnResponse> | null
 /** The writes that have run, or the reads if the transaction has no writes. */
 function ofTxn(
   request: wire.TxnRequest,
-  { response, maxItems }: Circumstances<TxnAnswer>,
+  { response, maxItems, toKeyText }: Circumstances<TxnAnswer>,
 ): Subject {
   const hasWrites = txnWrites(request)
   const operations: Subject[] = []
   let omitted = 0
   visitOperations(request, response, (operation, result) => {
     if (hasWrites && operation.request_range) return
-    if (operations.length < maxItems) operations.push(ofOperation(operation, result))
+    if (operations.length < maxItems) operations.push(ofOperation(operation, result, toKeyText))
     else omitted += 1
   })
   const succeeded = response ? response.succeeded === true : undefined
@@ -206,12 +227,13 @@ function visitOperations(
 function ofOperation(
   { request_put, request_delete_range, request_range }: wire.RequestOp,
   result: wire.ResponseOp | undefined,
+  toKeyText: KeyFormatter,
 ): Subject {
-  if (request_put) return { type: 'put', ...ofPut(request_put) }
+  if (request_put) return { type: 'put', ...ofPut(request_put, { toKeyText }) }
   const response = result?.response_delete_range ?? null
   if (request_delete_range)
-    return { type: 'delete', ...ofDelete(request_delete_range, { response }) }
-  return request_range ? { type: 'get', ...ofInterval(request_range) } : {}
+    return { type: 'delete', ...ofDelete(request_delete_range, { response, toKeyText }) }
+  return request_range ? { type: 'get', ...ofInterval(request_range, { toKeyText }) } : {}
 }
 
 function ofLease({ ID }: { readonly ID: Int64 }): Subject {
@@ -259,8 +281,8 @@ function ofQueue({ name, lease }: wire.LockRequest): Subject {
   return { name: toText(name), lease: toLeaseId(lease) }
 }
 
-function ofLeader({ leader }: wire.ResignRequest): Subject | undefined {
-  return leader ? ofKey(leader) : undefined
+function ofLeader({ leader }: wire.ResignRequest, keys: WithKeys): Subject | undefined {
+  return leader ? ofKey(leader, keys) : undefined
 }
 
 /** Without the user and the password that a URL may have. */

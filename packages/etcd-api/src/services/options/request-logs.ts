@@ -1,5 +1,5 @@
 /** The options of the audit log and of the log of slow requests, and what both say of a call. */
-import { checkMethods } from '@coracle/raft-core/checks'
+import { checkMethods, checkOptional } from '@coracle/raft-core/checks'
 import { checkWholeNumber } from './whole-number.ts'
 
 /**
@@ -59,10 +59,28 @@ export interface RequestLogOptions {
   readonly audit?: AuditLog | undefined
   /** Default: none. */
   readonly slowRequests?: SlowRequestLog | undefined
+  /**
+   * Whether both logs replace the row and index parts of the keys of `@coracle/tables` with a keyed hash, as in
+   * `app/users/\#5f0c2a9be1d47a33`. Default true.
+   */
+  readonly logRedaction?: boolean | undefined
+  /**
+   * The HMAC key for those hashes, at least 16 characters. Set it to correlate entries across members and
+   * restarts. Default: random for each start.
+   */
+  readonly logRedactionSecret?: string | undefined
 }
 
+const MIN_SECRET_LENGTH = 16
+
 /** Throws a TypeError or RangeError that names an invalid option. */
-export function checkRequestLogs({ audit, slowRequests }: RequestLogOptions): void {
+export function checkRequestLogs(options: RequestLogOptions): void {
+  const { audit, slowRequests, logRedactionSecret: secret } = options
+  checkOptional(options, { logRedaction: 'boolean', logRedactionSecret: 'string' })
+  if (secret !== undefined && secret.length < MIN_SECRET_LENGTH)
+    throw new RangeError(
+      `the log redaction secret must have at least ${MIN_SECRET_LENGTH} characters`,
+    )
   if (audit !== undefined) checkMethods('audit', audit, ['write'])
   if (slowRequests === undefined) return
   checkMethods('slowRequests', slowRequests, ['warn'])
