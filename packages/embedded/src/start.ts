@@ -200,7 +200,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
 function toEmbedded(
   server: ClusteredServer<RunningMember<KvResult>>,
   keys: Keys,
-  backup: RunningBackup | undefined,
+  backup: Pick<RunningBackup, 'close'> | undefined,
 ): Embedded {
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { listBackups } from '@coracle/backup'
+import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { eventually, freeAddresses, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type Embedded, recoverEmbedded, restoreEmbeddedAt, startEmbedded } from '../src/index.ts'
@@ -118,4 +119,32 @@ test('a wrong option of the backup is refused before the member starts', async (
     startEmbedded({ location, backup: { to: location, keyFile: location } }),
   ).rejects.toThrow(RangeError)
   await start({ location })
+})
+
+test('the last member to close saves its writes without a backup warning', async () => {
+  const [founders, from] = [await freeAddresses(2), await newDirectory()]
+  const warnings: string[] = []
+  const shared = { ...REAL_TICKS, founders, insecure: true }
+  const [first, last] = await Promise.all([
+    start({ ...shared, address: founders[0]!, location: await newDirectory() }),
+    start({
+      ...shared,
+      address: founders[1]!,
+      location: await newDirectory(),
+      backup: { to: from, intervalMs: 3_600_000 },
+      log({ level, type, message }) {
+        if (level !== 'info' && type.startsWith('backup-')) warnings.push(message)
+      },
+    }),
+  ])
+  await eventually(async () =>
+    expect((await last.client.get(BACKUP_KEYS.status))?.text).toContain('fullBytes'),
+  )
+  const { revision } = await last.client.put('last', '')
+  await first.close()
+  warnings.length = 0
+  await last.close()
+  expect(warnings).toEqual([])
+  const { timelines } = await listBackups({ from })
+  expect(timelines.at(-1)?.spans[0]?.last.revision).toBeGreaterThanOrEqual(revision)
 })

@@ -14,7 +14,7 @@ import { Journal } from './journal.ts'
 import type { Runner } from './options.ts'
 import { Problems } from './problems.ts'
 import { FULL_REQUEST_KEY } from './request-full.ts'
-import { fetchStatus, type StatusKey } from './status.ts'
+import { fetchStatus, STATUS_KEY, type StatusKey } from './status.ts'
 import { fetchUsersMark } from './users.ts'
 
 const SAVING = 'saving changes'
@@ -28,6 +28,11 @@ const IDLE_PER_SNAPSHOT = 20
 const INTERVALS_PER_SNAPSHOT = 60
 /** For the last requests to a cluster that may have lost its quorum. */
 const FAREWELL_MS = 500
+/** On a slow link, that time grows by this many round trips, up to the limit. */
+const ROUND_TRIPS = 4
+const SLOW_LINK_MS = 1_000
+/** A read that needs no quorum. */
+const LOCAL = { serializable: true, metadata: { hasleader: 'false' } }
 /** The archive may be much farther away than the cluster. */
 const RELEASE_MS = 3_000
 /** If a lease listing is this much later than expected, the agent has stalled. */
@@ -48,6 +53,8 @@ export class Session {
   #isUploading: boolean
   #isPublished = false
   #hasPublishedFailure = false
+  #hasUnsavedUsers = false
+  #quorumWaitMs = FAREWELL_MS
 
   constructor(runner: Runner, key: StatusKey, beginning: Beginning) {
     this.#runner = runner
@@ -68,9 +75,9 @@ export class Session {
 
   /**
    * Works until `leading` aborts or the history ends, and then saves what it has, until `cutOff` aborts: it may
-   * be all that is left of a cluster.
+   * be all that is left of a cluster. Resolves with whether the cluster still had a quorum.
    */
-  async run(leading: AbortSignal, cutOff: AbortSignal): Promise<void> {
+  async run(leading: AbortSignal, cutOff: AbortSignal): Promise<boolean> {
     // The cluster is followed during the upload, which may take longer than it retains its history.
     const uploading = this.#uploadSnapshot(cutOff)
     const afterUpload =
@@ -87,16 +94,14 @@ export class Session {
       afterUpload((signal) => this.#keeper.keepVerifying(this.#problems, signal)),
       afterUpload((signal) => this.#housekeeping.run(signal)),
     ]
+    let isConfirmed: boolean | undefined
     try {
       await alongside(loops, cutOff, async (signal) => {
         await untilAborted(leading, signal)
-        await this.#tryBriefly('reading the last changes', signal, async (brief) => {
-          await this.#follower.surveyLeases(brief)
-          await this.#saveUsers(brief)
-        })
+        isConfirmed = await this.#readLastChanges(signal)
       })
     } finally {
-      if (!this.#isUploading) await this.#save(cutOff)
+      if (!this.#isUploading) await this.#save(cutOff, isConfirmed)
     }
     await uploading
     if (this.#keeper.damage !== null)
@@ -105,13 +110,56 @@ export class Session {
         type: 'backup-damaged',
         message: 'the agent stopped before it had repaired the archive; the next agent will retry',
       })
-    if (await this.#tryBriefly('writing the last status', cutOff, (brief) => this.#publish(brief)))
+    // The archive is complete without the status, which the next agent rewrites.
+    const isPublished = await this.#tryBriefly(
+      'writing the last status',
+      cutOff,
+      (brief) => this.#publish(brief),
+      { ms: this.#quorumWaitMs, level: 'info' },
+    )
+    if (isPublished)
       await this.#tryBriefly(
         'writing the last heartbeat',
         cutOff,
         (brief) => this.#housekeeping.release(brief),
-        RELEASE_MS,
+        { ms: RELEASE_MS },
       )
+    return isConfirmed || isPublished
+  }
+
+  /** Reads all that the connected member has applied. Resolves with whether a quorum confirmed that nothing follows. */
+  async #readLastChanges(signal: AbortSignal): Promise<boolean> {
+    const catchUp: Task<void> = async (brief) => {
+      const begun = performance.now()
+      const { revision } = await this.#runner.client.range(STATUS_KEY, { ...LOCAL, signal: brief })
+      this.#quorumWaitMs = Math.min(
+        FAREWELL_MS + ROUND_TRIPS * (performance.now() - begun),
+        SLOW_LINK_MS,
+      )
+      await this.#follower.reached(revision, brief)
+    }
+    const confirm: Task<void> = async (brief) => {
+      await this.#follower.surveyLeases(brief)
+      await this.#saveUsers(brief)
+    }
+    if (
+      !(await this.#tryBriefly('reading the last changes', signal, catchUp, { ms: SLOW_LINK_MS }))
+    )
+      return false
+    // The quorum is lost whenever a whole cluster shuts down.
+    const isConfirmed = await this.#tryBriefly(
+      'confirming the last changes with a quorum',
+      signal,
+      confirm,
+      { ms: this.#quorumWaitMs, level: 'info' },
+    )
+    if (!isConfirmed && this.#hasUnsavedUsers)
+      this.#runner.log({
+        level: 'warn',
+        type: 'backup-failing',
+        message: 'the last change of users or roles is not in the archive; the next agent saves it',
+      })
+    return isConfirmed
   }
 
   async #uploadSnapshot(signal: AbortSignal): Promise<void> {
@@ -183,7 +231,8 @@ export class Session {
   /** Resolves with the time that a snapshot has taken, if one was needed. */
   async #saveUsers(signal: AbortSignal): Promise<number> {
     const mark = await fetchUsersMark(this.#runner, signal)
-    if (mark === this.#journal.header.usersMark) return 0
+    this.#hasUnsavedUsers = mark !== this.#journal.header.usersMark
+    if (!this.#hasUnsavedUsers) return 0
     const begun = performance.now()
     await using snapshot = await takeSnapshot(this.#runner, signal)
     const busyMs = performance.now() - begun
@@ -191,6 +240,7 @@ export class Session {
     // The users of a cluster that was restored meanwhile do not belong into this timeline.
     await this.#checkHistory(signal)
     this.#journal.noteUsers(snapshot.contents.auth, mark)
+    this.#hasUnsavedUsers = false
     return busyMs
   }
 
@@ -209,19 +259,22 @@ export class Session {
     }
   }
 
-  async #save(signal: AbortSignal): Promise<void> {
+  async #save(signal: AbortSignal, hasQuorum = true): Promise<void> {
     const save = this.#problems.watch(SAVING, async () =>
-      this.#journal.save(signal, await this.#fetchEndTime(signal)),
+      this.#journal.save(signal, await this.#fetchEndTime(signal, hasQuorum)),
     )
     await this.#problems.persist(SAVING, signal, save)
     this.#outdateStatus()
   }
 
   /** When a successor left this timeline, if one has. Later files would look like a second cluster's. */
-  async #fetchEndTime(signal: AbortSignal): Promise<number> {
+  async #fetchEndTime(signal: AbortSignal, hasQuorum: boolean): Promise<number> {
     let endTime = Infinity
     const fetch: Task<void> = async (brief) => {
-      const { status } = await fetchStatus(this.#runner.client, { signal: brief })
+      const { status } = await fetchStatus(this.#runner.client, {
+        ...(!hasQuorum && LOCAL),
+        signal: brief,
+      })
       if (status?.timeline && status.timeline > this.#journal.last.timeline)
         endTime = parseTime(status.timeline)
     }
@@ -304,7 +357,7 @@ export class Session {
     what: string,
     signal: AbortSignal,
     task: Task<void>,
-    ms = FAREWELL_MS,
+    { ms, level = 'warn' }: { readonly ms: number; readonly level?: 'info' | 'warn' },
   ): Promise<boolean> {
     const failure = await within(ms, signal, task).then(
       (isDone) => (isDone ? null : 'timed out'),
@@ -312,8 +365,8 @@ export class Session {
     )
     if (failure === null) return true
     this.#runner.log({
-      level: 'warn',
-      type: 'backup-failing',
+      level,
+      type: level === 'warn' ? 'backup-failing' : 'backup-closing',
       message: `${what} failed: ${failure}`,
     })
     return false

@@ -5,7 +5,7 @@ import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
 import { BackupError, describe } from '../base/error.ts'
-import { alongside, sleep, within } from '../base/tasks.ts'
+import { alongside, sleep, untilAborted, within } from '../base/tasks.ts'
 import { begin } from './beginning.ts'
 import { type BackupOptions, resolveSettings, type Runner } from './options.ts'
 import { isEndOfHistory, toPauseMs } from './problems.ts'
@@ -70,9 +70,11 @@ export async function prepareBackup(
 
 function start(runner: Runner): RunningBackup {
   const [closing, cutOff] = [new AbortController(), new AbortController()]
+  const abandoned = new AbortController()
   const state: State = {
     closing: closing.signal,
     cutOff: cutOff.signal,
+    abandon: () => abandoned.abort(),
     role: 'standby',
     statusRevision: Infinity,
   }
@@ -80,17 +82,18 @@ function start(runner: Runner): RunningBackup {
   for (const message of runner.archive.warnings)
     runner.log({ level: 'warn', type: 'backup-location', message })
   const stopped = keepRunning(runner, state)
+  const ended = Promise.race([stopped, untilAborted(abandoned.signal)])
   const resign = async (): Promise<void> => {
     await ensureActiveAgent(runner, state)
     closing.abort()
-    await stopped
+    await ended
   }
   let resigned: Promise<void> | undefined
   const close = async (): Promise<void> => {
     await waitAtMost(CLOSING_MS, (resigned ??= resign()))
     cutOff.abort()
     // Nothing aborts a call of a file system that hangs.
-    await waitAtMost(CUT_OFF_MS, stopped)
+    await waitAtMost(CUT_OFF_MS, ended)
   }
   const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(runner, stopped, signal)
   return { stopped, saved, close, [Symbol.asyncDispose]: close }
@@ -100,6 +103,8 @@ interface State {
   readonly closing: AbortSignal
   /** Aborts when the time for closing is over. */
   readonly cutOff: AbortSignal
+  /** Lets `close` return without waiting for the election lease to be revoked. */
+  readonly abandon: () => void
   role: 'standby' | 'active' | 'stopped'
   /** The status key's revision when this agent joined the election. A later one comes from a live agent. */
   statusRevision: number
@@ -152,13 +157,19 @@ async function keepRunning(runner: Runner, state: State): Promise<BackupError | 
 }
 
 async function campaign(runner: Runner, state: State): Promise<void> {
-  const { closing, cutOff } = state
+  const { closing } = state
   const { client, archive, log, intervalMs } = runner
   const { lead, leader } = coordination(client, {
     prefix: BACKUP_KEYS.prefix,
     // A runner that was killed is replaced within about an interval.
     ttl: Math.min(Math.max(Math.ceil(intervalMs / 1_000), 2), 60),
-    onError: ({ message }) => log({ level: 'warn', type: 'backup-failing', message }),
+    // A lease that cannot be revoked during a shutdown simply expires.
+    onError: ({ message }) =>
+      log(
+        closing.aborted
+          ? { level: 'info', type: 'backup-closing', message }
+          : { level: 'warn', type: 'backup-failing', message },
+      ),
   })
   const [other, before] = await Promise.allSettled([
     leader(BACKUP_KEYS.election, { signal: closing }),
@@ -173,18 +184,23 @@ async function campaign(runner: Runner, state: State): Promise<void> {
   }
   await lead(BACKUP_KEYS.election, { signal: closing, value: archive.address }, (grant) => {
     state.role = 'active'
-    return work(runner, grant, cutOff).finally(() => (state.role = 'standby'))
+    return work(runner, grant, state).finally(() => (state.role = 'standby'))
   })
 }
 
-async function work(runner: Runner, grant: Grant, cutOff: AbortSignal): Promise<void> {
+async function work(
+  runner: Runner,
+  grant: Grant,
+  { closing, cutOff, abandon }: State,
+): Promise<void> {
   const key = new StatusKey(runner, grant)
   try {
     const beginning = await begin(runner, key, cutOff)
     const { timeline, revision } = beginning.last
     const message = `backing up to ${runner.archive.address}, after revision ${revision}`
     runner.log({ level: 'info', type: 'backup-working', message, fields: { timeline, revision } })
-    await new Session(runner, key, beginning).run(grant.signal, cutOff)
+    const hasQuorum = await new Session(runner, key, beginning).run(grant.signal, cutOff)
+    if (!hasQuorum && closing.aborted) abandon()
   } catch (error) {
     // The caller logs the error, even if the cluster rejects this write.
     if (!isEndOfHistory(error)) await Promise.allSettled([publishFailure(key, error, grant.signal)])

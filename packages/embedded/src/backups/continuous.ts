@@ -16,7 +16,7 @@ export interface EmbeddedBackupOptions extends Omit<BackupOptions, 'log'> {
 export async function prepareRunner(
   backup: EmbeddedBackupOptions,
   { location, log }: Pick<ClusterOptions, 'log'> & { readonly location: string },
-): Promise<(server: Server) => RunningBackup> {
+): Promise<(server: Server) => Pick<RunningBackup, 'close'>> {
   checkObject('backup', backup)
   const { user, scratch = location, ...options } = backup
   if (user !== undefined) {
@@ -24,5 +24,10 @@ export async function prepareRunner(
     checkString('backup.user.password', user.password)
   }
   const start = await prepareBackup({ ...options, scratch, log })
-  return (server) => start(server.connect({ user }))
+  return (server) => {
+    const client = server.connect({ user })
+    const agent = start(client)
+    // Without a quorum, the agent's last requests would block the server's drain until they time out.
+    return { close: () => agent.close().finally(() => client.close()) }
+  }
 }
