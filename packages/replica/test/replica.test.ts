@@ -160,6 +160,23 @@ test('an upgrade waits for all members, while new code reads and calls the old v
   await expect(run('c', counter)).rejects.toMatchObject({ code: 'VERSION_MISSING' })
 })
 
+test.each(['closed', 'crashed'])(
+  'health warns without delay if only a %s member blocks an upgrade',
+  async (how) => {
+    const run = clusterOf(['a', 'b', 'c'], { checkIntervalMs: 1e9 })
+    const [, , c] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
+    await run('b', upgrade)
+    const a = await run('a', upgrade)
+    const fetchWarnings = async () => (await a.fetchHealth()).warnings.join()
+    expect(await fetchWarnings()).not.toContain('version 2')
+    if (how === 'closed') await c!.close()
+    else run.crash('c')
+    await eventually(async () =>
+      expect(await fetchWarnings()).toContain('version 2 is waiting for c'),
+    )
+  },
+)
+
 test('a migration that fails changes nothing, and can be corrected', async () => {
   const run = clusterOf(['a'], { electionTicks: 2 })
   await (await run('a', counter)).commands.add(1)

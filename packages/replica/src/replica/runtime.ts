@@ -167,7 +167,11 @@ export class Runtime {
     return {
       ...health,
       isReady: health.isReady && this.#isOpen && !this.#isClosing && isTrusted,
-      warnings: [...health.warnings, ...alarms.raised.map(({ message }) => message)],
+      warnings: [
+        ...health.warnings,
+        ...this.#upgrades.listWarnings(health),
+        ...alarms.raised.map(({ message }) => message),
+      ],
     }
   }
 

@@ -1,3 +1,4 @@
+import type { Health } from '@coracle/cluster'
 import type { LogIndex, NodeStatus, Peer } from '@coracle/raft-core'
 import type { Reformat, Release } from '../state/entries.ts'
 import { listLacking, sessionOf } from '../state/sessions.ts'
@@ -26,6 +27,17 @@ export class Upgrades {
     if (this.#findReformat(status) !== null) tasks.start('reformat', 0, () => this.reformat())
     if (this.#isUpgradeDue(status))
       tasks.start('upgrade', PAUSE_TIMEOUTS * settings.electionMs, () => this.upgrade())
+  }
+
+  /** Unlike the alarm, this has no delay: if only stopped members block an upgrade, no rollout may be in progress. */
+  listWarnings({ members }: Health): readonly string[] {
+    const { node, local, settings } = this.#parts
+    if (local.alarms.raised.some(({ type }) => type === 'upgrade-waiting')) return []
+    const isDown = ({ id }: Peer): boolean =>
+      sessionOf(local.interpreter.replicated.sessions, id)?.absence === 'closed' ||
+      members.some((each) => each.id === id && (each.silentMs ?? 0) >= settings.electionMs)
+    const blocked = this.#listHoldups(node.status()).filter(([, peers]) => peers.every(isDown))
+    return blocked.length === 0 ? [] : [formatWarning(blocked)]
   }
 
   /** Does nothing unless every member has format 2. */
@@ -129,9 +141,13 @@ export class Upgrades {
     const nowMs = settings.environment.now()
     this.#waitingSinceMs ??= nowMs
     if (nowMs - this.#waitingSinceMs < settings.checkIntervalMs) return
-    const remedy = 'start the new code there, or call remove(id) for a member that is gone for good'
-    local.alarms.raise('upgrade-waiting', `${holdups.map(formatHoldup).join('; ')}: ${remedy}`)
+    local.alarms.raise('upgrade-waiting', formatWarning(holdups))
   }
+}
+
+function formatWarning(holdups: readonly Holdup[]): string {
+  const remedy = 'start the new code there, or call remove(id) for a member that is gone for good'
+  return `${holdups.map(formatHoldup).join('; ')}: ${remedy}`
 }
 
 function formatHoldup([what, members]: Holdup): string {
