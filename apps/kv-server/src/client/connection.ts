@@ -8,7 +8,7 @@ import {
   type User,
 } from '@coracle/etcd-client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { askPassword } from '../base/terminal/password.ts'
+import { askLogin } from '../base/terminal/login.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
 import { duration, toggle, withVariable } from './flags.ts'
@@ -65,10 +65,9 @@ export function addConnectionFlags(command: Command): Command {
 export async function readClientOptions(
   flags: ConnectionFlags,
 ): Promise<EtcdClientOptions & { readonly tls: ClientTls | undefined }> {
-  return {
+  const options = {
     endpoints: flags.endpoints,
     tls: await readTls(flags),
-    user: await readUser(flags),
     metadata: flags.authJwtToken ? { token: flags.authJwtToken } : {},
     timeoutMs: flags.commandTimeout,
     connectTimeoutMs: flags.dialTimeout,
@@ -76,6 +75,7 @@ export async function readClientOptions(
     keepaliveTimeoutMs: flags.keepaliveTimeout,
     trace: flags.debug ? printAttempt : undefined,
   }
+  return { ...options, user: await readUser(flags, options) }
 }
 
 /** Throws a UsageError for an invalid endpoint. */
@@ -108,11 +108,14 @@ export async function readTls(flags: ConnectionFlags): Promise<ClientTls | undef
   }
 }
 
-async function readUser({ user, password }: ConnectionFlags): Promise<User | undefined> {
+async function readUser(
+  { user, password }: ConnectionFlags,
+  options: EtcdClientOptions,
+): Promise<User | undefined> {
   if (!user) return undefined
   if (password) return { name: user, password }
   const colon = user.indexOf(':')
-  if (colon < 0) return { name: user, password: await askPassword('Password: ') }
+  if (colon < 0) return await askLogin(user, () => openClient(options))
   return { name: user.slice(0, colon), password: user.slice(colon + 1) }
 }
 

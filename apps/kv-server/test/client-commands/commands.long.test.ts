@@ -379,3 +379,17 @@ test(
     expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
   },
 )
+
+test.each([
+  ['user add root --interactive=false', 'secret \n'],
+  ['user add root', 'secret \nsecret \n'],
+])('a password file with a trailing space logs in after %s', async (line, input) => {
+  await using own = await startServer({ listen: ['127.0.0.1:0'] })
+  const at = `--endpoints=${own.addresses[0]}`
+  expect(await run(`${line} ${at}`, input)).toMatchObject({ code: 0 })
+  expect(await run(`auth enable ${at}`)).toMatchObject({ code: 0 })
+  expect(await run(`get k --user root ${at}`, input)).toMatchObject({ code: 0 })
+  expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
+    'authentication failed',
+  )
+})

@@ -1,8 +1,8 @@
 /** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
-import type { ClientTls, User } from '@coracle/etcd-client'
+import { type ClientTls, etcdClient, type User } from '@coracle/etcd-client'
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
-import { askPassword } from '../../../base/terminal/password.ts'
+import { askLogin } from '../../../base/terminal/login.ts'
 import { parseEndpoint } from '../../../member/config/discovery.ts'
 
 export interface AccessFlags {
@@ -28,14 +28,17 @@ type Side = 'from' | 'to'
 
 /** Null for a side without endpoints. Rejects with a UsageError or a CertificateError. */
 export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Access | null>> {
-  const user = await resolveUser(flags.user ?? process.env['ETCDCTL_USER'] ?? '')
   const loadSide = async (side: Side): Promise<Access | null> => {
     const endpoints = flags[side]?.split(',').map((url) => url.trim())
     if (endpoints === undefined) return null
     for (const url of endpoints) parseEndpoint(url, false, side)
-    return { endpoints, tls: await loadTls(flags, side), user }
+    return { endpoints, tls: await loadTls(flags, side), user: undefined }
   }
-  return { from: await loadSide('from'), to: await loadSide('to') }
+  const [from, to] = [await loadSide('from'), await loadSide('to')]
+  const cluster = from ?? to
+  if (cluster === null) return { from, to }
+  const user = await resolveUser(flags.user ?? process.env['ETCDCTL_USER'] ?? '', cluster)
+  return { from: from && { ...from, user }, to: to && { ...to, user } }
 }
 
 async function loadTls(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
@@ -60,13 +63,12 @@ async function loadTls(flags: AccessFlags, side: Side): Promise<ClientTls | unde
   }
 }
 
-async function resolveUser(text: string): Promise<User | undefined> {
+async function resolveUser(text: string, cluster: Access): Promise<User | undefined> {
   if (text === '') return undefined
   const at = text.indexOf(':')
   if (at === 0) throw new UsageError('--user must be name:password, or a name')
   if (at > 0) return { name: text.slice(0, at), password: text.slice(at + 1) }
-  return {
-    name: text,
-    password: process.env['ETCDCTL_PASSWORD'] ?? (await askPassword('Password: ')),
-  }
+  const password = process.env['ETCDCTL_PASSWORD']
+  if (password !== undefined) return { name: text, password }
+  return await askLogin(text, () => etcdClient(cluster))
 }
