@@ -13,6 +13,7 @@ import {
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { startEmbedded } from '@coracle/embedded'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { etcdClient } from '@coracle/etcd-client'
 import { type Ended, type Program, startProgram } from '@coracle/tooling-processes/program'
@@ -392,4 +393,18 @@ test.each([
   expect((await run(`get k --user root ${at}`, 'wrong \n')).stderr).toContain(
     'authentication failed',
   )
+})
+
+test('status shows the leader priority, including 0, if the member reports it', async () => {
+  const location = mkdtempSync(join(tmpdir(), 'coracle-test-'))
+  onTestFinished(() => rmSync(location, { recursive: true }))
+  await using own = await startEmbedded({
+    location,
+    leaderPriority: 0,
+    listenClients: ['127.0.0.1:0'],
+  })
+  expect((await run(`status --endpoints=${own.addresses[0]}`)).stdout).toMatch(
+    /PRIORITY[^]*leader.* 0[ |]*\n/,
+  )
+  expect((await run('status -w json')).stdout).not.toContain('leaderPriority')
 })

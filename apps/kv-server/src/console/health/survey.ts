@@ -177,7 +177,7 @@ export function toReport({
   version,
   fsync_micros,
   leader_changes,
-  leader_priority,
+  leader_priority: priority,
   silences,
 }: ReportResponse): Report {
   const facts = toStatus(status as StatusResponse)
@@ -188,7 +188,7 @@ export function toReport({
       quotaUsedBytes: facts.sizeInUseBytes,
       version: version || facts.version,
       fsyncMs: toSafeInteger(fsync_micros) / 1_000,
-      ...(leader_priority !== undefined && { leaderPriority: toSafeInteger(leader_priority) }),
+      ...(priority !== null && { leaderPriority: toSafeInteger(priority) }),
     },
     elections: leader_changes.map(({ leader, term, age_ms }) => ({
       leaderId: hexId(leader),
