@@ -62,7 +62,7 @@ export interface Cluster {
     address: string,
     machine: Machine<State, Own>,
     options?: ReplicaOptions,
-  ): Promise<Replica<State, Own>>
+  ): Promise<RunningReplica<State, Own>>
   /** Nothing that the founder does from now on reaches its disk. */
   crash(address: string): void
   /** The messages of all founders with this type. */

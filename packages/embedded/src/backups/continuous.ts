@@ -27,7 +27,12 @@ export async function prepareRunner(
   return (server) => {
     const client = server.connect({ user })
     const agent = start(client)
-    // Without a quorum, the agent's last requests would block the server's drain until they time out.
-    return { close: () => agent.close().finally(() => client.close()) }
+    return {
+      async close() {
+        // Without a quorum, the agent's last requests would block the server's drain until they time out.
+        await using _ = client
+        await agent.close()
+      },
+    }
   }
 }
