@@ -23,12 +23,14 @@ export function Members({ cluster }: { cluster: Cluster }) {
 
 function MemberRow({ cluster, member }: { cluster: Cluster; member: Member }) {
   const { role, tone } = roleOf(cluster, member)
+  const priority = member.status?.leaderPriority
   return (
     <li>
       <div class="row spread">
         <div class="row">
           <h3>{nameOf(cluster, member.id)}</h3>
           <span class={`badge ${tone}`}>{role}</span>
+          {priority !== undefined && <span title="Leader priority">Priority {priority}</span>}
           <span class="muted">{[...member.clientUrls, member.id].join(' · ')}</span>
         </div>
         {role === 'Follower' && (
@@ -51,7 +53,7 @@ function Vitals({
   status: MemberStatus
   leaderIndex: number | undefined
 }) {
-  const { appliedIndex, fsyncMs, leaderPriority, quotaUsedBytes, quotaBytes, version } = status
+  const { appliedIndex, fsyncMs, quotaUsedBytes, quotaBytes, version } = status
   const share = quotaUsedBytes / quotaBytes
   return (
     <dl class="facts">
@@ -63,7 +65,6 @@ function Vitals({
       {fsyncMs !== undefined && (
         <Fact label="Disk sync, p99">{fsyncMs > 0 ? `≤ ${duration(fsyncMs)}` : 'idle'}</Fact>
       )}
-      {leaderPriority !== undefined && <Fact label="Leader priority">{leaderPriority}</Fact>}
       <Fact label="Version">{version}</Fact>
       <Fact label="Size">
         {appliedIndex > 0 ? bytes(quotaUsedBytes) : '–'}
