@@ -10,7 +10,11 @@ import {
   type RunningMember,
   startMember,
 } from '@coracle/cluster'
-import { type ClusteredServer, type EtcdServerOptions, startServer } from '@coracle/etcd-api'
+import {
+  type ClusteredServer,
+  type EtcdServerOptions,
+  startClusteredServer,
+} from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject } from '@coracle/raft-core/checks'
@@ -24,7 +28,16 @@ import { MetricsPage, type MetricsSource } from './metrics.ts'
 export interface EmbeddedOptions
   extends
     Omit<ClusterOptions, 'storage' | 'environment' | 'location'>,
-    Pick<EtcdServerOptions, 'auth' | 'audit' | 'slowRequests' | 'corsOrigins' | 'browserHosts'> {
+    Pick<
+      EtcdServerOptions,
+      | 'auth'
+      | 'audit'
+      | 'slowRequests'
+      | 'logRedaction'
+      | 'logRedactionSecret'
+      | 'corsOrigins'
+      | 'browserHosts'
+    > {
   /** The data directory. An empty one makes a new member. */
   readonly location: string
   /**
@@ -111,6 +124,8 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
     auth = {},
     audit,
     slowRequests,
+    logRedaction,
+    logRedactionSecret,
     backup,
     ...member
   } = options
@@ -129,21 +144,39 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
   const page = new MetricsPage(log, systemEnvironment())
   const metrics = page.ofServer
   try {
-    const server = await startServer({
-      listen: listenClients,
-      corsOrigins,
-      ...(browserHosts === undefined ? {} : { browserHosts }),
-      limits: {
-        quotaBackendBytes: QUOTA_BYTES,
-        maxTxnOps: MAX_TXN_OPS,
-        ...limits,
-        maxRequestBytes,
+    const server = await startClusteredServer(
+      {
+        listen: listenClients,
+        corsOrigins,
+        ...(browserHosts === undefined ? {} : { browserHosts }),
+        limits: {
+          quotaBackendBytes: QUOTA_BYTES,
+          maxTxnOps: MAX_TXN_OPS,
+          ...limits,
+          maxRequestBytes,
+        },
+        auth,
+        audit,
+        slowRequests,
+        logRedaction,
+        logRedactionSecret,
+        ...(autoCompaction === null ? {} : { autoCompaction }),
+        cluster: (parts) =>
+          startMember({
+            maxCommandBytes: maxRequestBytes,
+            ...member,
+            ...parts,
+            location,
+            space,
+            wrapNetwork: forwarding.wrapNetwork,
+            wrapStorage: (storage) => metrics.measureStorage(storage),
+            trace(event) {
+              parts.trace?.(event)
+              member.trace?.(event)
+            },
+          }),
       },
-      auth,
-      audit,
-      slowRequests,
-      ...(autoCompaction === null ? {} : { autoCompaction }),
-      parts: {
+      {
         name: member.address,
         stateMachine: keys.stateMachine,
         forward: forwarding.forward,
@@ -153,21 +186,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         waitForMajority: member.waitForMajority ?? true,
         statistics: listenClients.length > 0,
       },
-      cluster: (parts) =>
-        startMember({
-          maxCommandBytes: maxRequestBytes,
-          ...member,
-          ...parts,
-          location,
-          space,
-          wrapNetwork: forwarding.wrapNetwork,
-          wrapStorage: (storage) => metrics.measureStorage(storage),
-          trace(event) {
-            parts.trace?.(event)
-            member.trace?.(event)
-          },
-        }),
-    })
+    )
     forwarding.server = server
     page.add(() => formatMetrics(server.member.health()))
     const embedded = toEmbedded(server, keys, startBackup?.(server))
@@ -181,7 +200,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
 function toEmbedded(
   server: ClusteredServer<RunningMember<KvResult>>,
   keys: Keys,
-  backup: RunningBackup | undefined,
+  backup: Pick<RunningBackup, 'close'> | undefined,
 ): Embedded {
   let closed: Promise<void> | undefined
   const stop = async (): Promise<void> => {

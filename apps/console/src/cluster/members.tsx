@@ -23,12 +23,14 @@ export function Members({ cluster }: { cluster: Cluster }) {
 
 function MemberRow({ cluster, member }: { cluster: Cluster; member: Member }) {
   const { role, tone } = roleOf(cluster, member)
+  const priority = member.status?.leaderPriority
   return (
     <li>
       <div class="row spread">
         <div class="row">
           <h3>{nameOf(cluster, member.id)}</h3>
           <span class={`badge ${tone}`}>{role}</span>
+          {priority !== undefined && <span title="Leader priority">Priority {priority}</span>}
           <span class="muted">{[...member.clientUrls, member.id].join(' · ')}</span>
         </div>
         {role === 'Follower' && (
