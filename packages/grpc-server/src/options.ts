@@ -3,6 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TlsOptions, TLSSocket } from 'node:tls'
 import { types } from 'node:util'
+import { capDelay } from '@coracle/raft-core'
 import { checkFunction, checkStatus } from './grpc/arguments.ts'
 import type { Handler } from './grpc/call.ts'
 import type { Status } from './grpc/status.ts'
@@ -180,7 +181,7 @@ export function resolveLimits(limits: Partial<GrpcLimits> = {}): GrpcLimits {
     const [least, most] = RANGES[name] ?? [1, Number.MAX_SAFE_INTEGER]
     if (!Number.isSafeInteger(value) || value < least || value > most)
       throw new RangeError(`${name} must be an integer in [${least}, ${most}]: ${value}`)
-    resolved[name] = value
+    resolved[name] = name === 'handshakeTimeoutMs' ? capDelay(value) : value
   }
   return resolved as unknown as GrpcLimits
 }

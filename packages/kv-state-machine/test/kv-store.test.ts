@@ -200,12 +200,6 @@ describe('reads and writes', () => {
     }
     expect(leader.stateMachine.compactRevision).toBeGreaterThan(50)
   })
-
-  test('a retention of a year does not overflow a timer', async () => {
-    const every = vi.spyOn(virtualWorld().environment, 'every')
-    await startCluster({ autoCompaction: { mode: 'periodic', retentionMs: 365 * 86_400_000 } })
-    expect(Math.max(...every.mock.calls.map(([ms]) => ms))).toBeLessThan(2 ** 31)
-  })
 })
 
 describe('leases', () => {

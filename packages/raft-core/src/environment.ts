@@ -22,11 +22,33 @@ export function systemEnvironment(): Environment {
     timeOfDay: () => Date.now(),
     random: () => Math.random(),
     schedule: createSchedule(),
-    every(intervalMs, beat) {
-      const timer = setInterval(beat, intervalMs)
-      return () => clearInterval(timer)
-    },
+    every,
   }
+}
+
+/** Timers of Node and of browsers overflow after 24.8 days, and then fire immediately. */
+const MAX_DELAY_MS = 2 ** 31 - 1
+
+/**
+ * Limits a delay to the range of a platform timer, for timeouts that may expire after 24.8 days
+ * instead of later. `Environment.every` needs no such limit.
+ *
+ * @internal
+ */
+export function capDelay(delayMs: number): number {
+  return Math.min(delayMs, MAX_DELAY_MS)
+}
+
+/** `setInterval` for an interval of any length. Returns a function that cancels it. */
+function every(intervalMs: number, callback: () => void): () => void {
+  const steps = Math.ceil(intervalMs / MAX_DELAY_MS)
+  let elapsed = 0
+  const step = (): void => {
+    if (++elapsed % steps === 0) callback()
+  }
+  const stepMs = Number.isFinite(steps) ? Math.ceil(intervalMs / steps) : MAX_DELAY_MS
+  const timer = steps > 1 ? setInterval(step, stepMs) : setInterval(callback, intervalMs)
+  return () => clearInterval(timer)
 }
 
 type Schedule = (turn: () => void) => void

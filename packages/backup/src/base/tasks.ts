@@ -2,6 +2,7 @@
 import { addAbortListener, once, setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ClientError } from '@coracle/etcd-client'
+import { capDelay } from '@coracle/raft-core'
 import pMap from 'p-map'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
@@ -72,7 +73,7 @@ export async function* readAhead<Item, Result>(
 }
 
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return delay(ms, undefined, { signal })
+  return delay(capDelay(ms), undefined, { signal })
 }
 
 /** Resolves when `awaited` aborts. Rejects if `signal` aborts first. */
@@ -86,7 +87,7 @@ export async function within(ms: number, signal: AbortSignal, task: Task<void>):
   const end = new AbortController()
   // `AbortSignal.any` would leave a trace in the long-lived signal with every call.
   using _ = addAbortListener(signal, () => end.abort(signal.reason))
-  const timer = setTimeout(() => end.abort(), Math.max(ms, 0))
+  const timer = setTimeout(() => end.abort(), capDelay(Math.max(ms, 0)))
   try {
     await task(end.signal)
     return true

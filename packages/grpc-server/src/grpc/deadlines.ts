@@ -2,6 +2,7 @@
  * Deadlines of all calls. Most calls end long before their deadline, so adding and removing must be
  * cheap: calls are grouped in time slots of a few milliseconds, with one timer for the next slot.
  */
+import { capDelay } from '@coracle/raft-core'
 import { Code, type Status } from './status.ts'
 
 const SLOT_MS = 8
@@ -51,8 +52,7 @@ export class Deadlines {
   #waitFor(slot: number): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timerSlot = slot
-    // A deadline may be weeks away, beyond the range of a timer: it fires at least daily.
-    const delayMs = Math.min(86_400_000, slot * SLOT_MS - performance.now())
+    const delayMs = capDelay(slot * SLOT_MS - performance.now())
     this.#timer = setTimeout(() => this.#expire(), Math.max(0, delayMs))
     this.#timer.unref()
   }

@@ -24,8 +24,6 @@ export interface CompactorOptions {
 
 /** The interval of etcd's revision mode. */
 const REVISION_INTERVAL_MS = 300_000
-/** One day. A timer of more than 24.8 days overflows, and fires every millisecond. */
-const MAX_INTERVAL_MS = 86_400_000
 /** The age of a note rests on wall clocks, which may thus be wrong by a whole retention. */
 const RETENTIONS_PER_NOTE = 2
 
@@ -114,7 +112,7 @@ interface Target {
 function byAge(retentionMs: number): Target {
   const seen: { readonly at: number; readonly revision: number }[] = []
   return {
-    intervalMs: Math.min(Math.floor(retentionMs / CHECKS_PER_RETENTION), MAX_INTERVAL_MS),
+    intervalMs: Math.floor(retentionMs / CHECKS_PER_RETENTION),
     next(now, revision) {
       seen.push({ at: now, revision })
       const since = now - retentionMs

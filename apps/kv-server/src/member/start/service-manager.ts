@@ -1,5 +1,6 @@
 /** Notifies systemd of readiness, liveness and shutdown (sd_notify(3)), as etcd does. */
 import { getSystemErrorName } from 'node:util'
+import { capDelay } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 
 /** Sends a message. False if the receive buffer is full: retry. Throws if the socket is unusable. */
@@ -34,7 +35,7 @@ export async function openServiceManager(log: Log): Promise<ServiceManager> {
   }
   // Until the process exits, so that a slow shutdown does not trigger the watchdog.
   const watchdogMs = parseWatchdogTimeout(env)
-  if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), watchdogMs / 2).unref()
+  if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), capDelay(watchdogMs / 2)).unref()
   return { ready: () => tell('READY=1'), stopping: () => tell('STOPPING=1') }
 }
 

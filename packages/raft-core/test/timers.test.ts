@@ -1,0 +1,33 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { systemEnvironment } from '../src/index.ts'
+
+const YEAR_MS = 365 * 86_400_000
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+test.each([1_000, 2 ** 31 - 1, 2 ** 31, YEAR_MS])(
+  'an interval of %d ms repeats until it is cancelled',
+  (intervalMs) => {
+    let calls = 0
+    const cancel = systemEnvironment().every(intervalMs, () => calls++)
+    for (const [ms, expected] of [
+      [10, 0],
+      [intervalMs - 11, 0],
+      [1, 1],
+      [intervalMs, 2],
+    ] as const) {
+      vi.advanceTimersByTime(ms)
+      expect(calls).toBe(expected)
+    }
+    cancel()
+    expect(vi.getTimerCount()).toBe(0)
+  },
+)
+
+test('an infinite interval never elapses', () => {
+  let calls = 0
+  systemEnvironment().every(Infinity, () => calls++)
+  for (let step = 0; step < 100; step++) vi.advanceTimersToNextTimer()
+  expect(calls).toBe(0)
+})
