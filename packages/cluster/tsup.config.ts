@@ -1,3 +1,6 @@
 import { library } from '@coracle/tooling-tsup'
 
-export default library({ index: 'src/index.ts' }, { platform: 'node' })
+export default library(
+  { index: 'src/index.ts', 'file-watcher': 'src/file-watcher.ts' },
+  { platform: 'node' },
+)

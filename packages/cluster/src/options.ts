@@ -130,7 +130,7 @@ export const NO_ADDRESS = ''
 /** The fewest voters that survive the loss of one. */
 export const DEFAULT_VOTERS = 3
 
-const FOR_PEERS = ['secret', 'tls', 'insecure', 'listen'] as const
+const FOR_PEERS = ['secret', 'tls', 'tlsFiles', 'insecure', 'listen'] as const
 
 /** The options besides those of the node. The type keeps the list complete. */
 const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOptions>, true> = {
@@ -143,6 +143,7 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   name: true,
   secret: true,
   tls: true,
+  tlsFiles: true,
   insecure: true,
   listen: true,
   transport: true,

@@ -11,6 +11,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { askPassword } from '../base/terminal/password.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
+import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
 /** Times are in milliseconds. */
@@ -64,10 +65,11 @@ export function addConnectionFlags(command: Command): Command {
 /** Reads the files and asks for the password. Rejects with a UsageError or a CertificateError. */
 export async function readClientOptions(
   flags: ConnectionFlags,
-): Promise<EtcdClientOptions & { readonly tls: ClientTls | undefined }> {
+  log?: ReloadLog,
+): Promise<EtcdClientOptions> {
   return {
     endpoints: flags.endpoints,
-    tls: await readTls(flags),
+    tls: await reloadingTls([flags.cacert, flags.cert, flags.key], () => readTls(flags), log),
     user: await readUser(flags),
     metadata: flags.authJwtToken ? { token: flags.authJwtToken } : {},
     timeoutMs: flags.commandTimeout,
@@ -95,7 +97,7 @@ function addEndpoints(text: string, before: readonly string[]): readonly string[
 }
 
 /** Undefined if no flag enables TLS. */
-export async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
+async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')
   if (insecureTransport && !insecureSkipTlsVerify && !cacert && !cert) return undefined

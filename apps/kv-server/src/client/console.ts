@@ -67,6 +67,7 @@ function guarded(base: string, routes: Routes): RequestListener {
 }
 
 function findUserName({ user, tls }: EtcdClientOptions): string | undefined {
-  if (user !== undefined || typeof tls !== 'object' || tls.cert === undefined) return user?.name
-  return findCommonName(new X509Certificate(String(tls.cert)).toLegacyObject())
+  const cert = (typeof tls === 'function' ? tls() : tls)?.cert
+  if (user !== undefined || cert === undefined) return user?.name
+  return findCommonName(new X509Certificate(String(cert)).toLegacyObject())
 }

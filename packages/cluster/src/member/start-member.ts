@@ -64,7 +64,8 @@ async function start<Result>(
   const { address, environment } = settings
   const { signal } = lifetime
   const isAlone = address === NO_ADDRESS
-  const network = options.network ?? (isAlone ? noNetwork() : socketNetwork(options, settings))
+  const network =
+    options.network ?? (isAlone ? noNetwork() : await socketNetwork(options, settings))
   const space = openSpace(options, settings, lifetime)
   const data = await openData(options, settings, lifetime, space)
   const self = { id: await data.identify(environment), address }

@@ -49,13 +49,17 @@ function refuseByHeaders({ method, url, headers }: IncomingMessage): number | nu
 }
 
 export class HttpClient {
-  readonly #tls: TlsMaterial | undefined
+  #tls: TlsMaterial | undefined
   readonly #timeoutMs: number
   readonly #open = new Set<ClientRequest>()
 
   constructor(tls: TlsMaterial | undefined, timeoutMs: number) {
     this.#tls = tls
     this.#timeoutMs = timeoutMs
+  }
+
+  renewTls(tls: TlsMaterial): void {
+    this.#tls = tls
   }
 
   async post(

@@ -2,14 +2,20 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { Transport } from '@coracle/raft-core'
-import { formatAddress, parseAddress, type TransportEvent } from '@coracle/raft-core/transport'
+import {
+  formatAddress,
+  type NetworkTransport,
+  parseAddress,
+  type TransportEvent,
+} from '@coracle/raft-core/transport'
 import { tcpTransport, type TcpTransportOptions, type TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '../log.ts'
 import { HttpClient, serveRequests } from './http.ts'
 import type { Network } from './network.ts'
 import { type Secret, tlsFromSecrets } from './secret.ts'
+import { openTlsFiles, type TlsFiles, type TlsSource } from './tls-files.ts'
 
-/** A member with an address requires exactly one of `secret`, `tls` and `insecure`. */
+/** A member with an address requires exactly one of `secret`, `tls` (or `tlsFiles`) and `insecure`. */
 export interface SocketOptions {
   /**
    * Authenticates peers and encrypts their traffic. With a list, the member authenticates with the
@@ -18,6 +24,11 @@ export interface SocketOptions {
   readonly secret?: Secret | readonly Secret[] | undefined
   /** Mutual TLS: this member's `cert` and `key`, and the `ca` of its peers. */
   readonly tls?: TlsMaterial
+  /**
+   * Mutual TLS from files, which are reloaded about a second after they change. Open connections
+   * continue. `tls` may then add other options, such as `minVersion`.
+   */
+  readonly tlsFiles?: TlsFiles | undefined
   /** No authentication: whoever reaches the port can read and change the state. */
   readonly insecure?: boolean
   /** The `host:port` to listen on, such as `0.0.0.0:7000`. Default: `address`. */
@@ -34,14 +45,14 @@ interface Cluster {
   readonly log: Log
 }
 
-/** Throws a TypeError or a RangeError for an invalid option or address. */
-export function socketNetwork(options: SocketOptions, cluster: Cluster): Network {
+/** Rejects with a TypeError or a RangeError for an invalid option or address. */
+export async function socketNetwork(options: SocketOptions, cluster: Cluster): Promise<Network> {
   for (const address of [cluster.address, ...cluster.founders, ...cluster.join])
     parseHostAndPort(address)
   if (['0.0.0.0', '::'].includes(parseHostAndPort(cluster.address).host))
     throw new RangeError(`peers cannot reach the address ${cluster.address}: pass it as listen`)
   const listen = parseHostAndPort(options.listen ?? cluster.address)
-  const tls = resolveTls(options)
+  const { initial: tls, watch } = await resolveTls(options, cluster.log)
   return {
     attach(endpoint) {
       const client = new HttpClient(tls, endpoint.timeoutMs)
@@ -55,6 +66,7 @@ export function socketNetwork(options: SocketOptions, cluster: Cluster): Network
         trace: (event) =>
           cluster.log({ level: 'info', type: event.type, message: describe(event) }),
       })
+      const watching = watch?.(tlsRenewal(transport, client))
       return {
         transport,
         async request(address, request) {
@@ -65,6 +77,7 @@ export function socketNetwork(options: SocketOptions, cluster: Cluster): Network
         },
         resolve: (name) => names.resolve(name),
         async [Symbol.asyncDispose]() {
+          watching?.[Symbol.dispose]()
           client.close()
           await transport[Symbol.asyncDispose]()
         },
@@ -93,13 +106,28 @@ class Names {
   }
 }
 
-function resolveTls({ secret, tls, insecure }: SocketOptions): TlsMaterial | undefined {
-  if ([secret !== undefined, tls !== undefined, insecure === true].filter(Boolean).length !== 1)
+function tlsRenewal(
+  transport: Partial<NetworkTransport<TlsMaterial>>,
+  client: HttpClient,
+): (tls: TlsMaterial) => void {
+  const renewTls = transport.renewTls?.bind(transport)
+  if (renewTls === undefined) throw new TypeError('tlsFiles requires a transport with renewTls')
+  return (tls) => {
+    renewTls(tls)
+    client.renewTls(tls)
+  }
+}
+
+async function resolveTls(options: SocketOptions, log: Log): Promise<TlsSource> {
+  const { secret, tls, tlsFiles, insecure } = options
+  const hasTls = tls !== undefined || tlsFiles !== undefined
+  if ([secret !== undefined, hasTls, insecure === true].filter(Boolean).length !== 1)
     throw new TypeError('exactly one of secret, tls and insecure: true is required')
-  if (secret !== undefined) return tlsFromSecrets([secret].flat())
+  if (secret !== undefined) return { initial: tlsFromSecrets([secret].flat()) }
+  if (tlsFiles !== undefined) return await openTlsFiles(tlsFiles, tls ?? {}, log)
   if (tls !== undefined && tls.ca === undefined)
     throw new TypeError('tls requires ca: otherwise any publicly trusted certificate could join')
-  return tls
+  return { initial: tls }
 }
 
 function parseHostAndPort(address: string): { readonly host: string; readonly port: number } {

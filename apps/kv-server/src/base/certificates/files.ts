@@ -1,6 +1,6 @@
 /** Reads files with certificates, keys, CAs and revocation lists. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { readFile, stat } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { OperatorError } from '../operator-error.ts'
 import { type Block, blocksIn } from './pem.ts'
 import { parseRevocationList, type RevocationList } from './revoked.ts'
@@ -61,17 +61,6 @@ export async function readRevoked(file: string): Promise<RevocationList> {
       `${file} contains no certificate revocation list${insteadIn(blocks)}`,
     )
   return list
-}
-
-/** Returns a string that changes whenever one of the files changes. */
-export async function readFileStamps(files: readonly string[]): Promise<string> {
-  const stamps = files.map((file) =>
-    stat(file).then(
-      ({ mtimeMs, size, ino }) => `${mtimeMs} ${size} ${ino}`,
-      () => 'none',
-    ),
-  )
-  return (await Promise.all(stamps)).join('\n')
 }
 
 function formatPem(certificates: readonly X509Certificate[]): string {

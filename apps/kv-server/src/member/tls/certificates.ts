@@ -1,12 +1,12 @@
 /** Loads certificates, keys, CAs and revocation lists, and reloads them when the files change. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { fileWatcher } from '@coracle/cluster/file-watcher'
 import { trustAuthorities } from '@coracle/etcd-client'
 import {
   blameFlags,
   CertificateError,
   readAuthorities,
-  readFileStamps,
   readPair,
   readRevoked,
 } from '../../base/certificates/files.ts'
@@ -55,72 +55,32 @@ export async function openCertificates(
     const isNew = await ensureSelfSigned({ certFile, keyFile, ...selfSigned }, new Date())
     if (isNew) log.info({ 'cert-file': certFile }, 'generated a self-signed certificate')
   }
-  const marks = await readFileStamps(listFiles(config))
-  const material = await readMaterial(config)
+  const watcher = await fileWatcher(listFiles(config))
+  let material = await readMaterial(config)
   for (const remark of material.remarks) log.warn(remark)
-  const certificates = new Watched(config, material, marks, log)
-  certificates.watch(intervalMs)
-  return certificates
-}
-
-class Watched implements Certificates {
-  readonly config: TlsConfig
-  readonly #log: Log
-  readonly #listeners: ((material: Material) => void)[] = []
-  #material: Material
-  #marks: string
-  #timer: NodeJS.Timeout | undefined
-  #isPolling = false
-
-  constructor(config: TlsConfig, material: Material, marks: string, log: Log) {
-    this.config = config
-    this.#material = material
-    this.#marks = marks
-    this.#log = log
-  }
-
-  get material(): Material {
-    return this.#material
-  }
-
-  onRenewed(listener: (material: Material) => void): void {
-    this.#listeners.push(listener)
-  }
-
-  watch(intervalMs: number): void {
-    this.#timer = setInterval(() => {
-      this.#poll().catch((error: unknown) => this.#report(error))
-    }, intervalMs)
-    this.#timer.unref()
-  }
-
-  /** While a pair is replaced, certificate and key may not match. The next poll loads the complete pair. */
-  async #poll(): Promise<void> {
-    if (this.#isPolling) return
-    this.#isPolling = true
-    try {
-      const marks = await readFileStamps(listFiles(this.config))
-      if (marks === this.#marks) return
-      this.#marks = marks
-      this.#material = await readMaterial(this.config)
-      for (const listener of this.#listeners) listener(this.#material)
-      this.#log.info({ side: this.config.side }, 'reloaded certificates')
-      for (const remark of this.#material.remarks) this.#log.warn(remark)
-    } finally {
-      this.#isPolling = false
-    }
-  }
-
-  #report(error: unknown): void {
-    const why = error instanceof Error ? error.message : String(error)
-    this.#log.warn(
-      { error: why },
-      'cannot load the new certificates; the previous ones stay in use',
-    )
-  }
-
-  [Symbol.dispose](): void {
-    clearInterval(this.#timer)
+  const listeners: ((material: Material) => void)[] = []
+  const polling = watcher.start({
+    intervalMs,
+    async reload() {
+      material = await readMaterial(config)
+      for (const listener of listeners) listener(material)
+      log.info({ side: config.side }, 'reloaded certificates')
+      for (const remark of material.remarks) log.warn(remark)
+    },
+    onError(error) {
+      const why = error instanceof Error ? error.message : String(error)
+      log.warn({ error: why }, 'cannot load the new certificates; the previous ones stay in use')
+    },
+  })
+  return {
+    config,
+    get material() {
+      return material
+    },
+    onRenewed(listener) {
+      listeners.push(listener)
+    },
+    [Symbol.dispose]: () => polling[Symbol.dispose](),
   }
 }
 

@@ -11,7 +11,6 @@ import {
   readClientOptions,
 } from '../../client/connection.ts'
 import { printError } from '../../client/output.ts'
-import { reloadCertificates } from './certificates.ts'
 import {
   addArchiveFlags,
   type ArchiveFlags,
@@ -44,9 +43,7 @@ export const run: BackupCommand<Flags> = {
         .addOption(probeOption()),
     ),
   async run(flags) {
-    const options = await readClientOptions(flags)
-    using certificates = reloadCertificates(flags, options.tls, log)
-    await using etcd = openClient({ ...options, tls: certificates?.current })
+    await using etcd = openClient(await readClientOptions(flags, log))
     using _ = flags.listenHealth && (await serveProbes(flags.listenHealth, etcd))
     // The runner tries everything again, so a user without the role root is refused here. A cluster that is
     // still starting is waited for.

@@ -1,7 +1,8 @@
 /** The flags for access to the two clusters, with the names of `etcdctl make-mirror`. */
-import type { ClientTls, User } from '@coracle/etcd-client'
+import type { NetworkOptions, User } from '@coracle/etcd-client'
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
+import { reloadingTls } from '../../../base/certificates/reloading.ts'
 import { askPassword } from '../../../base/terminal/password.ts'
 import { parseEndpoint } from '../../../member/config/discovery.ts'
 
@@ -20,7 +21,7 @@ export interface AccessFlags {
 export interface Access {
   /** At least one. */
   readonly endpoints: readonly string[]
-  readonly tls: ClientTls | undefined
+  readonly tls: NetworkOptions['tls']
   readonly user: User | undefined
 }
 
@@ -38,7 +39,7 @@ export async function loadAccess(flags: AccessFlags): Promise<Record<Side, Acces
   return { from: await loadSide('from'), to: await loadSide('to') }
 }
 
-async function loadTls(flags: AccessFlags, side: Side): Promise<ClientTls | undefined> {
+async function loadTls(flags: AccessFlags, side: Side): Promise<Access['tls']> {
   const [caFile, certFile, keyFile] =
     side === 'from'
       ? [flags.cacert, flags.cert, flags.key]
@@ -50,14 +51,14 @@ async function loadTls(flags: AccessFlags, side: Side): Promise<ClientTls | unde
     )
   const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
   if (caFile === undefined && pair === null) return undefined
-  return {
+  return await reloadingTls([caFile, certFile, keyFile], async () => ({
     ...(caFile === undefined
       ? {}
       : { ca: await readAuthorities(caFile).catch(blameFlags(`${prefix}cacert`)) }),
     ...(pair === null
       ? {}
       : await readPair(pair).catch(blameFlags(`${prefix}cert`, `${prefix}key`))),
-  }
+  }))
 }
 
 async function resolveUser(text: string): Promise<User | undefined> {

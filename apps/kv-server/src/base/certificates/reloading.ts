@@ -1,0 +1,35 @@
+/** Reloads the TLS files of a command, which may run for longer than its certificate is valid. */
+import { fileWatcher } from '@coracle/cluster/file-watcher'
+import type { ClientTls } from '@coracle/etcd-client'
+
+export type ReloadLog = (level: 'info' | 'warn', message: string) => void
+
+/**
+ * Returns the `tls` option of a client: each connection uses the most recent valid files. Polls
+ * until the process exits. Undefined if `read` returns no TLS options.
+ */
+export async function reloadingTls(
+  files: readonly (string | undefined)[],
+  read: () => Promise<ClientTls | undefined>,
+  log: ReloadLog = printWarnings,
+): Promise<(() => ClientTls) | undefined> {
+  const watcher = await fileWatcher(files.filter((file) => file !== undefined))
+  const initial = await read()
+  if (initial === undefined) return undefined
+  let tls = initial
+  watcher.start({
+    async reload() {
+      tls = (await read()) ?? tls
+      log('info', 'reloaded certificates')
+    },
+    onError(error) {
+      const why = error instanceof Error ? error.message : String(error)
+      log('warn', `cannot reload the certificates; the previous ones stay in use: ${why}`)
+    },
+  })
+  return () => tls
+}
+
+function printWarnings(level: string, message: string): void {
+  if (level === 'warn') process.stderr.write(`coracle: ${message}\n`)
+}

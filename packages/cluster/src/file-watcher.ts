@@ -1,0 +1,66 @@
+/**
+ * Detects renewed certificate files, for members of this package and for the server's programs.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+import { stat } from 'node:fs/promises'
+
+export interface ReloadOptions {
+  /** Reads and applies the files. After a failure, it is retried at every poll. */
+  readonly reload: () => Promise<void>
+  /** Receives the first failure for each version of the files. */
+  readonly onError: (error: unknown) => void
+  /** Default 1,000. */
+  readonly intervalMs?: number
+}
+
+export interface FileWatcher {
+  /** Polls until the result is disposed. The timer does not keep the process alive. */
+  start(options: ReloadOptions): Disposable
+}
+
+/**
+ * Call this before the files are first read, so that no change is missed. It polls, because
+ * `fs.watch` misses the swapped symbolic link with which Kubernetes updates a mounted secret.
+ */
+export async function fileWatcher(files: readonly string[]): Promise<FileWatcher> {
+  let loaded = await versionOf(files)
+  let failed: string | undefined
+  return {
+    start({ reload, onError, intervalMs = 1_000 }) {
+      let isStopped = false
+      const poll = async (): Promise<void> => {
+        const version = await versionOf(files)
+        if (isStopped || version === loaded) return
+        try {
+          await reload()
+          loaded = version
+        } catch (error) {
+          if (version !== failed) onError(error)
+          failed = version
+        }
+      }
+      // eslint-disable-next-line no-restricted-globals -- real files are never simulated, and Environment cannot unref
+      const timer = setTimeout(() => {
+        poll()
+          .finally(() => isStopped || timer.refresh())
+          .catch(onError)
+      }, intervalMs).unref()
+      return {
+        [Symbol.dispose]() {
+          isStopped = true
+          clearTimeout(timer)
+        },
+      }
+    },
+  }
+}
+
+/** The reload reports an unreadable file. A pipe, as from `<(command)`, can be read only once. */
+async function versionOf(files: readonly string[]): Promise<string> {
+  const versions = files.map((file) =>
+    stat(file).then((stats) => stats.isFile() && [stats.ino, stats.size, stats.mtimeMs], String),
+  )
+  return JSON.stringify(await Promise.all(versions))
+}

@@ -1,0 +1,83 @@
+/** Mutual TLS from PEM files that are renewed while the member runs. */
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { checkObject, checkString } from '@coracle/raft-core/checks'
+import type { TlsMaterial } from '@coracle/transport-tcp'
+import type { Log } from '../log.ts'
+import { fileWatcher } from '../file-watcher.ts'
+
+/** The paths of PEM files. */
+export interface TlsFiles {
+  /** This member's certificate, followed by any intermediate certificates. */
+  readonly cert: string
+  readonly key: string
+  /** The CA certificates that verify peers. */
+  readonly ca: string
+}
+
+export interface TlsSource {
+  readonly initial: TlsMaterial | undefined
+  /** Calls `apply` with renewed certificates, until the result is disposed. */
+  readonly watch?: (apply: (tls: TlsMaterial) => void) => Disposable
+}
+
+/** `base` has further TLS options. Rejects with a TypeError if a file is unreadable or invalid. */
+export async function openTlsFiles(
+  files: TlsFiles,
+  base: TlsMaterial,
+  log: Log,
+): Promise<TlsSource> {
+  checkObject('tlsFiles', files)
+  const pathOf = (name: keyof TlsFiles): string => {
+    checkString(`tlsFiles.${name}`, files[name])
+    // The error of a failed read would print the private key.
+    if (files[name].includes('-----BEGIN'))
+      throw new TypeError(`tlsFiles.${name} must be the path of a PEM file, not its content`)
+    if (base[name] !== undefined) throw new TypeError(`tls.${name} conflicts with tlsFiles`)
+    return resolve(files[name])
+  }
+  const paths = { cert: pathOf('cert'), key: pathOf('key'), ca: pathOf('ca') }
+  const watcher = await fileWatcher(Object.values(paths))
+  return {
+    initial: await read(paths, base),
+    watch: (apply) =>
+      watcher.start({
+        async reload() {
+          apply(await read(paths, base))
+          log({ level: 'info', type: 'tls-reloaded', message: 'reloaded certificates' })
+        },
+        onError(error) {
+          const message = `cannot reload the certificates; the previous ones stay in use: ${(error as Error).message}`
+          log({ level: 'warn', type: 'tls-reload-failed', message })
+        },
+      }),
+  }
+}
+
+async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
+  const load = async (name: keyof TlsFiles, check: (pem: string) => unknown): Promise<string> => {
+    try {
+      const pem = await readFile(paths[name], 'utf8')
+      check(pem)
+      return pem
+    } catch (cause) {
+      const why = (cause as Error).message
+      throw new TypeError(`cannot load tlsFiles.${name} from ${paths[name]}: ${why}`, { cause })
+    }
+  }
+  const cert = await load('cert', parseCertificates)
+  const key = await load('key', (pem) => {
+    const parsed = createPrivateKey({ key: pem, passphrase: base.passphrase })
+    if (!new X509Certificate(cert).checkPrivateKey(parsed))
+      throw new Error('the key does not match the certificate')
+  })
+  return { ...base, cert, key, ca: await load('ca', parseCertificates) }
+}
+
+/** Node ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty. */
+function parseCertificates(pem: string): X509Certificate[] {
+  const starts = [...pem.matchAll(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/g)]
+  if (starts.length === 0) throw new Error('the file contains no certificate')
+  return starts.map(({ index }) => new X509Certificate(pem.slice(index)))
+}

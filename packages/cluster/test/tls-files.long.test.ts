@@ -1,0 +1,101 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { certify } from '@coracle/tooling-certificates'
+import { freeAddresses } from '@coracle/tooling-test-support'
+import { grpcTransport } from '@coracle/transport-grpc'
+import { tcpTransport } from '@coracle/transport-tcp'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { fileWatcher } from '../src/file-watcher.ts'
+import type { ClusterOptions, TlsFiles } from '../src/index.ts'
+import { startInRealTime } from './support.ts'
+
+const [OLD, NEW] = [issue('old'), issue('new')]
+
+function issue(name: string) {
+  const pair = certify(name, '127.0.0.1')
+  return { ...pair, ca: pair.cert }
+}
+
+function write(files: TlsFiles, contents: typeof OLD): TlsFiles {
+  for (const name of ['cert', 'key', 'ca'] as const) writeFileSync(files[name], contents[name])
+  return files
+}
+
+function createFiles(contents = OLD): TlsFiles {
+  const directory = mkdtempSync(join(tmpdir(), 'coracle-tls-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const path = (name: string): string => join(directory, name)
+  return write({ cert: path('cert'), key: path('key'), ca: path('ca') }, contents)
+}
+
+test.each([
+  ['TCP', tcpTransport],
+  ['gRPC', grpcTransport],
+])('renewed files apply to inbound and outbound connections over %s', async (_, transport) => {
+  const founders = await freeAddresses(2)
+  const tlsFiles = createFiles()
+  const events: string[] = []
+  const starting = Promise.all([
+    startInRealTime({
+      address: founders[0]!,
+      founders,
+      transport,
+      tlsFiles,
+      log: ({ type }) => events.push(type),
+    }),
+    startInRealTime({ address: founders[1]!, founders, transport, tls: NEW }),
+  ])
+  await expect.poll(() => events).toContain('waiting')
+  write(tlsFiles, NEW)
+  const [member] = await starting
+  expect(member.node.status().membership.voters).toHaveLength(2)
+  expect(events).toContain('tls-reloaded')
+})
+
+test('invalid files are logged, and the previous certificates stay in use', async () => {
+  const [first = '', second = ''] = await freeAddresses(2)
+  const tlsFiles = createFiles()
+  const events: string[] = []
+  const { node } = await startInRealTime({
+    address: first,
+    founders: [first],
+    tlsFiles,
+    log: ({ type }) => events.push(type),
+  })
+  writeFileSync(tlsFiles.ca, '')
+  await expect.poll(() => events).toContain('tls-reload-failed')
+  await startInRealTime({ address: second, join: first, tls: OLD })
+  expect(node.status().membership.peers).toHaveLength(2)
+})
+
+test.each<[string, () => ClusterOptions]>([
+  ['does not match', () => ({ tlsFiles: createFiles({ ...OLD, key: NEW.key }) })],
+  [
+    'cannot load tlsFiles.ca',
+    () => ({ tlsFiles: createFiles({ ...OLD, ca: OLD.ca + NEW.ca.slice(0, 99) }) }),
+  ],
+  ['not its content', () => ({ tlsFiles: OLD })],
+  ['conflicts with tlsFiles', () => ({ tlsFiles: createFiles(), tls: OLD })],
+  ['exactly one of', () => ({ tlsFiles: createFiles(), insecure: true })],
+])('a start with invalid tlsFiles fails with "%s"', async (message, options) => {
+  const founders = await freeAddresses(1)
+  await expect(startInRealTime({ address: founders[0]!, founders, ...options() })).rejects.toThrow(
+    message,
+  )
+})
+
+test('a failed reload is retried without a further change, and reported once', async () => {
+  const { cert } = createFiles()
+  const watcher = await fileWatcher([cert])
+  writeFileSync(cert, 'renewed')
+  const failure = new Error('EMFILE')
+  const reload = vi
+    .fn(async () => {})
+    .mockRejectedValueOnce(failure)
+    .mockRejectedValueOnce(failure)
+  const errors: unknown[] = []
+  using _ = watcher.start({ reload, onError: (error) => errors.push(error), intervalMs: 1 })
+  await expect.poll(() => reload.mock.calls.length).toBe(3)
+  expect(errors).toEqual([failure])
+})
