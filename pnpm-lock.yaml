@@ -362,6 +362,12 @@ importers:
       '@coracle/backup':
         specifier: workspace:*
         version: link:../../packages/backup
+      '@coracle/coordination':
+        specifier: workspace:*
+        version: link:../../packages/coordination
+      '@coracle/embedded':
+        specifier: workspace:*
+        version: link:../../packages/embedded
       '@coracle/etcd-client':
         specifier: workspace:*
         version: link:../../packages/etcd-client
@@ -380,10 +386,16 @@ importers:
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+      '@coracle/tables':
+        specifier: workspace:*
+        version: link:../../packages/tables
       p-map:
         specifier: 'catalog:'
         version: 7.1.2
     devDependencies:
+      '@coracle/tooling-certificates':
+        specifier: workspace:*
+        version: link:../../tooling/certificates
       '@coracle/tooling-processes':
         specifier: workspace:*
         version: link:../../tooling/processes

@@ -5,4 +5,7 @@ export default application({
   move: 'src/move/main.ts',
   backup: 'src/archive/main.ts',
   deploy: 'src/deploy/main.ts',
+  soak: 'src/soak/main.ts',
+  'soak-service': 'src/soak/service.ts',
+  'soak-probe': 'src/soak/probe.ts',
 })

@@ -1,0 +1,61 @@
+/** Decides whether resource use is flat. */
+
+export interface Sample {
+  readonly time: string
+  readonly cycles: number
+  /** By process, then by metric. A metric is named `kind` or `kind: detail`. */
+  readonly metrics: Readonly<Record<string, Readonly<Record<string, number>>>>
+}
+
+export interface Trend {
+  readonly process: string
+  readonly metric: string
+  /** The values after the warm-up. */
+  readonly values: readonly number[]
+  readonly isGrowing: boolean
+}
+
+export const SAMPLES = 12
+export const SAMPLES_FILE = 'samples.jsonl'
+const WARM_UP = 3
+const WINDOW = 3
+
+const GENERIC_TYPES = [
+  'Object',
+  'ArrayBuffer',
+  'Uint8Array',
+  '(native)',
+  '(number)',
+  '(bigint)',
+  '(string)',
+  '(concatenated string)',
+]
+
+/** The tolerated growth, by metric or by kind. It does not depend on the length of the run. */
+const TOLERANCES: Readonly<Record<string, number>> = {
+  objects: 100,
+  // Bounded buffers, such as the receipts of 2,048 to 4,096 forwarded writes, consist of these.
+  ...Object.fromEntries(GENERIC_TYPES.map((type) => [`objects: ${type}`, 6_000])),
+  'heap bytes': 1 << 20,
+  timers: 5,
+  descriptors: 5,
+  files: 10,
+  'disk bytes': 4 << 20,
+  // The log is deleted in segments of this size.
+  'disk bytes: log': 16 << 20,
+}
+
+/**
+ * Logs and caches fill and empty periodically. So a metric is growing only if its minimum in the
+ * last window exceeds its maximum in the first window after the warm-up.
+ */
+export function trendsOf(samples: readonly Sample[]): Trend[] {
+  return Object.entries(samples.at(-1)?.metrics ?? {}).flatMap(([process, latest]) =>
+    Object.keys(latest).map((metric) => {
+      const values = samples.slice(WARM_UP).map(({ metrics }) => metrics[process]?.[metric] ?? 0)
+      const growth = Math.min(...values.slice(-WINDOW)) - Math.max(...values.slice(0, WINDOW))
+      const tolerance = TOLERANCES[metric] ?? TOLERANCES[metric.replace(/:.*/s, '')] ?? 0
+      return { process, metric, values, isGrowing: values.length > 0 && growth > tolerance }
+    }),
+  )
+}

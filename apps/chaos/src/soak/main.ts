@@ -1,0 +1,84 @@
+#!/usr/bin/env node
+/** The soak test: resource use must stay flat while resources are acquired and released. */
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type Sample, SAMPLES, SAMPLES_FILE, trendsOf } from './growth.ts'
+import { PRODUCTS } from './products.ts'
+import { soak } from './run.ts'
+
+const USAGE = `Cycles connections, logins, watches, leases, locks, live queries and jobs, with elections, backups and
+certificate renewals. Heap objects, timers, file descriptors and disk use must stay flat. Requires Linux.
+
+  pnpm chaos:soak
+
+  --cycles 100000   of each resource, for each product
+  --minutes 120     spreads the cycles over this time; 0 runs at full speed
+  --light           saves CPU: a fifth of the cycles for all resources but watches and leases
+  --product NAME    server or embedded (default: both, concurrently)
+  --out DIR         a new directory for samples, logs and data (default: a temporary directory)
+  --evaluate DIR    only prints the result of an earlier or unfinished run`
+
+const { values } = parseArgs({
+  options: {
+    cycles: { type: 'string', default: '100000' },
+    minutes: { type: 'string', default: '120' },
+    product: { type: 'string', multiple: true, default: [...PRODUCTS.keys()] },
+    light: { type: 'boolean', default: false },
+    out: { type: 'string' },
+    evaluate: { type: 'string' },
+    help: { type: 'boolean', default: false },
+  },
+})
+const [cycles, durationMs] = [Number(values.cycles), Number(values.minutes) * 60_000]
+const isKnown = values.product.every((product) => PRODUCTS.has(product))
+if (values.help || !(isKnown && Number.isInteger(cycles) && cycles > 0 && durationMs >= 0)) {
+  console.log(USAGE)
+  process.exit(values.help ? 0 : 2)
+}
+// Child processes are killed on exit.
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
+
+const out = resolve(
+  values.evaluate ?? values.out ?? (await mkdtemp(join(tmpdir(), 'coracle-soak-'))),
+)
+console.log(`samples, logs and heap snapshots: ${out}`)
+if (values.evaluate === undefined) {
+  await mkdir(out, { recursive: true })
+  await Promise.all(values.product.map(run))
+}
+for (const product of values.product) await evaluate(product)
+process.exit()
+
+/** A failure does not stop the other product. */
+async function run(product: string): Promise<void> {
+  try {
+    await soak({
+      product,
+      directory: join(out, product),
+      cycles,
+      durationMs,
+      isLight: values.light,
+    })
+  } catch (error) {
+    console.error(`${product}: FAILED`, error)
+    process.exitCode = 1
+  }
+}
+
+async function evaluate(product: string): Promise<void> {
+  const file = join(out, product, SAMPLES_FILE)
+  const lines = existsSync(file) ? (await readFile(file, 'utf8')).trim().split('\n') : []
+  const trends = trendsOf(lines.map((line) => JSON.parse(line) as Sample))
+  for (const trend of trends) {
+    if (!trend.isGrowing && trend.metric.startsWith('objects')) continue
+    const mark = trend.isGrowing ? 'GROWS' : '     '
+    console.log(`${mark} ${trend.process} ${trend.metric}: ${trend.values.join(' ')}`)
+  }
+  const shape = trends.some(({ isGrowing }) => isGrowing) ? 'GROWING' : 'flat'
+  const result = lines.length < SAMPLES ? `INCOMPLETE, ${lines.length}/${SAMPLES} samples` : shape
+  console.log(`${product}: ${result}`)
+  if (result !== 'flat') process.exitCode = 1
+}

@@ -1,0 +1,85 @@
+/** A process that must live for the whole run, and its resource use. */
+import { EventEmitter, once } from 'node:events'
+import { appendFileSync, readdirSync, statSync } from 'node:fs'
+import { readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Child, describeExit } from '@coracle/tooling-processes'
+import { type HeapSnapshot, summarizeHeap } from './heap.ts'
+import { retry, STALL_LIMIT_MS } from './retry.ts'
+import type { Command } from './service.ts'
+
+interface MeasuredOptions {
+  readonly name: string
+  /** For the log and the latest heap snapshot. */
+  readonly directory: string
+  /** The script and its arguments. */
+  readonly args: readonly string[]
+  /** The directories whose size is measured, by label. */
+  readonly disks?: Readonly<Record<string, string>>
+}
+
+export class MeasuredProcess implements AsyncDisposable {
+  readonly name: string
+  readonly #disks: Readonly<Record<string, string>>
+  readonly #snapshot: string
+  readonly #child: Child
+  readonly #events = new EventEmitter()
+
+  constructor({ name, directory, args, disks = {} }: MeasuredOptions) {
+    this.name = name
+    this.#disks = disks
+    this.#snapshot = join(directory, `${name}.heapsnapshot`)
+    const probe = new URL('soak-probe.js', import.meta.url)
+    probe.searchParams.set('file', this.#snapshot)
+    this.#child = new Child([process.execPath, `--import=${probe.href}`, ...args], {
+      onLine: ({ msg, text }) => {
+        if (msg === 'done') this.#events.emit('done')
+        else appendFileSync(join(directory, `${name}.log`), `${text}\n`)
+      },
+    })
+  }
+
+  /** Rejects when the process exits. */
+  async failure(): Promise<never> {
+    const exit = await this.#child.exited
+    throw new Error(`${this.name} exited: ${describeExit(exit)}\n${this.#child.output}`)
+  }
+
+  /** Waits until a service has started, or has completed its command. */
+  async done(): Promise<void> {
+    await once(this.#events, 'done', { signal: AbortSignal.timeout(STALL_LIMIT_MS) }).catch(
+      (cause: unknown) => {
+        throw new Error(`${this.name} makes no progress:\n${this.#child.output}`, { cause })
+      },
+    )
+  }
+
+  run(command: Command): Promise<void> {
+    this.#child.enter(JSON.stringify(command))
+    return this.done()
+  }
+
+  async measure(): Promise<Record<string, number>> {
+    // Before the snapshot, whose garbage collection closes leaked file handles.
+    const descriptors = readdirSync(`/proc/${this.#child.pid}/fd`).length
+    await rm(this.#snapshot, { force: true })
+    this.#child.kill('SIGUSR2')
+    const json = await retry('read a heap snapshot', () => readFile(this.#snapshot, 'utf8'))
+    const metrics = summarizeHeap(JSON.parse(json) as HeapSnapshot)
+    for (const [label, directory] of Object.entries(this.#disks)) {
+      const sizes = await retry(`measure ${directory}`, async () => fileSizes(directory))
+      metrics[`disk bytes: ${label}`] = sizes.reduce((sum, size) => sum + size, 0)
+      metrics[`files: ${label}`] = sizes.length
+    }
+    return { ...metrics, descriptors }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#child[Symbol.asyncDispose]()
+  }
+}
+
+function fileSizes(directory: string): number[] {
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+  return names.map((name) => statSync(join(directory, name)).size)
+}
