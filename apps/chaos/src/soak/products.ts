@@ -75,7 +75,8 @@ function deployServer(directory: string, members: readonly MemberPlan[]): Deploy
   const args = serviceArgs({ directory, urls })
   const client = new MeasuredProcess({ name: 'client', directory, args })
   const tlsPorts = members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])
-  return { urls, tlsPorts, processes: [...servers, agent, client], services: [client] }
+  // Clients are sampled first, because the heap snapshot of a member can make them reconnect.
+  return { urls, tlsPorts, processes: [agent, client, ...servers], services: [client] }
 }
 
 function deployEmbedded(directory: string, members: readonly MemberPlan[]): Deployment {
