@@ -1,7 +1,7 @@
 /**
- * The context of `AsyncLocalStorage`, in which a service keeps the user, the tenant or the trace of a
- * request. Node hands it on to whatever a call starts. So a loop that serves many callers would have the
- * context of the one that happened to wake it.
+ * Services store per-request data, such as the user, tenant or trace, in `AsyncLocalStorage`. Node
+ * propagates that context to asynchronous work, so a shared loop would inherit the context of
+ * whichever caller triggered it.
  */
 import { builtinModule } from './builtin.ts'
 
@@ -14,8 +14,8 @@ interface AsyncHooks {
 const hooks = /* @__PURE__ */ builtinModule('node:async_hooks') as AsyncHooks | undefined
 
 /**
- * Makes `action`, and all that it starts, run in the present context, whoever calls it.
- * `AsyncResource.bind` does the same, but is too slow for every request.
+ * Binds `action` to the current async context. Equivalent to `AsyncResource.bind`, which is too
+ * slow to call per request.
  *
  * @internal
  */

@@ -1,6 +1,6 @@
 /**
- * Checks of arguments, for entry points that plain JavaScript may call. Each throws a TypeError that
- * names the argument, what it must be, and what it is.
+ * Runtime argument validation for entry points that may be called from plain JavaScript. Each check
+ * throws a TypeError with the argument name and the expected and actual types.
  *
  * @packageDocumentation
  */
@@ -10,7 +10,7 @@ export function wrongType(name: string, expected: string, value: unknown): TypeE
   return new TypeError(`${name} must be ${expected}, not ${typeOf(value)}`)
 }
 
-/** Refuses arrays, and promises: those are a forgotten `await`. */
+/** Requires an object. Rejects arrays, and also promises, which indicate a missing `await`. */
 export function checkObject(name: string, value: unknown): void {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || 'then' in value)
     throw wrongType(name, 'an object', value)
@@ -28,7 +28,7 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw wrongType(name, 'a function', value)
 }
 
-/** Checks the `typeof` of options that may be absent: undefined or null. */
+/** Checks the `typeof` of each option, unless it is undefined or null. */
 export function checkOptional<Options extends object>(
   options: Options,
   types: { readonly [name in keyof Options]?: 'boolean' | 'function' | 'number' | 'string' },
@@ -40,7 +40,7 @@ export function checkOptional<Options extends object>(
   }
 }
 
-/** Checks that an implementation of a contract has these methods. */
+/** Checks that an object implements the given methods. */
 export function checkMethods<Part>(
   name: string,
   part: Part,
@@ -50,26 +50,29 @@ export function checkMethods<Part>(
   for (const method of methods) checkFunction(`${name}.${method}`, part[method])
 }
 
-/** Accepts a safe integer from `least` on. Any other number is a RangeError. */
+/** Requires a safe integer of at least `least`. Throws a RangeError for any other number. */
 export function checkInteger(name: string, value: unknown, least: number = 0): void {
   if (typeof value !== 'number') throw wrongType(name, 'a number', value)
   if (!Number.isSafeInteger(value) || value < least)
     throw new RangeError(`${name} must be a whole number of at least ${least}, not ${value}`)
 }
 
-/** Accepts a Buffer too, and the arrays of another realm, such as Jest's. */
+/**
+ * Requires a Uint8Array. Also accepts Buffers and arrays from another realm, such as a Jest
+ * sandbox.
+ */
 export function checkBytes(name: string, value: unknown): void {
   if (!(value instanceof Uint8Array) && typeOf(value) !== 'Uint8Array')
     throw wrongType(name, 'a Uint8Array', value)
 }
 
-/** Accepts an absent signal too. */
+/** Validates an optional AbortSignal. */
 export function checkSignal(name: string, signal: unknown): void {
   if (signal !== undefined && signal !== null && !('addEventListener' in Object(signal)))
     throw wrongType(name, 'an AbortSignal', signal)
 }
 
-/** Never the value itself, which may be large or secret. */
+/** Describes a value's type. Omits the value itself, which may be large or sensitive. */
 function typeOf(value: unknown): string {
   if (value === null) return 'null'
   if (typeof value !== 'object') return typeof value

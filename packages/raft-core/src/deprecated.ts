@@ -1,4 +1,4 @@
-/** Names of earlier releases. */
+/** Deprecated aliases, kept for backward compatibility. */
 export {
   /** @deprecated Use `describeEvent`. */ describeEvent as narrate,
   /** @deprecated Use `formatMembership`. */ formatMembership as tellMembership,

@@ -5,9 +5,12 @@
 export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
-  /** Milliseconds since 1970. No node reads it: a restore does, to get ahead of what was lost. */
+  /**
+   * Wall-clock time in milliseconds since the Unix epoch. Nodes do not use it; a backup restore
+   * uses it to advance past the lost history.
+   */
   timeOfDay?(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number
   /** Runs `turn` once, in a later task of the event loop, after all pending input was delivered. */
   schedule(turn: () => void): void
@@ -31,15 +34,15 @@ export function systemEnvironment(): Environment {
 
 type Schedule = (turn: () => void) => void
 
-/** The part of a message port that the types of all platforms share. */
+/** The subset of `MessagePort` that is common to all platforms. */
 interface Port {
   onmessage: (() => void) | null
   postMessage(message: null): void
 }
 
 /**
- * A macrotask, not a microtask: one turn then handles all messages that the sockets delivered
- * together, and one disk write covers them (batching).
+ * Schedules a macrotask rather than a microtask, so that messages that arrive together are batched
+ * into one iteration and one disk write.
  */
 function createSchedule(): Schedule {
   const { setImmediate } = globalThis as { setImmediate?: Schedule }

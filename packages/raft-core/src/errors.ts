@@ -38,8 +38,8 @@ export type RaftErrorCode =
 /** An operational error. The `code` is part of the API; the message may change. */
 export class RaftError extends Error {
   /**
-   * An error of any copy of this package is an instance. It is recognized by its name, because that is
-   * how copies of version 0.2 are recognized, too.
+   * Matches errors from any loaded copy of this package. Compares by name, for compatibility with
+   * version 0.2.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof Error && value.name === 'RaftError'
@@ -47,7 +47,7 @@ export class RaftError extends Error {
 
   override readonly name = 'RaftError'
   readonly code: RaftErrorCode
-  /** The leader that the node knew at that time, or null. */
+  /** The leader at the time of the error, or null if unknown. */
   readonly leader: NodeId | null
 
   constructor(
@@ -73,7 +73,10 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** Also runs in production. The message is a constant, so that a check costs almost nothing. */
+/**
+ * Asserts an invariant. Enabled in production; messages are constants to keep the overhead
+ * negligible.
+ */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(rule)
 }

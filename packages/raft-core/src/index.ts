@@ -1,6 +1,6 @@
 /**
  * Raft consensus in three layers: a pure protocol (`./protocol`), the node that drives it
- * (`startNode`), and the contracts its parts plug into.
+ * (`startNode`), and interfaces for pluggable storage, transport and state machines.
  *
  * @packageDocumentation
  */

@@ -19,20 +19,22 @@ import type {
  * Sent by leaders and candidates, so that nodes of another cluster neither follow nor elect them.
  */
 interface WithClusterId {
-  /** The cluster id of the sender; missing if it does not know it, and in earlier versions. */
+  /** The sender's cluster id. Omitted if unknown, and by earlier versions. */
   readonly clusterId?: ClusterId
 }
 
 /**
- * Sent by leaders and candidates. The receiver may have missed that the sender joined, and needs
- * its address to reply.
+ * Sent by leaders and candidates, so that a receiver with an outdated membership can still reply.
  */
 interface WithAddress extends WithClusterId {
-  /** The address of the sender; empty if it does not know it. */
+  /** The sender's address, or an empty string if unknown. */
   readonly address: string
 }
 
-/** The leader has appended the first `accepted` commands of a {@link Propose}, from `first` on. */
+/**
+ * Confirms that the leader appended the first `accepted` commands of a {@link Propose}, starting at
+ * position `first`.
+ */
 export interface Receipt {
   /** The sender of the batch. */
   readonly node: NodeId
@@ -41,26 +43,32 @@ export interface Receipt {
   readonly first: Position
 }
 
-/** Tells a follower which entries it forwarded, even if the leader that appended them is gone. */
+/**
+ * Lets a follower identify the entries that it forwarded, even after the leader that appended them
+ * fails.
+ */
 export interface Receipts {
-  /** An entry of the message from this index on that is in none of the batches was not forwarded. */
+  /** `batches` covers every forwarded entry in the message at or after this index. */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
-  /** The leader appends no second {@link BatchCopy} of a batch. Missing in earlier versions. */
+  /**
+   * Set if the leader deduplicates resent batches (see {@link BatchCopy}). Omitted by earlier
+   * versions.
+   */
   readonly recognizesCopies?: true
 }
 
 interface WithReceipts {
   /**
-   * Added by the node; missing in earlier versions. A leader that sends them appends a
-   * {@link Propose} only in the term in which it was sent.
+   * Receipts for forwarded batches, attached by the node and omitted by earlier versions. A leader
+   * that sends receipts appends a {@link Propose} only in the term in which it was sent.
    */
   readonly receipts?: Receipts
 }
 
-/** Sent by followers, so that the leader can hand over to a preferred one. */
+/** Sent by followers, so that the leader can transfer leadership to a higher-priority node. */
 interface WithPriority {
-  /** The sender's `leaderPriority`, or 0 while it could not serve as the leader. Missing means 1. */
+  /** The sender's `leaderPriority`, or 0 while it is unable to serve as leader. Defaults to 1. */
   readonly priority?: number
 }
 
@@ -72,8 +80,8 @@ interface Header<Type extends string> {
 }
 
 /**
- * Asks whether the receiver would vote for the sender in the term after `term`. Changes no term
- * (thesis 9.6).
+ * Checks whether the receiver would vote for the sender in `term + 1`, without incrementing the
+ * term (thesis 9.6).
  */
 export interface PreVote extends Header<'pre-vote'>, WithAddress {
   readonly lastLog: Position
@@ -89,8 +97,8 @@ export interface PreVoteReply extends Header<'pre-vote-reply'> {
 export interface RequestVote extends Header<'request-vote'>, WithAddress {
   readonly lastLog: Position
   /**
-   * The leader requested this election, so a node that hears from the leader may still vote (thesis
-   * 3.10).
+   * True during a leadership transfer, which allows nodes to vote despite having an active leader
+   * (thesis 3.10).
    */
   readonly transfer: boolean
 }
@@ -112,11 +120,11 @@ export interface AppendEntries extends Header<'append-entries'>, WithClusterId, 
 export interface AppendEntriesReply extends Header<'append-entries-reply'>, WithPriority {
   readonly accepted: boolean
   /**
-   * Accepted: the log matches the leader's up to this index. Rejected: the `prevLog.index` that did
-   * not match.
+   * On success, the index up to which the log matches the leader's. On rejection, the mismatched
+   * `prevLog.index`.
    */
   readonly index: LogIndex
-  /** Rejected: the last position where the logs may match (§5.3, end). */
+  /** On rejection, the last position at which the logs may match (end of §5.3). */
   readonly hint: Position
   readonly round: number
 }
@@ -126,13 +134,13 @@ export interface AppendEntriesReply extends Header<'append-entries-reply'>, With
  * lost message does no harm.
  */
 export interface Commit extends Header<'commit'> {
-  /** At most the last entry that the follower has acknowledged. */
+  /** The leader's commit index, capped at the follower's last acknowledged entry. */
   readonly commitIndex: LogIndex
 }
 
 /** Resets the followers' election timers, announces the commit index, and confirms leadership. */
 export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipts {
-  /** At most the last entry that the follower has acknowledged. */
+  /** The leader's commit index, capped at the follower's last acknowledged entry. */
   readonly commitIndex: LogIndex
   readonly round: number
 }
@@ -140,8 +148,8 @@ export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipt
 export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority {
   readonly round: number
   /**
-   * For this many milliseconds after the heartbeat arrived, by its own clock, the sender grants no
-   * vote: the leader lease (thesis 6.4.1). 0 without leases.
+   * The lease duration in milliseconds, or 0 if leases are disabled (thesis 6.4.1). The follower
+   * will not vote for this long after receiving the heartbeat, measured on its own clock.
    */
   readonly promiseMs: number
 }
@@ -149,7 +157,7 @@ export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority 
 /** Starts a snapshot transfer (Fig. 13). The reply is an {@link AppendEntriesReply}. */
 export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId {
   readonly meta: SnapshotMeta
-  /** The sender accepts a `base` from the receiver, and then omits what the receiver has. */
+  /** Set if the sender can produce an incremental snapshot from the receiver's `base`. */
   readonly incremental?: true
 }
 
@@ -158,24 +166,27 @@ export interface TimeoutNow extends Header<'timeout-now'> {}
 
 /** A follower requests a read index for a linearizable read (thesis 6.4). */
 export interface ReadIndex extends Header<'read-index'> {
-  /** Chosen by the sender, never reused. */
+  /** A unique request id, chosen by the sender. */
   readonly id: number
 }
 
 export interface ReadIndexReply extends Header<'read-index-reply'> {
   readonly id: number
   /**
-   * The read may be served after this index is applied; -1 if the receiver is not the leader or has
-   * too many reads.
+   * The index to apply before serving the read, or -1 if the responder is not the leader or has too
+   * many pending reads.
    */
   readonly index: LogIndex
 }
 
-/** One of the times that a follower sends the same batch. */
+/** Identifies one attempt to send a forwarded batch. */
 export interface BatchCopy {
-  /** Counts from 1. */
+  /** The attempt number, starting at 1. */
   readonly number: number
-  /** The follower's commit index when it sent the first copy. None is appended at or before it. */
+  /**
+   * The follower's commit index at the first attempt. The batch can only be appended after this
+   * index.
+   */
   readonly after: LogIndex
 }
 
@@ -184,21 +195,24 @@ export interface Propose extends Header<'propose'> {
   /** The id of this batch, chosen by the sender and never reused. */
   readonly id: number
   readonly commands: readonly Uint8Array[]
-  /** Missing if the batch will not be sent again, as in earlier versions. */
+  /** Retry metadata. Omitted if the batch will not be resent, and by earlier versions. */
   readonly copy?: BatchCopy
 }
 
 export interface ProposeReply extends Header<'propose-reply'> {
   readonly id: number
-  /** The number of commands that were appended, from the first on, at consecutive indexes. */
+  /** The number of leading commands that were appended, at consecutive indexes. */
   readonly accepted: number
-  /** The position of the first one; index 0 if the first command is too large for the leader. */
+  /**
+   * The log position of the first command. The index is 0 if that command exceeds the leader's size
+   * limit.
+   */
   readonly first: Position
 }
 
 /**
- * Tells a removed node of its removal, as the reply to any of its requests. A node that was down
- * when it was removed learns it only this way, since it no longer receives the log.
+ * Notifies a node that it was removed, in reply to any of its requests. A node that was down during
+ * its removal has no other way to find out, because it no longer receives the log.
  */
 export interface Removed extends Header<'removed'> {
   /** The log index of `membership`, which is committed. */
@@ -206,14 +220,12 @@ export interface Removed extends Header<'removed'> {
   readonly membership: Membership
 }
 
-/**
- * Tells a leader or candidate of another cluster that the sender does not belong to its cluster.
- */
+/** Reports a cluster id mismatch to a leader or candidate. */
 export interface OtherCluster extends Header<'other-cluster'> {
   readonly clusterId: ClusterId
 }
 
-/** A member reports its address to the leader, because the membership contains another one. */
+/** Reports a member's new address to the leader when the address in the membership is outdated. */
 export interface Moved extends Header<'moved'> {
   readonly address: string
 }

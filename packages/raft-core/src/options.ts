@@ -2,13 +2,12 @@
 import { checkObject } from './checks.ts'
 
 /**
- * Options of the protocol. All nodes of a cluster should have the same, but the protocol is safe if
- * they differ.
+ * Protocol options. They should be the same on all nodes, but a mismatch does not affect safety.
  */
 export interface ProtocolOptions {
   /**
-   * The minimum election timeout: a follower that hears from no leader for a random time of one to
-   * two times this campaigns (§5.2). Default 10.
+   * The minimum election timeout, in ticks. A follower starts an election after a random period of
+   * one to two times this value without leader contact (§5.2). Default 10.
    */
   readonly electionTicks: number
   /** The heartbeat interval. Less than `electionTicks`. Default 1. */
@@ -19,39 +18,42 @@ export interface ProtocolOptions {
    */
   readonly preVote: boolean
   /**
-   * The part of the first election timeout that counts as elapsed when a node starts, so that a
-   * restarted cluster elects a leader sooner. Above 0, the node also campaigns as soon as its transport
-   * reaches another voter, until it learns of a leader or an election. Less than `electionTicks`; needs
-   * `preVote`, which keeps the node from disrupting a cluster that has a leader. Default 0.
+   * Ticks by which to fast-forward the election timer at startup, so that a restarted cluster
+   * elects a leader sooner. If positive, the node also campaigns as soon as it connects to another
+   * voter, until it discovers a leader or an election. Must be less than `electionTicks`. Requires
+   * `preVote`, which prevents the node from disrupting an existing leader. Default 0.
    */
   readonly initialElectionTickAdvance?: number
   /**
-   * CheckQuorum: a leader without replies from a majority for `electionTicks` steps down, and nodes
-   * that hear from a leader refuse to vote (thesis 4.2.3, 6.2). Default true.
+   * Enables CheckQuorum: the leader steps down after `electionTicks` without replies from a
+   * majority, and nodes with an active leader reject vote requests (thesis 4.2.3, 6.2). Default
+   * true.
    */
   readonly checkQuorum: boolean
   /**
-   * How a leader confirms its leadership for a linearizable read. `quorum`: by a round of
-   * heartbeats (thesis 6.4). `lease`: by a leader lease that a majority has granted with its
-   * heartbeat replies (thesis 6.4.1); this is correct only if clocks drift less than
-   * `maxClockDrift`, and needs `preVote` and `checkQuorum`. Followers with a shorter election
-   * timeout than the leader, or without leases, do not count for the lease. Default `quorum`.
+   * How the leader confirms its leadership for linearizable reads. Default `quorum`.
+   *
+   * - `quorum`: uses a heartbeat round (thesis 6.4).
+   * - `lease`: uses a leader lease, granted by heartbeat replies from a majority (thesis 6.4.1).
+   *   Safe only if clock drift is below `maxClockDrift`. Requires `preVote` and `checkQuorum`.
+   *   Followers that have leases disabled or a shorter election timeout than the leader do not
+   *   count towards the lease.
    */
   readonly reads: 'quorum' | 'lease'
   /**
-   * With leases: the fraction by which one node's clock may run faster than another's. A lease is
-   * shorter than an election timeout by this fraction. From 0 to less than 1. Default 0.2.
+   * Maximum relative clock drift between nodes, in [0, 1). The leader lease is shorter than the
+   * election timeout by this fraction. Default 0.2.
    */
   readonly maxClockDrift: number
   /**
-   * The length of a tick in milliseconds. The protocol counts ticks; it needs their length only for
-   * leases and to detect pauses of the process. Default 100.
+   * The tick interval in milliseconds. The protocol counts ticks, and uses this value only for
+   * leases and to detect process pauses. Default 100.
    */
   readonly tickMs: number
-  /** The largest command, in bytes. Default 2 MiB. */
+  /** Maximum command size in bytes. Default 2 MiB. */
   readonly maxCommandBytes: number
   /**
-   * The maximum size of the entries in one AppendEntries message, in bytes; one entry always fits.
+   * Maximum total entry size per AppendEntries message, in bytes. A single entry may exceed it.
    * Default 1 MiB.
    */
   readonly maxMessageBytes: number
@@ -65,19 +67,19 @@ export interface ProtocolOptions {
    */
   readonly maxInflightBytes: number
   /**
-   * Batching: while messages are in flight to a follower, the next one waits, at most for a tick,
-   * until it has a minimum size, which grows with the number of messages in flight up to this.
-   * Default 16 KiB.
+   * Batching threshold in bytes. While messages to a follower are in flight, the leader delays the
+   * next message by up to one tick to accumulate entries. The required size grows with the number
+   * of in-flight messages, up to this value. Default 16 KiB.
    */
   readonly minBatchBytes: number
   /**
-   * Backpressure: the maximum size of entries that are not yet committed, or not yet durable on the
-   * leader, in bytes; further proposals are rejected. One proposal always fits. Default 64 MiB.
+   * Maximum bytes of entries that are uncommitted or not yet durable on the leader. Further
+   * proposals are rejected (backpressure). A single proposal may exceed the limit. Default 64 MiB.
    */
   readonly maxUncommittedBytes: number
   /**
-   * The size of the durable and committed entries kept in memory, in bytes, so that followers and
-   * state machines that keep up need no read from the storage. Default 16 MiB.
+   * Size in bytes of the in-memory cache of durable, committed entries. The cache avoids storage
+   * reads for up-to-date followers and state machines. Default 16 MiB.
    */
   readonly maxWindowBytes: number
   /**
@@ -91,23 +93,23 @@ export interface ProtocolOptions {
    */
   readonly maxPromotionLag: number
   /**
-   * How much this node is preferred as the leader, from 0 to 255. Unlike the other options, it is
-   * meant to differ between nodes. A leader hands over to a voter with a higher priority, after that
-   * has followed it for five election timeouts. A node of priority 0 campaigns last, and hands over
-   * after one. Default 1.
+   * This node's leader priority, from 0 to 255. Unlike other options, it is meant to differ between
+   * nodes. The leader transfers leadership to a higher-priority voter once that voter has been
+   * stable for five election timeouts. A node with priority 0 campaigns last and, if elected, waits
+   * only one election timeout before transferring. Default 1.
    */
   readonly leaderPriority?: number
 }
 
 export const DEFAULT_PRIORITY = 1
-/** A priority is one byte of a message. */
+/** Priorities are encoded as one byte. */
 const MAX_PRIORITY = 255
 
-/** Options of a node: the protocol's, and those of its run loop. */
+/** Node options: the protocol options plus run loop settings. */
 export interface NodeOptions extends ProtocolOptions {
   /**
-   * The request timeout of proposals, reads and membership changes. The error code says whether the
-   * request may have taken effect. Default 70.
+   * Timeout for proposals, reads and membership changes, in ticks. The error code indicates whether
+   * the request may have taken effect. Default 70.
    */
   readonly requestTimeoutTicks: number
   /**
@@ -116,9 +118,9 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxPendingProposals: number
   /**
-   * The maximum size of commands that wait for a leader or for its reply, in bytes; more are
-   * rejected. One always fits. As much again of appended commands is kept, to propose them anew if
-   * a change of leader loses them. Default 256 MiB.
+   * Maximum bytes of commands waiting for a leader or its reply. Further proposals are rejected,
+   * but a single command may exceed the limit. The same limit applies separately to appended
+   * commands that are retained for retry after a leader change. Default 256 MiB.
    */
   readonly maxPendingProposalBytes: number
   /**
@@ -127,8 +129,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxPendingOperations: number
   /**
-   * The maximum number of received messages that wait for a turn of the run loop; more are dropped,
-   * as a network may do. Default 65536.
+   * Maximum number of incoming messages queued for the run loop. Further messages are dropped.
+   * Default 65536.
    */
   readonly maxPendingMessages: number
   /**
@@ -136,34 +138,34 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxApplyBytes: number
   /**
-   * Take a snapshot when this many bytes have been applied since the last one, and at least as many as
-   * that one has: writing snapshots then costs no more than writing the log. For a durable state
-   * machine, at least twice as many as the last one wrote. Default 16 MiB.
+   * Applied bytes that trigger a snapshot. To bound write amplification, the threshold is never
+   * less than the previous snapshot's size or, for a durable state machine, twice the bytes that it
+   * wrote. Default 16 MiB.
    */
   readonly snapshotBytes: number
   /**
-   * Take a snapshot after this many applied entries, too, whatever its size; 0 for by size alone.
-   * Default 0.
+   * Number of applied entries that triggers a snapshot, regardless of size. 0 disables this
+   * trigger. Default 0.
    */
   readonly snapshotEntries: number
   /**
-   * Take a snapshot when the last one, or the start, is this long ago and anything was applied since,
-   * in milliseconds; 0 for never. Default an hour.
+   * Time in milliseconds since the last snapshot (or startup) that triggers a snapshot, if any
+   * entries were applied. 0 disables this trigger. Default one hour.
    */
   readonly snapshotAgeMs: number
   /**
-   * The received part of an interrupted snapshot transfer is kept for this many ticks, so that the
-   * leader can resume the transfer. Default 600.
+   * Ticks to keep a partially received snapshot, so that the leader can resume the transfer.
+   * Default 600.
    */
   readonly partialSnapshotTicks: number
   /**
-   * The number of entries kept in the log before a snapshot, for followers that lag a little.
+   * Number of trailing log entries retained after a snapshot, so that slow followers can catch up.
    * Default 5000.
    */
   readonly keepEntries: number
   /**
-   * The maximum size of these entries, in bytes of data; entries applied before the node started
-   * are not counted. Default 256 MiB.
+   * Maximum data size of the entries retained by `keepEntries`, in bytes. Entries applied before
+   * the node started are not counted. Default 256 MiB.
    */
   readonly keepBytes: number
 }
@@ -216,9 +218,9 @@ const MAY_BE_ZERO: readonly Name[] = [
   'keepEntries',
   'keepBytes',
 ]
-/** The nodes of a cluster rely on these options of each other while they run. */
+/** These options cannot change at runtime, because other nodes rely on them. */
 const FIXED = ['preVote', 'checkQuorum', 'reads'] as const
-/** A lease is valid only if these do not change on any node after it was granted. */
+/** Changing these options on any node would invalidate leases that were already granted. */
 const FIXED_BY_LEASES = ['electionTicks', 'tickMs', 'maxClockDrift'] as const
 
 /** The options that may change while a node runs. */
@@ -239,8 +241,8 @@ export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
 }
 
 /**
- * Applies changes and validates the result like the options at the start. Throws a RangeError that
- * names the option if it is invalid or cannot change while a node runs.
+ * Applies and validates option changes. Throws a RangeError that names the option if it is invalid
+ * or cannot change at runtime.
  */
 export function changeOptions(current: NodeOptions, changes: Partial<LiveOptions>): NodeOptions {
   const unknown = Object.keys(changes).find((name) => !(name in DEFAULTS))
@@ -264,7 +266,7 @@ function complete(options: Partial<NodeOptions>, base: NodeOptions): NodeOptions
   if (heartbeatTicks >= electionTicks)
     throw new RangeError('heartbeatTicks must be less than electionTicks')
 
-  // Without them a node that hears from the leader could still vote for another.
+  // Without both options, a node with an active leader could still vote for another candidate.
   if (reads === 'lease' && !(preVote && checkQuorum))
     throw new RangeError("reads: 'lease' needs preVote and checkQuorum")
   return resolved as NodeOptions

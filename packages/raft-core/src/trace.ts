@@ -12,8 +12,7 @@ interface Event<Type extends string> {
 }
 
 /**
- * The events of a node, in order. Logs, metrics, timelines and checks against a specification are
- * built on them.
+ * Events emitted by a node, in order. Used for logs, metrics, timelines and specification checks.
  */
 export type RaftEvent =
   | (Event<'election-started'> & { readonly preVote: boolean })
@@ -25,8 +24,8 @@ export type RaftEvent =
     })
   | (Event<'role-changed'> & { readonly role: Role; readonly leader: NodeId | null })
   /**
-   * The leader stalled for an election timeout. `disk`: it transfers leadership; `process`: it was
-   * paused and confirms its leadership first.
+   * The leader stalled for an election timeout. After a `disk` stall, it transfers leadership.
+   * After a `process` pause, it reconfirms its leadership.
    */
   | (Event<'leader-stalled'> & { readonly why: 'disk' | 'process' })
   | (Event<'entries-appended'> & { readonly from: LogIndex; readonly last: Position })
@@ -45,9 +44,12 @@ export type RaftEvent =
   | (Event<'snapshot-installed'> & { readonly position: Position })
   /** A snapshot transfer to a follower failed, or was aborted because it stalled. It is retried with backoff. */
   | (Event<'snapshot-send-failed'> & { readonly peer: NodeId; readonly cause: unknown })
-  /** The receiver of a snapshot is slower than the writes, so the log is no longer retained for it. */
+  /**
+   * A follower catching up from a snapshot cannot keep up with writes, so the leader stopped
+   * retaining log entries for it.
+   */
   | (Event<'peer-fell-behind'> & { readonly peer: NodeId; readonly limitBytes: number })
-  /** The node of a member belongs to another cluster, so it cannot take part in this one. */
+  /** A member has a different cluster id, and cannot participate in this cluster. */
   | (Event<'peer-is-foreign'> & { readonly peer: NodeId })
   /** The committed membership at `index` has removed this node from the cluster. */
   | (Event<'node-removed'> & { readonly index: LogIndex })

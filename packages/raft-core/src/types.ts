@@ -8,12 +8,11 @@ import { wrongType } from './checks.ts'
 export type NodeId = string
 
 /**
- * The permanent id of a cluster: a random safe integer from 1, generated when the cluster is
- * created.
+ * A cluster's permanent id: a random positive safe integer, generated when the cluster is created.
  */
 export type ClusterId = number
 
-/** A term: a safe integer from 0. Terms act as a logical clock (§5.1). */
+/** A Raft term, which is a non-negative safe integer. Terms act as a logical clock (§5.1). */
 export type Term = number
 
 /**
@@ -56,15 +55,15 @@ export interface HardState {
   /** The candidate that received this node's vote in `term`, or null. */
   readonly votedFor: NodeId | null
   /**
-   * The commit index when this was written. It may lag behind and never causes a write of its own.
-   * With it a restarted node can apply committed entries before it hears from a leader.
+   * The commit index at the time of the write. It may be stale, because a commit alone does not
+   * trigger a write. It lets a restarted node apply committed entries before contacting a leader.
    */
   readonly commitIndex: LogIndex
 }
 
 /**
- * The node and cluster that a storage belongs to. A node with the storage of another one could vote
- * twice in a term (§5.2).
+ * The node and cluster that own a storage. A node using another node's storage could vote twice in
+ * a term (§5.2).
  */
 export interface Owner {
   readonly node: NodeId
@@ -94,13 +93,15 @@ export interface Membership {
   readonly voters: readonly NodeId[]
   /** The old voters during joint consensus; otherwise empty. */
   readonly outgoing: readonly NodeId[]
-  /** Receive the log, but do not vote and do not count for commitment (thesis 4.2.1). */
+  /**
+   * Non-voting members, which receive the log but do not count towards the quorum (thesis 4.2.1).
+   */
   readonly learners: readonly NodeId[]
-  /** Every node named above, with its address. */
+  /** The ids and addresses of all voters, outgoing voters and learners. */
   readonly peers: readonly Peer[]
   /**
-   * Removed nodes with their last address, oldest first: their ids cannot be reused, and a node
-   * that missed its removal is told of it. Limited to the newest {@link MAX_REMOVED}.
+   * Removed nodes and their last addresses, oldest first. Used to prevent id reuse and to notify
+   * nodes that missed their removal. Limited to the latest {@link MAX_REMOVED}.
    */
   readonly removed: readonly Peer[]
 }
@@ -117,7 +118,7 @@ export interface SnapshotMeta {
   readonly membershipIndex: LogIndex
 }
 
-/** The entries from `from` up to the next run's `from` have the term `term`. */
+/** A range of entries with the same term, starting at `from` and ending before the next run. */
 export interface TermRun {
   readonly from: LogIndex
   readonly term: Term
@@ -146,12 +147,15 @@ export function bootstrapMembership(peers: readonly Peer[]): Membership {
  */
 export type MembershipChange =
   /**
-   * Adds a node that was never a member. Better add it as a learner first, so that it has the log
-   * before it counts for the quorum.
+   * Adds a new node as a voter. Prefer adding it as a learner first, so that it catches up before
+   * it counts towards the quorum.
    */
   | { readonly type: 'add-voter'; readonly peer: Peer }
   | { readonly type: 'add-learner'; readonly peer: Peer }
-  /** Refused until the learner has nearly caught up with the leader (thesis 4.2.1). */
+  /**
+   * Promotes a learner to voter. Rejected unless the learner has nearly caught up with the leader
+   * (thesis 4.2.1).
+   */
   | { readonly type: 'promote-learner'; readonly id: NodeId }
   | { readonly type: 'demote-voter'; readonly id: NodeId }
   | { readonly type: 'remove'; readonly id: NodeId }

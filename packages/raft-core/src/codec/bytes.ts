@@ -5,8 +5,8 @@ import { checkBytes, checkString } from '../checks.ts'
 import { recognizeCopies } from '../copies.ts'
 
 /**
- * Invalid input of a decoder: truncated, corrupted, or of an unknown version. Decoders throw no
- * other error for any input.
+ * Thrown when decoder input is truncated, corrupted or has an unknown version. Decoders throw no
+ * other error for malformed data.
  */
 export class CodecError extends Error {
   static {
@@ -19,7 +19,9 @@ export class CodecError extends Error {
 const TWO_32 = 2 ** 32
 const MAX_HIGH = 2 ** 21 - 1
 const SHORT_TEXT_BYTES = 24
-/** Room for the small fields after a large one, which would otherwise copy it into twice the space. */
+/**
+ * Extra capacity after a large field, so that small trailing fields do not force a reallocation.
+ */
 const SPARE_BYTES = 256
 
 /**
@@ -55,7 +57,7 @@ export class Reader {
     return this.#view.getUint8(this.#take(1))
   }
 
-  /** A byte that is 0 or 1. */
+  /** Reads a boolean, encoded as one byte (0 or 1). */
   boolean(): boolean {
     const value = this.u8()
     if (value > 1) throw new CodecError(`a boolean cannot be ${value}`)
@@ -66,7 +68,7 @@ export class Reader {
     return this.#view.getUint32(this.#take(4), true)
   }
 
-  /** Eight bytes that hold a safe integer from 0. */
+  /** Reads an unsigned 64-bit integer, which must be a safe integer. */
   u64(): number {
     const at = this.#take(8)
     const high = this.#view.getUint32(at + 4, true)
@@ -75,8 +77,8 @@ export class Reader {
   }
 
   /**
-   * A u32 count of items of at least `leastBytes` (from 1) each. The check against the remaining
-   * bytes bounds the allocation.
+   * Reads a u32 item count, and checks it against the remaining input to bound allocations.
+   * `leastBytes` is the minimum item size, at least 1.
    */
   count(leastBytes: number): number {
     const count = this.u32()
@@ -85,23 +87,23 @@ export class Reader {
     return count
   }
 
-  /** The next `length` bytes as a view, not a copy: it keeps the whole input in memory. */
+  /** Reads `length` bytes without copying. The returned view keeps the entire input in memory. */
   raw(length: number): Uint8Array {
     const at = this.#take(length)
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + at, length)
   }
 
-  /** A u32 length and as many bytes: a view, as with {@link raw}. */
+  /** Reads a byte array with a u32 length prefix. Returns a view, like {@link raw}. */
   bytes(): Uint8Array {
     return this.raw(this.u32())
   }
 
-  /** A u32 length and as many bytes of well-formed UTF-8. */
+  /** Reads and validates a UTF-8 string with a u32 length prefix. */
   string(): string {
     return decodeText(this.bytes())
   }
 
-  /** A u8 length and as many bytes of well-formed UTF-8. */
+  /** Reads and validates a UTF-8 string with a u8 length prefix. */
   shortString(): string {
     return decodeText(this.raw(this.u8()))
   }
@@ -121,15 +123,18 @@ export class Reader {
 }
 
 /**
- * Writes values in sequence into a growing buffer. Throws a RangeError for a value that does not
- * fit its field, and a TypeError for anything else in place of bytes or text.
+ * Writes values sequentially to a growable buffer. Throws a RangeError if a value is out of range,
+ * and a TypeError if a byte array or string argument has the wrong type.
  */
 export class Writer {
   #bytes: Uint8Array
   #view: DataView
   #length = 0
 
-  /** The initial capacity. If it suffices, the buffer is never copied. */
+  /**
+   * Creates a writer with the given initial capacity. The buffer is reallocated only if that is
+   * exceeded.
+   */
   constructor(capacityBytes: number = 64) {
     this.#bytes = new Uint8Array(capacityBytes)
     this.#view = new DataView(this.#bytes.buffer)
@@ -156,7 +161,7 @@ export class Writer {
     this.#view.setUint32(at, value, true)
   }
 
-  /** Eight bytes for a safe integer from 0. */
+  /** Writes a non-negative safe integer as 64 bits. */
   u64(value: number): void {
     checkInteger(value, Number.MAX_SAFE_INTEGER)
     const at = this.#reserve(8)
@@ -164,14 +169,14 @@ export class Writer {
     this.#view.setUint32(at + 4, Math.floor(value / TWO_32), true)
   }
 
-  /** The bytes without a length: the reader must know it. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     checkBytes('a field of bytes', value)
     const at = this.#reserve(value.byteLength)
     this.#bytes.set(value, at)
   }
 
-  /** A u32 length, then the bytes. */
+  /** Writes a byte array with a u32 length prefix. */
   bytes(value: Uint8Array): void {
     checkBytes('a field of bytes', value)
     this.u32(value.byteLength)
@@ -179,8 +184,8 @@ export class Writer {
   }
 
   /**
-   * A u32 length, then UTF-8. Throws a RangeError for a lone surrogate, which has no UTF-8
-   * encoding.
+   * Writes a UTF-8 string with a u32 length prefix. Throws a RangeError for a lone surrogate, which
+   * UTF-8 cannot encode.
    */
   string(value: string): void {
     checkString('a field of text', value)
@@ -192,7 +197,7 @@ export class Writer {
     }
   }
 
-  /** A u8 length, then UTF-8 of at most 255 bytes, such as a node's id. */
+  /** Writes a UTF-8 string of up to 255 bytes, such as a node id, with a u8 length prefix. */
   shortString(value: string): void {
     checkString('a field of text', value)
     if (isAscii(value)) {
@@ -212,12 +217,12 @@ export class Writer {
     this.#view.setUint32(offset, value, true)
   }
 
-  /** The bytes written from `offset` on: a view that is valid until the next write. */
+  /** Returns a view of the bytes written since `offset`, valid until the next write. */
   since(offset: number): Uint8Array {
     return this.#bytes.subarray(offset, this.#length)
   }
 
-  /** All written bytes, as a view: the writer must not be used again. */
+  /** Returns a view of all written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length)
   }

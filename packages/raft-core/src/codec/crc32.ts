@@ -5,9 +5,9 @@ const REVERSED_POLYNOMIAL = 0xed_b8_83_20
 
 type Crc32 = (bytes: Uint8Array, continued: number) => number
 
-/** zlib's function, if the runtime has it: tens of times faster on long input. */
+/** The native zlib implementation, if available. It is tens of times faster on large inputs. */
 const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undefined)?.crc32
-/** For shorter input, the call costs more than it saves. */
+/** Below this size, the native call overhead outweighs the speedup. */
 const MIN_NATIVE_BYTES = 32
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Consecutive entries, the content of AppendEntries, in the layout of `writeEntry`. This is a hot
- * path, so it checks bounds once per entry, not once per field, which makes it twice as fast.
+ * Encodes the consecutive entries of an AppendEntries message, using the `writeEntry` layout. On
+ * this hot path, checking bounds per entry instead of per field doubles the speed.
  */
 import type { Entry, EntryType, Position } from '../types.ts'
 import { CodecError } from './bytes.ts'
@@ -68,8 +68,8 @@ export interface EntryRun {
 }
 
 /**
- * Reads `count` entries from the start of `bytes`. Their data are views into it. Throws a
- * CodecError.
+ * Reads `count` entries from the start of `bytes` without copying their data. Throws a CodecError
+ * on invalid input.
  */
 export function readEntryRun(bytes: Uint8Array, count: number, after: Position): EntryRun {
   const { buffer, byteOffset } = bytes

@@ -38,10 +38,10 @@ import {
   writeSnapshotMeta,
 } from './records.ts'
 
-/** The version that is written. All versions from 1 on can be read. */
+/** The message format version used for encoding. All versions since 1 can be decoded. */
 export const MESSAGE_VERSION = 8
 
-/** The position of a type in this list is its byte on the wire: append new types at the end. */
+/** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
   'pre-vote',
   'pre-vote-reply',
@@ -65,7 +65,7 @@ const MESSAGE_TYPES = [
 
 const TYPE_BYTES = new Map<MessageType, number>(MESSAGE_TYPES.map((type, byte) => [type, byte]))
 
-/** Sufficient for every message without entries, commands or a membership. */
+/** Buffer size that fits any message without entries, commands or a membership. */
 const FIXED_BYTES = 64
 const COMMAND_OVERHEAD_BYTES = 4
 const NO_RUN = { entries: Object.freeze([]) as readonly Entry[], length: 0 }
@@ -93,8 +93,8 @@ export function encodeMessage(
 }
 
 /**
- * The bytes of {@link encodeMessage} in one or more parts, the first of which begins with the
- * reserved bytes. Large commands are parts themselves, not copies.
+ * Like {@link encodeMessage}, but returns a list of buffers, so that large commands are not copied.
+ * The first buffer starts with the reserved bytes.
  */
 export function encodeMessageParts(
   message: Message,
@@ -143,7 +143,7 @@ function hasLargeCommand(message: Message): boolean {
   return message.type === 'append-entries' && message.entries.some(({ data }) => isLarge(data))
 }
 
-/** All of a message but the entries of AppendEntries and what follows them. */
+/** Writes the message fields. For AppendEntries, stops before the entries. */
 function writeHead(writer: Writer, message: Message): void {
   writer.u8(MESSAGE_VERSION)
   writer.u8(TYPE_BYTES.get(message.type) ?? MESSAGE_TYPES.length)
@@ -212,14 +212,14 @@ const CLUSTERS_SINCE = 4
 const INCREMENTAL_SINCE = 5
 /** The first version with receipts. */
 const RECEIPTS_SINCE = 6
-/** The first version in which a batch may be sent again. */
+/** The first version with batch retransmission. */
 const COPIES_SINCE = 7
 /** The first version with priorities. */
 const PRIORITIES_SINCE = 8
 /** The size of an encoded receipt without the id of its node. */
 const RECEIPT_BYTES = 29
 
-/** 0 means unknown: no cluster has this id. */
+/** Writes the cluster id, or the reserved value 0 if it is unknown. */
 function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterId'>): void {
   writer.u64(clusterId ?? 0)
 }
@@ -242,7 +242,7 @@ function readPriority(reader: Reader, version: number): WithPriority {
 
 type Tail = Pick<Heartbeat, 'clusterId' | 'receipts'>
 
-/** The last fields of heartbeats and AppendEntries. */
+/** Writes the trailing fields shared by heartbeats and AppendEntries. */
 function writeTail(writer: Writer, message: Tail): void {
   const { receipts } = message
   writeClusterId(writer, message)

@@ -1,11 +1,11 @@
 import { Writer } from './bytes.ts'
 
-/** From this size on, a part of its own costs less than a copy. */
+/** Whether a value is large enough that a separate buffer is cheaper than copying it. */
 export function isLarge(value: Uint8Array): boolean {
   return value.byteLength >= 8_192
 }
 
-/** A writer that refers to large values instead of copying them, for a gathering write. */
+/** A writer for vectored I/O, which references large values instead of copying them. */
 export class PartsWriter extends Writer {
   readonly #parts: Uint8Array[] = []
   /** The written bytes before this offset are in `#parts`. */
@@ -17,7 +17,7 @@ export class PartsWriter extends Writer {
     this.#taken = this.length
   }
 
-  /** All that was written, in order. No part is empty. */
+  /** Returns the output as an ordered list of non-empty buffers. */
   parts(): readonly Uint8Array[] {
     return [...this.#parts, this.since(this.#taken)].filter((part) => part.byteLength > 0)
   }

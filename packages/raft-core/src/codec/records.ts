@@ -22,13 +22,13 @@ import type {
 } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
 
-/** The version that is written. */
+/** The record format version used for encoding. */
 export const RECORD_VERSION = 1
 
 /** The size of an encoded entry without its data, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 22
 
-/** The length fields of an id and of an address. */
+/** Minimum encoded size of a peer: the length prefixes of its id and address. */
 const LEAST_PEER_BYTES = 5
 
 const ENTRY_TYPES: readonly EntryType[] = ['command', 'no-op', 'membership']
@@ -37,7 +37,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return encode(entry, writeEntry, ENTRY_OVERHEAD_BYTES + entry.data.byteLength)
 }
 
-/** The entry's `data` is a view into `bytes`. */
+/** Decodes a log entry. Its `data` is a view into `bytes`. */
 export function decodeEntry(bytes: Uint8Array): Entry {
   return decode(bytes, readEntry)
 }
@@ -51,8 +51,8 @@ export function decodeHardState(bytes: Uint8Array): HardState {
 }
 
 /**
- * Also the `data` of an entry of type `membership`. Throws a RangeError if the {@link Membership}
- * is invalid.
+ * Encodes a {@link Membership}, as stored in `membership` entries. Throws a RangeError if it is
+ * invalid.
  */
 export function encodeMembership(membership: Membership): Uint8Array {
   return encode(membership, writeMembership)
@@ -70,7 +70,7 @@ export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta {
   return decode(bytes, readSnapshotMeta, { isForwardCompatible: true })
 }
 
-/** Also the `data` of the no-op that contains the cluster id. */
+/** Encodes a cluster id, as stored in the cluster's first no-op entry. */
 export function encodeClusterId(clusterId: ClusterId): Uint8Array {
   return encode(clusterId, (writer, id) => writer.u64(id), 16)
 }
@@ -127,7 +127,7 @@ export function readHardState(reader: Reader): HardState {
 
 export function writeOwner(writer: Writer, { node, cluster }: Owner): void {
   writer.shortString(node)
-  // 0 means unknown: no cluster has this id.
+  // The value 0 is reserved for an unknown cluster id.
   writer.u64(cluster ?? 0)
 }
 

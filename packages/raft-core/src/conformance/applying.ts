@@ -3,18 +3,18 @@ import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Position } from '../types.ts'
 import { checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 
-/** The part that all kinds of state machines share. */
+/** The interface common to in-memory and durable state machines. */
 export type Applying = Pick<StateMachine, 'apply'>
 
-/** The commands of a test, and the state machines that they are applied to. */
+/** Test fixture that provides commands and state machines. */
 export interface ApplyBench<Machine extends Applying> {
   readonly commands: readonly Command[]
   readonly half: number
-  /** A machine with the first `count` commands applied, one at a time. */
+  /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Throws unless both have the same state, and return the same results for the commands from
-   * `from` on. Their indexes continue after `last`, which defaults to index `from`.
+   * Asserts that both machines have the same state and return the same results for the commands
+   * starting at `from`. Log indexes continue after `last`, which defaults to index `from`.
    */
   checkAlike(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
@@ -64,7 +64,7 @@ export async function applyEach(
   return results
 }
 
-/** The tests of `apply`. */
+/** Registers the `apply` tests. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
   // Copied before any test runs, because the tests share the commands.
@@ -141,7 +141,9 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
   })
 }
 
-/** Takes a snapshot as the node does: a live one is read before anything else happens. */
+/**
+ * Takes a snapshot the way a node does. A snapshot of live state is read in full before returning.
+ */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()
   const { chunks, isLive } = beginSnapshot(machine)

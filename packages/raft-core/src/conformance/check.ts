@@ -1,13 +1,13 @@
 /**
- * The assertions of the suites, so that they need no assertion library and run under any test
- * runner. They throw plain Errors with the expected and the actual value.
+ * Built-in assertions, so that the suites work with any test runner and need no assertion library.
+ * They throw plain Errors containing the expected and actual values.
  */
 
 import { checkBytes } from '../checks.ts'
 import { joined as concatenated } from '../joined.ts'
 import { firstDifference } from './difference.ts'
 
-/** How a suite registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
+/** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
 export type TestFunction = (name: string, body: () => Promise<void>) => void
 
 /** Throws unless `condition` holds. */
@@ -21,7 +21,7 @@ export function checkEqual(actual: unknown, expected: unknown, what: string): vo
   if (difference !== null) throw new Error(difference)
 }
 
-/** Resolves with what `promise` rejects with; throws if it resolves. */
+/** Returns the rejection reason of `promise`, or throws if it resolves. */
 export async function rejection(promise: Promise<unknown>, what: string): Promise<unknown> {
   try {
     await promise
@@ -31,7 +31,7 @@ export async function rejection(promise: Promise<unknown>, what: string): Promis
   throw new Error(`${what} should have been rejected`)
 }
 
-/** Throws unless `promise` rejects with an error of this class or, for a string, of this `code`. */
+/** Asserts that `promise` rejects with the given error class or error `code`. */
 export async function checkRejects(
   promise: Promise<unknown>,
   expected: string | (abstract new (...args: never) => Error),
@@ -53,7 +53,7 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
   return concatenated(chunks)
 }
 
-/** All bytes of a stream, in one piece. */
+/** Reads an entire stream into one buffer. */
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   for await (const chunk of chunks) parts.push(chunk)
@@ -61,7 +61,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
 }
 
 /**
- * Whole numbers below `limit`, the same ones for the same seed.
+ * Returns a seeded pseudorandom integer in [0, limit).
  *
  * @internal
  */
@@ -82,7 +82,7 @@ export function seededRandom(seed: number): Random {
   }
 }
 
-/** `length` bytes that differ from seed to seed and do not repeat early. */
+/** Generates `length` bytes from a seed, without short repeating patterns. */
 export function seededBytes(length: number, seed: number): Uint8Array {
   const random = seededRandom(seed)
   const bytes = new Uint8Array(length)
@@ -94,7 +94,7 @@ export function seededBytes(length: number, seed: number): Uint8Array {
   return bytes
 }
 
-/** A copy that is a view into a larger buffer, like the data of a decoded message. */
+/** Copies the bytes into a larger buffer and returns a view, to mimic decoded message data. */
 export function embedded(bytes: Uint8Array): Uint8Array {
   const buffer = new Uint8Array(bytes.length + 2).fill(0xff)
   buffer.set(bytes, 1)

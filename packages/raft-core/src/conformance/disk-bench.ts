@@ -1,25 +1,25 @@
 import type { TestFunction } from './check.ts'
 
 /**
- * What a suite needs of parts that keep something on a disk. A `Disk` is their medium: a directory,
- * or an object in memory.
+ * Options for suites that test a persistent component. `Disk` is its backing store, such as a
+ * directory or an in-memory object.
  */
 export interface DiskSuite<Disk, Part> {
-  /** Registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   /** Creates an empty disk. Called once per test. */
   readonly createDisk: () => Disk | Promise<Disk>
-  /** Opens the part on the disk. Earlier ones were disposed or crashed. */
+  /** Opens the component on the disk. Any previous instance was disposed or crashed. */
   readonly open: (disk: Disk) => Part | Promise<Part>
-  /** Called after a test, when its parts are disposed. */
+  /** Cleans up the disk after a test, once its components are disposed. */
   readonly removeDisk?: (disk: Disk) => void | Promise<void>
 }
 
-/** The disk of one test, with functions that open, use and close it. */
+/** Test fixture that opens components on one disk. */
 export interface DiskBench<Part> {
-  /** Opens the disk, runs `body`, and disposes the part. */
+  /** Opens the component, runs `body`, and disposes the component. */
   session<Value>(body: (part: Part) => Promise<Value>): Promise<Value>
-  /** Opens the disk; the test disposes the part or crashes. */
+  /** Opens the component. The test must dispose it or simulate a crash. */
   open(): Promise<Part>
   crash(): Promise<void>
 }
@@ -57,12 +57,12 @@ export function diskTest<Disk, Part extends Partial<AsyncDisposable>>(
   }
 }
 
-/** Starts a call that a crash will interrupt, and ignores its result. */
+/** Ignores the outcome of a call that a crash will interrupt. */
 export function abandon(work: Promise<unknown> | undefined): void {
   work?.catch(() => {})
 }
 
-/** Runs `count` rounds of promise callbacks, so that each crash happens at a different moment. */
+/** Waits for `count` microtasks, to vary the timing of a crash. */
 export async function rounds(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await Promise.resolve()
 }

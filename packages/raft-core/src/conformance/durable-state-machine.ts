@@ -8,7 +8,7 @@ import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
 import { NODE_IDS } from './transport-cluster.ts'
 
-/** The parameters of the suite. */
+/** Options for {@link durableStateMachineConformance}. */
 export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
   Disk,
   DurableStateMachine<Result> & Partial<AsyncDisposable>
@@ -19,11 +19,11 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * The data of at least twelve commands, in a valid order. Results should depend on earlier
-   * commands, because states are compared by their results; include some commands that fail.
+   * At least twelve command payloads, in a valid order. States are compared through command
+   * results, so results should depend on earlier commands. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. May return a promise. */
+  /** Returns additional state to compare by value. May return a promise. */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
 
@@ -43,7 +43,7 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 export function durableStateMachineConformance<Disk, Result>(
   suite: DurableStateMachineConformance<Disk, Result>,
 ): void {
-  // Each test has its own node, and others to compare it with.
+  // Each test uses one node under test, plus reference nodes for comparison.
   const nodes: Node<Disk, Result>[] = []
   const create = (): Node<Disk, Result> => {
     const node = new Node(suite)
@@ -81,12 +81,12 @@ interface Bench extends ApplyBench<Machine> {
   create(): Member
 }
 
-/** A state machine on a disk of its own, over crashes and restarts. */
+/** A state machine with its own disk, which persists across crashes and restarts. */
 interface Member {
   readonly machine: Machine
   /** Disposes any open state machine, opens the disk, and resolves with the loaded snapshot. */
   open(): Promise<SnapshotMeta | null>
-  /** Loses power and opens the disk again. */
+  /** Simulates a power loss, then reopens the disk. */
   crash(): Promise<SnapshotMeta | null>
 }
 
@@ -207,7 +207,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
-    // An entry without a command, such as that of a new leader, moves the index alone.
+    // Entries without a command, such as a new leader's no-op, only advance the index.
     for (const index of [half, half + 1, half + 2])
       await node.machine.persist(metaAt(index), { signal })
     checkEqual(await node.crash(), metaAt(half + 2), 'the snapshot')
@@ -279,7 +279,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkAlike } = bench
   const all = commands.length
 
-  /** The bytes of the snapshot after all commands. */
+  /** Returns the snapshot data after `count` commands. */
   const snapshotOf = async (count: number): Promise<Uint8Array> => {
     const machine = await after(count)
     await machine.persist(metaAt(count), { signal })
@@ -417,7 +417,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
   })
 }
 
-/** Random histories, reproducible by their seed. */
+/** Registers tests that run seeded random operation sequences. */
 function historyTests(test: TestFunction, bench: Bench): void {
   const { commands, after, checkAlike } = bench
 
@@ -458,7 +458,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
     })
 }
 
-/** Another node with the newest snapshot of this one, which ends at `index`. */
+/** Creates a new node from this machine's latest snapshot, which ends at `index`. */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')

@@ -18,7 +18,9 @@ export interface SuiteTls extends Certified {
   /** The concatenated trusted certificates. */
   readonly ca: string
   readonly checkServerIdentity?: (host: string) => Error | undefined
-  /** Authorization of an inbound connection after the TLS handshake; rejects to close it. */
+  /**
+   * Authorizes an inbound connection after the TLS handshake. A rejection closes the connection.
+   */
   readonly checkCaller?: (caller: SecureCaller) => Promise<void>
   /** The certificate for outbound connections. */
   readonly whenCalling?: Certified
@@ -31,23 +33,23 @@ export interface SecureCaller {
 export type SuiteOptions = NetworkTransportOptions<SuiteTls>
 export type OpenNetworkTransport = (options: SuiteOptions) => NetworkTransport<SuiteTls>
 
-/** The parameters of the suite: the transport, and functions of the platform. */
+/** Suite options: the transport under test and platform-specific helpers. */
 export interface NetworkTransportConformance {
   /** Registers a test with any test runner. */
   readonly test: TestFunction
   readonly open: OpenNetworkTransport
-  /** An unused address of 127.0.0.1. */
+  /** Returns an unused address on 127.0.0.1. */
   readonly vacantAddress: () => Promise<string>
   /** An unused path for a Unix socket. */
   readonly vacantPath: () => Promise<string>
   readonly isThere: (path: string) => boolean
-  /** The transport calls `onDown`. Default false. */
+  /** Whether the transport supports `onDown`. Default false. */
   readonly reportsDown?: boolean
   /** A new key with a self-signed certificate for `name` at this IPv4 address. */
   readonly certify: (name: string, ip: string) => Certified
   /**
-   * Starts a TCP proxy to this address, which lists its connections from the oldest. Enables the tests
-   * for a transport that opens a second connection for bulk messages, and calls `onDown`.
+   * Starts a TCP proxy to this address. The proxy lists its connections, oldest first. Provide it
+   * to test a transport that uses a separate bulk connection and supports `onDown`.
    */
   readonly startProxy?: (
     address: string,
@@ -56,7 +58,7 @@ export interface NetworkTransportConformance {
   >
 }
 
-/** The suite sets the bandwidth of each direction, from 0 to Infinity. */
+/** A proxied connection. The suite sets the bandwidth in each direction, from 0 to Infinity. */
 export type ProxiedConnection = Readonly<Record<'toServer' | 'toClient', { bytesPerMs: number }>>
 
 export const ANY_PORT = { host: '127.0.0.1', port: 0 }
@@ -73,7 +75,7 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
     return this.transport.address()
   }
 
-  /** Sets its peers. */
+  /** Sets this node's peers. */
   meet(...peers: readonly Peer[]): void {
     this.transport.setPeers(peers)
   }

@@ -16,9 +16,9 @@ type Suite = Pick<NetworkTransportConformance, 'certify' | 'vacantPath'>
 interface Identities {
   readonly a: SuiteTls
   readonly b: SuiteTls
-  /** Trusted, but with a certificate for another address. */
+  /** A trusted certificate issued for a different address. */
   readonly elsewhere: SuiteTls
-  /** With an untrusted certificate. */
+  /** An untrusted certificate. */
   readonly untrusted: SuiteTls
 }
 

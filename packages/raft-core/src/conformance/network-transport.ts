@@ -20,7 +20,7 @@ import { transportConformance } from './transport.ts'
 
 export type { NetworkTransportConformance } from './network-nodes.ts'
 
-/** Registers the tests of the contract, and those of options, addresses, places, and TLS. */
+/** Registers the transport contract tests, plus tests for options, addresses, endpoints and TLS. */
 export function networkTransportConformance(conformance: NetworkTransportConformance): void {
   const { test, open, vacantAddress } = conformance
   transportConformance({
@@ -40,7 +40,7 @@ export function networkTransportConformance(conformance: NetworkTransportConform
 }
 
 const MOST_QUEUED_BYTES = 32 << 20
-/** At 64 KiB each these are 37.5 MiB: more than the queue and the kernel buffers. */
+/** 600 messages of 64 KiB total 37.5 MiB, which overflows the send queue and kernel buffers. */
 const FLOOD_MESSAGES = 600
 
 function networkOf(open: OpenNetworkTransport): TransportNetwork {

@@ -10,7 +10,7 @@ import { type Cluster, eventually, NODE_IDS, settled } from './transport-cluster
 
 type Machine = StateMachine | DurableStateMachine
 
-/** The components under test. Stand-ins replace those that are missing. */
+/** The components under test. Omitted components are replaced with fakes. */
 export interface Components {
   /** Called each time a node starts. */
   readonly openStorage?: (id: NodeId) => Promise<Storage> | undefined
@@ -20,7 +20,7 @@ export interface Components {
   readonly network?: Cluster
 }
 
-/** No Raft timeout expires, so slow I/O cannot cause an election or fail a request. */
+/** Timeouts are long enough that slow I/O cannot trigger an election or fail a request. */
 const OPTIONS = {
   tickMs: 10,
   electionTicks: 1_000_000,

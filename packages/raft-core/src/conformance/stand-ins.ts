@@ -8,7 +8,7 @@ import { stream } from './applying.ts'
 import { check, collect, joined } from './check.ts'
 import { StorageModel } from './storage-model.ts'
 
-/** Keeps its content when it is disposed, and can be loaded again. Ignores `maxBytes`. */
+/** A fake storage that keeps its data after disposal and can be reloaded. Ignores `maxBytes`. */
 export function standInStorage(): Storage {
   const model = new StorageModel()
   return {
@@ -49,7 +49,7 @@ export function standInSender(running: ReadonlyMap<NodeId, TransportHandlers>): 
   }
 }
 
-/** Its state, and each result, is the concatenation of all commands so far. */
+/** A fake state machine that concatenates all commands and returns the result. */
 export function standInMachine(): StateMachine {
   let state: Uint8Array = new Uint8Array()
   return {

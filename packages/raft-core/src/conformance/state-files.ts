@@ -3,7 +3,7 @@ import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from
 import { abandon, type DiskSuite, diskTest, type DiskTest, rounds } from './disk-bench.ts'
 import { chunksOf } from './storage-model.ts'
 
-/** The parameters of the suite. */
+/** Options for {@link stateFilesConformance}. */
 export interface StateFilesConformance<Disk> extends DiskSuite<Disk, StateFiles> {
   /**
    * Simulates a power loss: all data that is not durable at the time of the call is lost. The open

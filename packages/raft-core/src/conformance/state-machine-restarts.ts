@@ -24,7 +24,10 @@ export function restartTests<Machine extends StateMachine>(
   const snapshotAfter = async (count: number): Promise<Uint8Array> =>
     collect(await snapshotOf(await after(count)))
 
-  /** Recovers like a node that has committed `count` commands, with `compacted` in its snapshot. */
+  /**
+   * Simulates restarting a node with `count` committed commands, the first `compacted` of which are
+   * in its snapshot.
+   */
   async function restart(previous: Machine, count: number, compacted = 0): Promise<Machine> {
     const machine = await reopen(previous)
     const durableIndex = machine.durableIndex ?? 0

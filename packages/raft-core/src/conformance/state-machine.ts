@@ -11,18 +11,18 @@ import { check, checkEqual, collect, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { restartTests } from './state-machine-restarts.ts'
 
-/** The parameters of the suite. */
+/** Options for {@link stateMachineConformance}. */
 export interface StateMachineConformance<Result> {
-  /** Registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   /** Creates an empty state machine. */
   readonly create: () => StateMachine<Result> | Promise<StateMachine<Result>>
   /**
-   * The data of at least twelve commands, in a valid order. Results should depend on earlier
-   * commands, because states are compared by their results; include some commands that fail.
+   * At least twelve command payloads, in a valid order. States are compared through command
+   * results, so results should depend on earlier commands. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
-  /** Further observable state, compared by value. May return a promise. */
+  /** Returns additional state to compare by value. May return a promise. */
   readonly observe?: (machine: StateMachine<Result>) => unknown
   /**
    * Simulates a restart: closes the state machine and returns a new instance on the same persistent

@@ -1,10 +1,10 @@
 import type { Storage, Stored } from '../contracts/storage.ts'
 
-/** The disk of one test, with functions that open, use and close it. */
+/** Test fixture that opens storages on one disk. */
 export interface Bench {
   /** Opens the disk, loads, runs `body`, and disposes the storage. */
   session<T>(body: (storage: Storage, stored: Stored) => Promise<T>): Promise<T>
-  /** Opens the disk; the test disposes the storage or crashes. */
+  /** Opens the storage. The test must dispose it or simulate a crash. */
   open(): Promise<Storage>
   crash(): Promise<void>
   damageSnapshot(): Promise<void>

@@ -12,7 +12,7 @@ const ENTRIES: readonly Entry[] = [
   ...entriesOf(9, 11, 4),
 ]
 
-/** `compact`. */
+/** Registers the `compact` tests. */
 export function compactionTests(test: BenchTest): void {
   test('compact discards the entries up to and including its position', async (bench) => {
     for (const { index, term } of ENTRIES) {

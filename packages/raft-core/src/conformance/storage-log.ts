@@ -7,7 +7,7 @@ import { batchOf, checkAgainst, entriesOf, entryOf, StorageModel } from './stora
 const ALL = { maxBytes: 2 ** 40 }
 const HARD_STATE: HardState = { term: 7, votedFor: 'b', commitIndex: 3 }
 
-/** `load`, `append` and `entries`. */
+/** Registers the `load`, `append` and `entries` tests. */
 export function logTests(test: BenchTest): void {
   startTests(test)
   appendTests(test)

@@ -35,7 +35,7 @@ export function entryOf(index: LogIndex, term: Term, type: EntryType = 'command'
   return { index, term, type, data }
 }
 
-/** Entries of one term with the indexes of [from, to). */
+/** Creates entries with indexes [from, to), all in the same term. */
 export function entriesOf(from: LogIndex, to: LogIndex, term: Term): readonly Entry[] {
   return Array.from({ length: to - from }, (_, i) => entryOf(from + i, term))
 }
@@ -197,7 +197,7 @@ async function randomHistory(
     })
 }
 
-/** Applies a random valid operation to both. */
+/** Applies a random valid operation to the storage and the model. */
 export async function randomStep(
   random: Random,
   model: StorageModel,

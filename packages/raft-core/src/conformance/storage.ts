@@ -10,11 +10,11 @@ import { snapshotTests } from './storage-snapshots.ts'
 import { NODE_IDS } from './transport-cluster.ts'
 
 /**
- * The parameters of the suite. A `Disk` is the medium of the storage: a directory, a bucket, an
- * object in memory. The optional functions enable further tests.
+ * Options for {@link storageConformance}. `Disk` is the backing store, such as a directory, bucket
+ * or in-memory object. The optional functions enable additional tests.
  */
 export interface StorageConformance<Disk> {
-  /** Registers a test: vitest's `test`, that of `node:test`, or any other of this shape. */
+  /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
   /** Creates an empty disk. Called once per test, unless `multipleDisks` is set. */
   readonly createDisk: () => Promise<Disk>
@@ -27,7 +27,7 @@ export interface StorageConformance<Disk> {
    * storage is neither called again nor disposed; its pending calls may settle or not.
    */
   readonly crash?: (disk: Disk) => Promise<void>
-  /** Changes at least one byte of the newest snapshot's content. No storage is open. */
+  /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /** Whether a disk rejects a second storage while one is open. Default false. */
   readonly exclusive?: boolean

@@ -95,7 +95,7 @@ function join(addresses: readonly string[]): string {
   return addresses.join(',')
 }
 
-/** Starts node d, which knows the peer only by these addresses. */
+/** Starts node d, configured with only these addresses for the peer. */
 async function callerOf(
   cluster: Cluster,
   peer: string,
@@ -106,7 +106,7 @@ async function callerOf(
   return caller
 }
 
-/** Sends a snapshot to b, and returns how often it was opened. */
+/** Sends a snapshot to b, and returns the number of times it was opened. */
 async function sendSnapshot({ id, transport }: Member): Promise<number> {
   let opened = 0
   const open = async () => {

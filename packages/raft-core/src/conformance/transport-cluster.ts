@@ -24,7 +24,7 @@ export class Member<Kind extends Transport = Transport> {
   readonly received: Message[] = []
   readonly unreachable: NodeId[] = []
   readonly down: NodeId[] = []
-  /** The number of the last greeting from each peer. */
+  /** The sequence number of the last connectivity probe from each peer. */
   readonly greeted: Map<NodeId, number> = new Map()
   #greetingsAwaited = 0
   #node: () => TransportHandlers | undefined = () => undefined
@@ -41,8 +41,7 @@ export class Member<Kind extends Transport = Transport> {
     return this.transport.start({
       ...order,
       onMessage: (message) => {
-        // Greetings are sent repeatedly, so they are recorded separately from the messages of the
-        // test.
+        // Connectivity probes are sent repeatedly, so record them separately from test messages.
         if (message.type === 'timeout-now' && message.term !== SAMPLE_TERM)
           this.greeted.set(message.from, message.term)
         else this.received.push(message)
@@ -54,7 +53,7 @@ export class Member<Kind extends Transport = Transport> {
     })
   }
 
-  /** Passes messages and snapshots on to a Raft node, whenever `node` returns its handlers. */
+  /** Forwards messages and snapshots to the Raft node's handlers while that node is running. */
   forward(node: () => TransportHandlers | undefined): void {
     this.#node = node
   }
@@ -63,7 +62,7 @@ export class Member<Kind extends Transport = Transport> {
     this.transport.send({ type: 'timeout-now', from: this.id, to, term: number })
   }
 
-  /** Waits until its messages reach a peer. A greeting of an earlier wait may still arrive, and does not count. */
+  /** Waits until this node can reach the peer. Ignores delayed probes from earlier calls. */
   async reaches(to: Member): Promise<void> {
     const number = ++to.#greetingsAwaited
     await eventually(`what ${this.id} sends reaches ${to.id}`, () => {
@@ -78,7 +77,7 @@ export class Member<Kind extends Transport = Transport> {
       this.transport.send(heartbeat(this.id, to, round))
   }
 
-  /** The rounds of the heartbeats from one peer, in the order they came. */
+  /** The heartbeat rounds received from a peer, in arrival order. */
   rounds(from: NodeId): number[] {
     const beats = this.received.filter(
       (message): message is Heartbeat => message.type === 'heartbeat' && message.from === from,
@@ -150,7 +149,10 @@ export class Cluster implements AsyncDisposable {
       for (const to of this.#members.keys()) if (from !== to) await this.reached(from, to)
   }
 
-  /** Waits until no greeting is in flight. A Raft node would start an election if it received one. */
+  /**
+   * Waits until no connectivity probe is in flight. Probes are TimeoutNow messages, which would
+   * make a Raft node start an election.
+   */
   async drain(): Promise<void> {
     for (const from of this.#members.values())
       for (const to of this.#members.values()) {
@@ -206,7 +208,7 @@ export async function rejection(what: string, promise: Promise<unknown>): Promis
   )
 }
 
-/** The same promise, with a timeout. */
+/** Adds a timeout to a promise. */
 export async function settled<T>(what: string, promise: Promise<T>): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined
   const late = new Promise<never>((_, reject) => {

@@ -463,7 +463,7 @@ async function echo({ a, b }: Cluster): Promise<void> {
   )
 }
 
-/** Waits until a number is stable. */
+/** Waits until the measured value stops changing. */
 async function stable(measure: () => number): Promise<void> {
   let last = -1
   for (let beats = 0; beats < 20; beats++) {

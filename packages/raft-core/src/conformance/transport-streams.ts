@@ -5,7 +5,7 @@ import { bootstrapMembership } from '../types.ts'
 import { seededBytes } from './check.ts'
 import { type Member, pause } from './transport-cluster.ts'
 
-/** The state of a receiver without any part of the snapshot. */
+/** The resume state of a receiver that has no snapshot data yet. */
 export const NOTHING: HeldSnapshot = { bytes: 0, checksum: 0 }
 
 export function opening(): InstallSnapshot {
@@ -49,7 +49,7 @@ export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<void> 
   for (let next = await reader.next(); next.done !== true;) next = await reader.next()
 }
 
-/** Sends the whole snapshot, even if the peer already has a part. */
+/** Sends the snapshot from the start, ignoring the peer's resume offset. */
 export function whole(chunks: AsyncIterable<Uint8Array>): OpenSnapshot {
   return async () => ({ offset: 0, chunks })
 }

@@ -18,16 +18,18 @@ import { snapshotTests } from './transport-snapshots.ts'
 
 export type { TransportNetwork } from './transport-cluster.ts'
 
-/** The parameters of the suite. The optional functions enable further tests. */
+/** Options for {@link transportConformance}. The optional functions enable additional tests. */
 export interface TransportConformance {
   /** Registers a test with any test runner. */
   readonly test: TestFunction
   readonly open: () => Promise<TransportNetwork>
-  /** A number of messages of 64 KiB that exceeds the send queue for one peer. */
+  /** The number of 64 KiB messages needed to overflow one peer's send queue. */
   readonly floodMessages: number
-  /** An unused address, for a transport that supports several addresses, separated by commas. */
+  /**
+   * Returns an unused address. Provide it if the transport supports comma-separated address lists.
+   */
   readonly vacantAddress?: () => Promise<string>
-  /** The transport calls `onDown`. Default false. */
+  /** Whether the transport supports `onDown`. Default false. */
   readonly reportsDown?: boolean
 }
 

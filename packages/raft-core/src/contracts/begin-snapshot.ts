@@ -3,16 +3,17 @@ import type { StateMachine } from './state-machine.ts'
 
 export interface BegunSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>
-  /** The chunks come from the current state: nothing may be applied until they are read. */
+  /** True if the chunks read live state. No command may be applied until they are consumed. */
   readonly isLive: boolean
 }
 
 /**
- * Calls `snapshot` as a node does. A wrapper of a state machine needs this too, since it hides from the
- * node what kind of function that is.
+ * Calls `snapshot` the way a node does, and detects whether the result reads live state. State
+ * machine wrappers should use this too, because they hide the original function from the node.
  *
- * A generator function cannot have captured the state at its call, since its body has not
- * run. Nor is that expected of what plain JavaScript may return: bytes, an iterable, or a promise.
+ * A generator function is treated as live, because its body has not run when the call returns. So
+ * are the other values that plain JavaScript might return: bytes, a synchronous iterable or a
+ * promise.
  */
 export function beginSnapshot(machine: {
   readonly snapshot: StateMachine['snapshot']
@@ -22,12 +23,12 @@ export function beginSnapshot(machine: {
   if (!isGenerator && Symbol.asyncIterator in Object(result))
     return { chunks: result, isLive: false }
   const pending = Promise.resolve(result)
-  // The reader of the chunks gets the rejection, but may come later.
+  // Prevent an unhandled rejection. The consumer receives the error when it reads.
   pending.catch(() => {})
   return { chunks: copiedChunks(pending), isLive: true }
 }
 
-/** Copies, because a storage may keep a chunk, and a live one may be the state itself. */
+/** Copies each chunk, because the storage may retain it and it may alias live state. */
 async function* copiedChunks(
   pending: Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array> | Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

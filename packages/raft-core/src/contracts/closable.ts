@@ -1,5 +1,5 @@
-/** Holds resources until it is closed: by `await using`, or by `close` where that is missing. */
+/** A resource that can be released with `await using` or by calling `close`. */
 export interface Closable extends AsyncDisposable {
-  /** The same as disposal. Resolves when everything is released; may be called again. */
+  /** Releases all resources. Idempotent, and equivalent to async disposal. */
   close(): Promise<void>
 }

@@ -1,8 +1,8 @@
-/** How the storages on disk judge a data directory, and what they tell an operator about it. */
+/** Data directory checks and error messages shared by the on-disk storages. */
 import { StorageError } from './storage-error.ts'
 
 /**
- * Whether a file may exist at the root of a mounted volume, and so says nothing about its use.
+ * Whether a file is normally found at the root of a mounted volume, and can be ignored.
  *
  * @internal
  */
@@ -11,7 +11,8 @@ export function isFileOfVolume(name: string): boolean {
 }
 
 /**
- * Votes and acknowledged entries may be lost, so the node must not rejoin with this data.
+ * Creates the error for corrupted data. Votes and acknowledged entries may be lost, so the node
+ * must not rejoin with this data.
  *
  * @internal
  */
@@ -24,7 +25,7 @@ export function corruptionError(location: string, what: string, cause?: unknown)
 }
 
 /**
- * The directory of a node that has run before is empty or missing.
+ * Creates the error for an existing node whose data directory is empty or missing.
  *
  * @internal
  */

@@ -3,64 +3,68 @@ import type { StateMachine } from './state-machine.ts'
 import type { StoredSnapshot } from './storage.ts'
 
 /**
- * A state machine that keeps its state on disk (§7). Its newest snapshot replaces that of the
- * storage: the node starts there and applies the log after it. So a command need not be durable
- * when `apply` returns, and a snapshot can refer to files that are on disk already. The node
- * recognizes such a state machine by its `persist`.
+ * A state machine that keeps its state on disk (§7), identified by its `persist` method. It stores
+ * snapshots itself, and on restart the node replays the log from the latest one. Commands therefore
+ * need not be durable when `apply` returns, and a snapshot can reference files that are already on
+ * disk.
  *
- * `apply` is that of {@link StateMachine}, with the same rules: deterministic, one call at a time.
- * `persist`, `readSnapshot` and `writeSnapshot` run beside it; `persist` and `writeSnapshot` do not
- * run beside each other, and `adopt` runs alone, but for readers of chunks. The code that opened a
- * state machine disposes it, after the node.
+ * `apply` follows the rules of {@link StateMachine}: it is deterministic, and calls never overlap.
+ * `persist`, `readSnapshot` and `writeSnapshot` can run concurrently with `apply`. `persist` and
+ * `writeSnapshot` are mutually exclusive. `adopt` runs exclusively, although snapshot readers may
+ * still be open. The caller must dispose the state machine after the node.
  *
- * The node stops if a call rejects, `writeSnapshot` with the error of its chunks excepted. When the
- * node stops, `signal` aborts: a call that takes long should then reject soon.
+ * Any rejection stops the node, except when `writeSnapshot` propagates a stream error. When the
+ * node stops, `signal` is aborted and long-running calls should reject promptly.
  */
 export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine<Result>, 'apply'> {
   /**
-   * Opens the state of the newest snapshot and describes it; null for an empty state, without a
-   * snapshot. Called once, before anything else.
+   * Loads the latest snapshot and returns its metadata. If there is none, starts with an empty
+   * state and returns null. Called once, before any other method.
    */
   loadSnapshot(options: { readonly signal: AbortSignal }): Promise<SnapshotMeta | null>
 
   /**
-   * Makes the state after the last `apply` the newest snapshot, which `meta` describes. The call
-   * must not block, and later commands, applied meanwhile, do not belong to the snapshot. Resolves
-   * when it is durable, with its cost, usually the number of bytes written for it: the more, the later
-   * the next one is due. A crash before that leaves the old snapshot or the new one, complete.
+   * Persists the state as of the last `apply` as the latest snapshot, described by `meta`. Must not
+   * block, and must exclude commands applied while it runs. A crash must leave either the old or
+   * the new snapshot intact.
+   *
+   * Resolves once the snapshot is durable, with its cost (usually the bytes written). A higher cost
+   * delays the next snapshot.
    */
   persist(meta: SnapshotMeta, options: { readonly signal: AbortSignal }): Promise<number>
 
   /**
-   * The newest snapshot, for another node; null if there is none. `chunks` can be read to the end
-   * even if there is a newer snapshot meanwhile. They need not be read at all.
+   * Opens the latest snapshot for transfer to another node, or returns null if there is none.
+   * `chunks` must stay readable even if a newer snapshot is taken, and may never be read.
    *
-   * With the `base` of the other node, the chunks may omit what that node has.
+   * If the receiver's `base` is given, the chunks may omit data that the receiver already has.
    */
   readSnapshot(base?: Uint8Array): Promise<StoredSnapshot | null>
 
   /**
-   * Optional, for incremental snapshots: describes the newest snapshot, or that there is none, in at
-   * most 1 KiB. The node passes it to the sender's `readSnapshot`, which may be of another version,
-   * and stores no other snapshot until `writeSnapshot` has ended. The sender may ignore it.
+   * Enables incremental snapshots. Returns a descriptor of up to 1 KiB for the latest snapshot, or
+   * for the empty state. The node passes it to the sender's `readSnapshot`, and stores no other
+   * snapshot until `writeSnapshot` completes. The sender may run a different version, and may
+   * ignore the descriptor.
    */
   snapshotBase?(): Uint8Array
 
   /**
-   * Stores the snapshot of another node, from the chunks of its `readSnapshot`, as the newest one.
-   * Chunk boundaries may differ. The current state stays in use: commands are applied to it until
-   * `adopt`, or for good, if this node has caught up meanwhile. Resolves when the snapshot is
-   * durable. A crash before that leaves the old snapshot or the new one, complete. If `chunks`
-   * fails, the promise rejects with that error and the old snapshot stays.
+   * Stores the output of another node's `readSnapshot` as the latest snapshot, and resolves once it
+   * is durable. Chunk boundaries may differ. Commands keep applying to the current state until
+   * `adopt`, which is never called if this node catches up first. A crash must leave either the old
+   * or the new snapshot intact. If `chunks` throws, rejects with that error and keeps the old
+   * snapshot.
    *
-   * The next chunk may take minutes: an interrupted transfer resumes within the same call.
+   * Chunks may arrive minutes apart, because an interrupted transfer resumes within the same call.
    *
-   * A state machine that was in memory in an earlier version also accepts the chunks of its
-   * `snapshot`: they come from the storage at the first start, and from members not yet upgraded.
+   * If an earlier version of the state machine was in-memory, this method must also accept its
+   * `snapshot` format. Such snapshots come from the storage on first start, and from members that
+   * are not yet upgraded.
    */
   writeSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>
 
-  /** Replaces the current state by that of the newest snapshot, which `writeSnapshot` has stored. */
+  /** Replaces the current state with the snapshot stored by `writeSnapshot`. */
   adopt(options: { readonly signal: AbortSignal }): Promise<void>
 }
 

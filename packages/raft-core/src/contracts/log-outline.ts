@@ -10,7 +10,7 @@ import {
 } from '../types.ts'
 import type { AppendBatch, Stored } from './storage.ts'
 
-/** The part of {@link Stored} that follows from the log alone. */
+/** The fields of {@link Stored} that are derived from the log. */
 export type StoredLog = Pick<Stored, 'compacted' | 'lastIndex' | 'termRuns' | 'memberships'>
 
 /**
@@ -24,7 +24,7 @@ export class LogOutline {
   #termRuns: TermRun[]
   #memberships: Entry[]
 
-  /** The outline of an empty log, or of a stored one. */
+  /** Creates an outline from stored log metadata, or an empty outline by default. */
   constructor(
     stored: StoredLog = { compacted: ORIGIN, lastIndex: 0, termRuns: [], memberships: [] },
   ) {
@@ -48,7 +48,7 @@ export class LogOutline {
     return this.#termRuns.findLast((run) => run.from <= index)?.term
   }
 
-  /** A copy, which later changes do not affect. */
+  /** Returns an independent copy of the log metadata. */
   stored(): StoredLog {
     return {
       compacted: this.#compacted,
@@ -78,7 +78,7 @@ export class LogOutline {
         throw new RangeError(`entry ${first.index + i} is missing from a batch`)
   }
 
-  /** Throws the error of `entries(from, to)` if the range is invalid or compacted. */
+  /** Validates the range for `entries(from, to)`. Throws if it is invalid or compacted. */
   checkRange(from: LogIndex, to: LogIndex): void {
     checkInteger('from', from)
     checkInteger('to', to)

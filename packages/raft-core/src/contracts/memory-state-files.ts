@@ -4,14 +4,14 @@ import type { Closable } from './closable.ts'
 import { RaftError } from '../errors.ts'
 import { checkStateFileName, type StateFiles } from './state-files.ts'
 
-/** {@link StateFiles} in memory, for a state that may be lost when the process ends. */
+/** Creates in-memory {@link StateFiles}, which are lost when the process exits. */
 export function memoryStateFiles(): StateFiles & Closable {
   return new MemoryStateFiles(new Map(), null)
 }
 
-/** A disk in memory. Its files survive the {@link StateFiles} that are opened on it. */
+/** An in-memory disk whose files persist across {@link StateFiles} instances. */
 export interface MemoryStateDisk {
-  /** Opens the files on the disk. Those that were opened before cannot be used any more. */
+  /** Opens the disk, invalidating any previously opened instance. */
   open(): StateFiles
   /**
    * Simulates a power loss: files that are not durable yet are lost, and the open {@link StateFiles}
@@ -22,13 +22,13 @@ export interface MemoryStateDisk {
 
 export interface MemoryStateDiskOptions {
   /**
-   * Simulates fsync: awaited before a file is durable. A crash meanwhile loses the file; a rejection
-   * fails the write. Default: resolves at once.
+   * Simulates fsync. A file becomes durable when the promise resolves, and is lost if a crash comes
+   * first. A rejection fails the write. By default, resolves immediately.
    */
   readonly sync?: () => Promise<void>
 }
 
-/** A disk in memory, for tests that reopen a durable state machine or crash it. */
+/** Creates an in-memory disk for testing restarts and crashes of a durable state machine. */
 export function memoryStateDisk({ sync }: MemoryStateDiskOptions = {}): MemoryStateDisk {
   const files = new Map<string, Uint8Array>()
   let current: MemoryStateFiles | null = null

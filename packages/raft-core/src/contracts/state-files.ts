@@ -1,14 +1,13 @@
 import { checkString } from '../checks.ts'
 
 /**
- * Whole files that never change: a place for the state of a durable state machine, the same on
- * disk, in memory and in a simulation.
+ * An immutable file store for durable state machines, with the same interface on disk, in memory
+ * and in simulation.
  *
- * A name has 1 to 64 lower-case letters, digits and hyphens, and begins with a letter; others are
- * rejected with a RangeError. The bytes are not protected by a checksum: put one into them.
+ * File names consist of 1 to 64 lower-case letters, digits and hyphens, and start with a letter.
+ * Invalid names cause a RangeError. Contents are not checksummed, so include your own checksum.
  *
- * Several calls may be in progress. The code that opened the files disposes them, after all calls
- * have ended.
+ * Calls may run concurrently. The caller must dispose the store after all calls complete.
  */
 export interface StateFiles extends AsyncDisposable {
   /** Where the files are, for error messages. */
@@ -18,18 +17,19 @@ export interface StateFiles extends AsyncDisposable {
   names(): Promise<readonly string[]>
 
   /**
-   * Creates a file, and resolves when it is durable under its name. A crash before that leaves all of
-   * it or nothing, whatever became of files written later. If `chunks` fails, the promise rejects with
-   * that error, and there is no file. Rejects with a RangeError if the file exists.
+   * Creates a file atomically, and resolves once it is durable. After a crash, the file is either
+   * complete or absent, regardless of later writes. If `chunks` throws, rejects with that error and
+   * creates no file. Rejects with a RangeError if the file exists.
    */
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>
 
   /**
-   * The `length` bytes from `offset` on, or as many as the file has. Returns them at once as long as
-   * the disk answers quickly, else a promise. Throws or rejects if the file does not exist. The bytes
-   * must not be changed.
+   * Reads up to `length` bytes at `offset`, stopping at the end of the file. Returns synchronously
+   * while disk latency is low, and otherwise returns a promise. Throws or rejects if the file does
+   * not exist. The result must not be modified.
    *
-   * `into` has room for `length` bytes. To save a copy, an implementation may fill and return it.
+   * `into` is a buffer that can hold `length` bytes. An implementation may fill and return it to
+   * avoid a copy.
    */
   read(
     name: string,
@@ -38,15 +38,11 @@ export interface StateFiles extends AsyncDisposable {
     into?: Uint8Array,
   ): Uint8Array | Promise<Uint8Array>
 
-  /**
-   * As `read`, but always at once: for a caller that cannot wait for a promise. A slow disk
-   * stops everything else meanwhile.
-   */
+  /** Synchronous version of `read`. Blocks the event loop if the disk is slow. */
   readNow(name: string, offset: number, length: number): Uint8Array
 
   /**
-   * Removes a file; one that does not exist is not an error. After a crash the file may be back. Its
-   * name can be used again.
+   * Removes a file if it exists, and frees its name for reuse. The file may reappear after a crash.
    */
   remove(name: string): Promise<void>
 }

@@ -1,20 +1,19 @@
 import type { LogIndex, Term } from '../types.ts'
 
 /**
- * The replicated state machine: the application that applies committed commands (§2, §7).
+ * The replicated state machine: the application code that applies committed commands (§2, §7).
  *
- * It must be deterministic: the same commands in the same order give the same state and the same
- * results on every node. So it uses no clock, no randomness, no I/O with varying results, and has
- * no failure that depends on one machine. A command that cannot be executed returns a result that
- * says so; an exception stops the node (fail-stop).
+ * It must be deterministic: the same command sequence must produce the same state and results on
+ * every node. It must not depend on clocks, randomness, non-deterministic I/O or machine-specific
+ * failures. Report a failed command through its result, because an exception stops the node
+ * (fail-stop).
  *
- * The node makes one call at a time and awaits it. Only the chunks of a snapshot may be read while
- * later commands are applied.
+ * Calls never overlap. Only snapshot chunks may be read while later commands are applied.
  */
 export interface StateMachine<Result = unknown> {
   /**
-   * The last index whose effects survive a restart, or 0 for a state in memory. Read once, before
-   * the first call; commands after it are applied again. In plain JavaScript, a missing one is 0.
+   * The last applied index that survives a restart, or 0 for an in-memory state machine. Read once
+   * at startup; later commands are replayed. Defaults to 0 if omitted in plain JavaScript.
    */
   readonly durableIndex: LogIndex
 
@@ -25,31 +24,32 @@ export interface StateMachine<Result = unknown> {
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
   /**
-   * Work that must precede a snapshot and should not block, such as an encoding that may fail.
-   * Called before `canSnapshot`. Returns nothing if no work is left. After a promise, the node
-   * applies nothing until it has resolved, and then asks again if a snapshot is still due.
+   * Prepares a snapshot asynchronously, for example by running an encoding step that may fail.
+   * Called before `canSnapshot`. Return undefined if no work remains. If it returns a promise, the
+   * node pauses applying until it resolves, then calls this method again if a snapshot is still
+   * due.
    */
   prepareSnapshot?(): Promise<void> | undefined
 
   /**
-   * Whether the state can be written now. If it returns true, `snapshot` is the next call. While it
-   * returns false the log grows, and the node asks again in every turn. Default: always.
+   * Whether a snapshot can be taken now. If true, `snapshot` is called next. If false, the log
+   * keeps growing and the node checks again in every run loop iteration. Assumed true if omitted.
    */
   canSnapshot?(): boolean
 
   /**
-   * The state after the last `apply`, not affected by later ones. The call must not block: the work
-   * is done while the chunks are read.
+   * Returns a point-in-time snapshot of the state as of the last `apply`. Must not block: serialize
+   * lazily, as the chunks are read.
    *
-   * An `async *snapshot()` may read the current state instead: the node applies nothing until its
-   * last chunk, so proposals and reads wait meanwhile. An ordinary function must capture the state
-   * before it returns, even if it returns a generator: that runs up to its first `await` or `yield`
-   * at once, and the rest of it sees later commands.
+   * An `async *snapshot()` generator may read live state. The node then pauses applying until the
+   * last chunk, which delays proposals and reads. A regular function must capture the state before
+   * it returns, even if it returns a generator. Such a generator runs immediately up to its first
+   * `await` or `yield`, but observes later commands after that.
    */
   snapshot(): AsyncIterable<Uint8Array>
 
   /**
-   * Replaces the whole state by that of a snapshot. Chunk boundaries may differ from those of
+   * Replaces the entire state with a snapshot. Chunk boundaries may differ from those produced by
    * `snapshot`.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>

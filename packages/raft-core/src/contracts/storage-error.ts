@@ -13,7 +13,7 @@ import { recognizeCopies } from '../copies.ts'
  */
 export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CORRUPT' | 'IO_FAILED'
 
-/** The `code` is part of the API; the message contains the directory and may change. */
+/** A storage failure. `code` is stable; the message includes the directory and may change. */
 export class StorageError extends Error {
   static {
     recognizeCopies(this, 'StorageError')

@@ -20,14 +20,14 @@ export class StorageLifecycle<Opened> {
     this.#mayRetryLoad = options.mayRetryLoad
   }
 
-  /** Throws unless the storage is loaded and not closed. */
+  /** The storage's open resources. Throws if the storage is not loaded or is closed. */
   get opened(): Opened {
     this.#checkNotClosed()
     if (this.#opened === null) throw new TypeError('a storage must be loaded before it is used')
     return this.#opened
   }
 
-  /** If `open` rejects, it must have released what it had acquired. */
+  /** Loads the storage. If `open` fails, it must release any resources that it acquired. */
   async load(open: () => Promise<Opened>): Promise<Opened> {
     this.#checkNotClosed()
     if ((this.#mayRetryLoad ? this.#opened : this.#loading) !== null)
@@ -37,14 +37,14 @@ export class StorageLifecycle<Opened> {
     return await loading
   }
 
-  /** Every call resolves when the storage is released. */
+  /** Closes the storage. Idempotent: every call resolves once the resources are released. */
   async close(): Promise<void> {
     this.#disposal ??= this.#dispose()
     await this.#disposal
   }
 
   async #dispose(): Promise<void> {
-    // A load in progress is about to take the lock, which would then never be released.
+    // Wait for a pending load, or the lock that it acquires would leak.
     await this.#loading
     if (this.#opened !== null) await this.#release(this.#opened)
   }

@@ -9,42 +9,40 @@ import type {
 } from '../types.ts'
 
 /**
- * The persistent state of one node, which must survive a crash (Fig. 2; thesis 3.8).
+ * A node's persistent state, which must survive a crash (Fig. 2; thesis 3.8).
  *
- * A storage holds the hard state, the log and the newest snapshot. It knows nothing of Raft: it
- * writes each batch atomically and resolves when the batch is durable.
+ * A storage holds the hard state, the log and the latest snapshot. It contains no Raft logic: it
+ * writes each batch atomically and resolves once the batch is durable.
  *
- * The node calls `load` first, and once. At most one `append` or `compact` is in progress at a
- * time; `entries`, `readSnapshot` and one `writeSnapshot` may run concurrently. The code that
- * opened a storage disposes it, after all calls have ended and all readers of snapshot chunks have
- * finished or returned their iterator.
+ * The node calls `load` once, before any other method. At most one `append` or `compact` runs at a
+ * time; `entries`, `readSnapshot` and one `writeSnapshot` may run concurrently. The caller must
+ * dispose the storage after all calls complete and all snapshot iterators are exhausted or closed.
  *
- * Neither side changes an object after it was passed to the other.
+ * Objects passed between the node and the storage must not be modified.
  *
- * A rejected `append`, `compact` or `writeSnapshot` is fatal to the node: after a failed write or
- * fsync the content of the disk is unknown, and a retry does not help.
+ * A failed `append`, `compact` or `writeSnapshot` is fatal to the node and is not retried, because
+ * the on-disk state is unknown after a failed write or fsync.
  */
 export interface Storage extends AsyncDisposable {
   /**
-   * The state for a restart; an empty {@link Stored} if nothing was ever written. A second call
-   * rejects with a TypeError, so that two nodes cannot use one storage.
+   * Loads the persisted state, which is an empty {@link Stored} for a new storage. A second call
+   * rejects with a TypeError, so that two nodes cannot share a storage.
    */
   load(): Promise<Stored>
 
   /**
-   * Writes one batch atomically. Resolves when it is durable, or returns nothing if it is durable
-   * already, so that the node continues at once. A crash at any moment leaves all of the batch or
-   * none of it; after it was acknowledged in one of the two ways, all of it. Rejects with a
-   * RangeError, and changes nothing, if the entries leave a gap or start at or before `compacted`.
-   * Never throws.
+   * Writes a batch atomically. Resolves once it is durable, or returns undefined if the write
+   * completed synchronously, so that the node can continue immediately. An acknowledged batch must
+   * survive a crash. Rejects with a RangeError, without writing, if the entries leave a gap or
+   * start at or before `compacted`. Never throws synchronously.
    */
   append(batch: AppendBatch): Promise<void> | undefined
 
   /**
-   * The entries in [from, to), up to `maxBytes` of data but at least one. Rejects with `COMPACTED`
-   * if `from` is no longer in the log, and with a RangeError if the range is empty or exceeds the
-   * log. During an `append` that replaces entries, or a `compact`, the result is that before it or
-   * that after it.
+   * Reads the entries in [from, to), limited to `maxBytes` of data but always at least one entry.
+   * Rejects with `COMPACTED` if `from` was compacted, and with a RangeError if the range is empty
+   * or extends past the log. A read during an overwriting `append` or a `compact` observes the log
+   * either before or after that operation.
    */
   entries(
     from: LogIndex,
@@ -53,22 +51,21 @@ export interface Storage extends AsyncDisposable {
   ): Promise<readonly Entry[]>
 
   /**
-   * Log compaction: discards the entries up to and including `position`, which the newest snapshot
-   * covers. A position before the first entry changes nothing; one after the last entry rejects
-   * with a RangeError. The compaction need not be durable when it resolves: after a crash, some of
-   * the discarded entries may be back, without a gap.
+   * Discards the entries up to and including `position`, which the latest snapshot covers. A
+   * position before the first entry is a no-op, and a position past the last entry rejects with a
+   * RangeError. Compaction need not be durable: discarded entries may reappear after a crash,
+   * provided that the log has no gaps.
    */
   compact(position: Position): Promise<void>
 
   /**
-   * Replaces the snapshot and resolves when the new one is durable. The log does not change. A
-   * crash at any moment leaves the old snapshot or the new one, complete. If `chunks` fails, the
-   * promise rejects with that error and the old snapshot stays: this is not fatal.
+   * Replaces the snapshot atomically, and resolves once it is durable. The log is unchanged. If
+   * `chunks` throws, rejects with that error and keeps the old snapshot; this is not fatal.
    *
-   * The bytes received before `chunks` failed are kept, for one snapshot at a time. A call with
-   * `after`, the number of bytes kept so far, resumes after them; any other `after` rejects with a
-   * RangeError and changes nothing. The kept bytes are discarded by any other `writeSnapshot`, by
-   * `dropUnfinished`, and when the storage is opened again.
+   * The storage keeps the partial data of one interrupted write. To resume, set `after` to the
+   * number of bytes kept. Any other offset rejects with a RangeError and has no effect. The partial
+   * data is discarded by any other `writeSnapshot`, by `dropUnfinished`, or when the storage is
+   * reopened.
    */
   writeSnapshot(
     meta: SnapshotMeta,
@@ -82,8 +79,8 @@ export interface Storage extends AsyncDisposable {
   dropUnfinished(): Promise<void>
 
   /**
-   * The newest snapshot, or null. `chunks` can be read to the end even if a newer snapshot is
-   * stored meanwhile. Corrupted bytes are never returned: reading fails instead. Chunk boundaries
+   * Opens the latest snapshot, or returns null if there is none. `chunks` stays readable even if a
+   * newer snapshot is stored. Reading fails rather than returning corrupted data. Chunk boundaries
    * may differ from those written.
    */
   readSnapshot(): Promise<StoredSnapshot | null>
@@ -94,7 +91,7 @@ export interface AsyncStorage extends Storage {
   append(batch: AppendBatch): Promise<void>
 }
 
-/** The state that `load` returns. Its only entries are those of type `membership`. */
+/** The state returned by `load`. Includes membership entries, but no other log entries. */
 export interface Stored {
   readonly hardState: HardState
   /**
@@ -114,20 +111,22 @@ export interface Stored {
   /** Every entry of type `membership` in the log, in ascending order. */
   readonly memberships: readonly Entry[]
   /**
-   * The owner of the storage from the last batch that contained one; null if none did. Undefined if
-   * the storage does not support owners; then a node cannot detect that the storage belongs to
-   * another one.
+   * The most recently written owner, or null if none was written. Undefined if the storage does not
+   * record owners, in which case a node cannot detect that it was given another node's storage.
    */
   readonly owner?: Owner | null
 }
 
 /** One atomic write. The fields are applied in this order. */
 export interface AppendBatch {
-  /** Discard the whole log: it now starts after this position (a snapshot has replaced it). */
+  /**
+   * If set, discards the entire log and restarts it after this position. Used when installing a
+   * snapshot.
+   */
   readonly reset: Position | null
   /**
-   * Entries with consecutive indexes, or none. They replace all entries of the log from the first
-   * index on, so the last of them becomes the last entry of the log.
+   * Consecutive entries to append; may be empty. Existing entries at or after the first new index
+   * are truncated.
    */
   readonly entries: readonly Entry[]
   readonly hardState: HardState | null

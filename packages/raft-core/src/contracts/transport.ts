@@ -2,15 +2,14 @@ import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
 
 /**
- * Carries messages between nodes. Message loss is not an error: Raft retries.
+ * Carries messages between nodes. Message loss is not an error, because Raft retries.
  *
- * A transport belongs to one node. It delivers messages of members of the same cluster, unmodified
- * and in the order of each sender, or drops them. It may drop any message, and must do so instead
- * of letting a queue grow without bound. A receiver can relax the order with
- * {@link TransportHandlers.acceptsReordering}.
+ * Each node has its own transport, which delivers messages from members of the same cluster
+ * unmodified and in per-sender order. It may drop any message, and must do so rather than queue
+ * without bound. A receiver can relax ordering with {@link TransportHandlers.acceptsReordering}.
  *
- * Addresses, security, reconnecting and batching are options of each transport. The code that
- * created a transport disposes it; after that nothing is delivered and `send` does nothing.
+ * Addressing, security, reconnection and batching are implementation-specific. The caller must
+ * dispose the transport. After disposal, no messages are delivered and `send` is a no-op.
  */
 export interface Transport extends AsyncDisposable {
   /**
@@ -20,8 +19,7 @@ export interface Transport extends AsyncDisposable {
   start(handlers: TransportHandlers): Promise<void>
 
   /**
-   * The peers to connect to, with their addresses; may include this node. Called after every
-   * change.
+   * Sets the peers to connect to, which may include this node. Called whenever the list changes.
    */
   setPeers(peers: readonly Peer[]): void
 
@@ -29,11 +27,12 @@ export interface Transport extends AsyncDisposable {
   send(message: Message): void
 
   /**
-   * Snapshot transfer: streams a snapshot to `message.to`, separate from the messages, so that it
-   * never delays a heartbeat. Calls `open` at most once, when the peer's `onSnapshot` calls its own
-   * `open`, and sends no byte before. Resolves when the peer's `onSnapshot` has resolved. Rejects
-   * if it rejected, if `open` or the chunks failed (with their reason), if the connection was lost,
-   * or if the signal aborted (with its reason). At most one transfer runs per peer.
+   * Streams a snapshot to `message.to`, separately from other messages so that heartbeats are never
+   * delayed. Calls `open` at most once, when the peer's `onSnapshot` handler opens the stream, and
+   * sends no data before then. At most one transfer runs per peer.
+   *
+   * Resolves when the peer's handler resolves. Rejects if the handler rejects or the connection is
+   * lost. If `open` or the stream fails, or the signal aborts, rejects with the original reason.
    */
   sendSnapshot(
     message: InstallSnapshot,
@@ -43,8 +42,8 @@ export interface Transport extends AsyncDisposable {
 }
 
 /**
- * The part of a snapshot that the receiver already has from an interrupted transfer: the number of
- * bytes from the start, and their CRC-32.
+ * The resume state of an interrupted snapshot transfer: the number of bytes already received, and
+ * their CRC-32.
  */
 export interface HeldSnapshot {
   readonly bytes: number
@@ -56,21 +55,20 @@ export interface HeldSnapshot {
   readonly base?: Uint8Array
 }
 
-/** The bytes of a snapshot from `offset` on. */
+/** The remaining snapshot data, starting at `offset`. */
 export interface SnapshotRest {
   readonly offset: number
   readonly chunks: AsyncIterable<Uint8Array>
 }
 
 /**
- * Starts or resumes the stream of a snapshot. The receiver calls its `open` with the part that it
- * already has; the transport calls the sender's `open` with the same value and returns its result
- * to the receiver. So an interrupted transfer can resume, and nothing is sent to a receiver that
- * does not need the snapshot.
+ * Opens or resumes a snapshot stream. The receiver calls `open` with its resume state. The
+ * transport passes that state to the sender's `open`, and returns the result to the receiver. This
+ * lets interrupted transfers resume, and avoids sending a snapshot that the receiver does not need.
  */
 export type OpenSnapshot = (held: HeldSnapshot) => Promise<SnapshotRest>
 
-/** The handlers of received messages. None of them throws. */
+/** Callbacks for incoming messages and peer events. They never throw. */
 export interface TransportHandlers {
   /**
    * Allows the transport to carry bulk messages (`append-entries` and `propose`) separately, so that
@@ -80,24 +78,30 @@ export interface TransportHandlers {
   readonly acceptsReordering?: boolean
   onMessage(message: Message): void
   /**
-   * A peer offers a snapshot. `open`, which may be called at most once, resolves with the result of
-   * the peer's `open`; its chunks return exactly the bytes that were sent, or fail. Resolving tells
-   * the sender that the snapshot is stored; rejecting, that it is not.
+   * Called when a peer offers a snapshot. Call `open` at most once to receive the stream, which
+   * either yields exactly the bytes sent or fails. Resolve to acknowledge that the snapshot is
+   * stored, or reject to report failure to the sender.
    */
   onSnapshot(message: InstallSnapshot, open: OpenSnapshot): Promise<void>
-  /** Messages to this peer are being lost. Only a hint: it may come late, early or not at all. */
+  /**
+   * Called when messages to a peer are being lost. This is a best-effort hint, and may be early,
+   * late or missing.
+   */
   onUnreachable(peer: NodeId): void
   /**
-   * The process of this peer has ended: it has no connection to this node, and new ones are refused or
-   * closed without a byte, or it greets this node as a new process. A follower that is told so of its
-   * leader starts an election at once. Call it after the last message of that process, and never for
-   * silence, a full queue or a rejected handshake. A transport that cannot know never calls it. A false
-   * report is harmless unless a majority gets one at once, and then costs a change of leader.
+   * Called when a peer's process has exited: either it has no connection to this node and new
+   * connections are refused or closed without data, or its handshake shows that it restarted. If
+   * the peer is the leader, a follower starts an election immediately.
+   *
+   * Call it only after delivering the last message from that process, and never for a timeout, a
+   * full queue or a rejected handshake. Transports that cannot detect an exit never call it. A
+   * false positive is harmless, unless it reaches a majority simultaneously and causes a leader
+   * change.
    */
   onDown?(peer: NodeId): void
   /**
-   * Messages to this peer begin to get through. Only a hint, with which nodes that have just started
-   * elect or find their leader without waiting for a tick.
+   * Called when a peer becomes reachable. This hint lets newly started nodes elect or discover a
+   * leader without waiting for a tick.
    */
   onUp?(peer: NodeId): void
 }

@@ -10,7 +10,10 @@ import type { Waiting } from './requests.ts'
 import type { Ticking } from './ticking.ts'
 import type { Turns } from './turns.ts'
 
-/** On a slow link, no round may be fast enough. After this many, only `maxPromotionLag` applies. */
+/**
+ * Maximum catch-up rounds, because on a slow link no round may be fast enough. In the last round,
+ * only `maxPromotionLag` applies.
+ */
 const MAX_ROUNDS = 10
 
 export interface Replacement {
@@ -67,7 +70,9 @@ export async function replaceMember(
   return changeAfterCatchUp(replacement, plan, access, waiting)
 }
 
-/** Adds `peer` as a learner unless it is a member, and makes the planned change when it has caught up. */
+/**
+ * Adds `peer` as a learner if necessary, waits for it to catch up, then makes the planned change.
+ */
 async function changeAfterCatchUp(
   peer: Peer,
   plan: (current: Membership) => readonly MembershipChange[],
@@ -92,9 +97,10 @@ async function changeAfterCatchUp(
 }
 
 /**
- * Returns a poll that is null while the member is catching up. That has no timeout, but the member must
- * keep responding. A lag of a few entries can be gigabytes, so progress is measured in rounds: each
- * replicates the log as of its start, and the last must take less than an election timeout.
+ * Returns a polling function that yields null until the member catches up. There is no overall
+ * timeout, but the member must keep responding. A lag of a few entries can be gigabytes, so
+ * progress is measured in rounds. Each round replicates the entries that existed when it began, and
+ * the last round must take less than an election timeout.
  */
 function trackCatchUp(id: NodeId, { raft, options, ticking }: Access): () => true | null {
   const { term } = raft

@@ -4,12 +4,12 @@ import type { Raft } from '../protocol/raft.ts'
 import type { NodeId, Peer } from '../types.ts'
 
 /**
- * The maximum number of addresses learned from messages; a new one replaces the oldest. More than a
- * cluster has members.
+ * Maximum number of addresses learned from messages, well above any realistic cluster size. The
+ * oldest address is evicted first.
  */
 const MAX_LEARNED = 64
 
-/** The alternative address of a member, and the tick at which the address in use was chosen. */
+/** A member's fallback address, and the tick at which its current address was selected. */
 interface Alternative {
   readonly address: string
   readonly since: number
@@ -24,21 +24,20 @@ export function hasAddress(message: Message): message is AddressMessage {
 }
 
 /**
- * The addresses of a node's peers. Normally the membership contains them. But a node that was down
- * while others joined may have a leader that its log does not know yet, and could not reply to it,
- * so that its log would never catch up. So leaders and candidates send their address in their
- * messages.
+ * Tracks peer addresses, which normally come from the membership. A node that was down while others
+ * joined may not have the leader's address in its log, so it could never reply or catch up. Leaders
+ * and candidates therefore advertise their address in their messages.
  *
- * A member may send another address than the membership contains: either it restarted at a new
- * address, or it was down and does not know that its address was changed. The node keeps the
- * address in use until messages to it are lost, and then switches between the two.
+ * An advertised address can differ from the membership if the member restarted at a new address, or
+ * missed an address change while it was down. In that case, the node switches between the two
+ * addresses whenever delivery fails.
  */
 export class Addresses {
   readonly #transport: Transport
   #known: readonly Peer[]
   /** Addresses learned from messages, used instead of those in `#known`. */
   readonly #learned = new Map<NodeId, string>()
-  /** The alternative addresses of members. */
+  /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
 
   constructor(transport: Transport, contacts: readonly Peer[]) {
@@ -46,7 +45,9 @@ export class Addresses {
     this.#known = contacts
   }
 
-  /** Adopts the peers of the protocol. Without any, the node keeps its contacts. */
+  /**
+   * Updates the peer list from the protocol. An empty list leaves the initial contacts in place.
+   */
   follow(peers: readonly Peer[]): void {
     for (const { id, address } of peers)
       if (address !== this.#knownAddressOf(id)) {
@@ -58,12 +59,12 @@ export class Addresses {
   }
 
   /**
-   * Handles the address in a message. The leader's own address is used at once, since its
-   * membership is the newest; that of another member is only an alternative to the known one.
+   * Records an advertised address. The leader has the latest membership, so its address is used
+   * immediately. Another member's address is only kept as a fallback.
    */
   learn({ from, address }: AddressMessage, { leader, membership }: Raft): void {
     const isLeader = leader === from
-    // Of removed nodes, only those that `follow` includes get replies.
+    // Reply to a removed node only if the protocol still lists it as a peer.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
     if (address === '' || address === known) return
@@ -76,8 +77,8 @@ export class Addresses {
   }
 
   /**
-   * Messages to this member are lost: switches to its alternative address. Each address is tried
-   * for at least `minTicks`, because connecting takes time.
+   * Switches to a member's fallback address after a delivery failure. Each address is tried for at
+   * least `minTicks`, to allow time to connect.
    */
   switchAddress(
     id: NodeId,

@@ -6,13 +6,12 @@ interface Mark {
   readonly bytes: number
 }
 
-/** The precision of the cut: this fraction of the size to keep. */
+/** Number of samples per `keepBytes`, which determines how precise the compaction index is. */
 const PARTS = 64
 
 /**
- * The size of the end of the log. Applied entries may be evicted from memory together with their
- * sizes, so this class records the total size at a few indexes, and discards records that are no
- * longer needed.
+ * Tracks the size of the log tail. Entry sizes are lost when applied entries are evicted from
+ * memory, so this class samples the cumulative size at a few indexes and prunes old samples.
  */
 export class AppliedSizes {
   readonly #marks: Mark[]
@@ -22,7 +21,7 @@ export class AppliedSizes {
     this.#marks = [{ index: start, bytes: 0 }]
   }
 
-  /** The number of records, which is bounded. */
+  /** The number of samples currently stored. */
   get count(): number {
     return this.#marks.length
   }
@@ -33,13 +32,13 @@ export class AppliedSizes {
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / PARTS) return
     this.#marks.push({ index, bytes })
     const isKept = this.#marks.findIndex((mark) => bytes - mark.bytes <= keepBytes)
-    // Keep one record before it, which shows that there is more than `keepBytes`.
+    // Keep one older sample, to show that the log exceeds `keepBytes`.
     this.#marks.splice(0, isKept - 1)
   }
 
   /**
-   * The index up to which the log must be compacted, so that at most `keepBytes` of applied entries
-   * remain; 0 for none.
+   * Returns the compaction index that leaves at most `keepBytes` of applied entries, or 0 if no
+   * compaction is needed.
    */
   cut({ index, bytes }: Mark, keepBytes: number): LogIndex {
     if (bytes <= keepBytes) return 0

@@ -40,12 +40,12 @@ export class Applier<Result> {
     this.#options = parts.options
   }
 
-  /** No call of the state machine is in progress, and no snapshot waits to be restored. */
+  /** True if no state machine call is in progress and no snapshot restore is pending. */
   get isIdle(): boolean {
     return !this.#busy && this.#restoreUpTo === null
   }
 
-  /** A snapshot is being restored, or waits to be. */
+  /** True if a snapshot restore is pending or in progress. */
   get isRestoring(): boolean {
     return this.#isRestoring
   }
@@ -60,15 +60,15 @@ export class Applier<Result> {
     return this.#bytesApplied
   }
 
-  /** The stored snapshot up to `index` has replaced the log: restore the state from it next. */
+  /** Schedules a restore from the stored snapshot, which replaced the log up to `index`. */
   restoreUpTo(index: LogIndex): void {
     this.#restoreUpTo = index
     this.#isRestoring = true
   }
 
   /**
-   * Applies one batch of committed entries. If the state machine is asynchronous, returns a promise
-   * of a job for a later turn; until that job has run, nothing else is applied.
+   * Applies one batch of committed entries. If the work is asynchronous, resolves with a callback
+   * for the run loop to execute. No further entries are applied until that callback runs.
    */
   applyNext(): Promise<() => void> | null {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
@@ -98,7 +98,7 @@ export class Applier<Result> {
     const entries = await this.#storage
       .entries(from, to, { maxBytes: this.#options.maxApplyBytes })
       .catch((error: unknown) => {
-        // A snapshot has replaced the log meanwhile, and is restored next.
+        // A snapshot replaced the log during the read, and will be restored next.
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })
@@ -110,7 +110,7 @@ export class Applier<Result> {
     const commands = commandsAmong(entries)
     if (commands.length === 0) return []
     const results = this.#stateMachine.apply(commands)
-    // Not `instanceof Promise`: it may be one of a library, or of another realm.
+    // `instanceof Promise` would miss third-party and cross-realm promises.
     return Array.isArray(results)
       ? checkResults(commands, results)
       : Promise.resolve(results).then((late) => checkResults(commands, late))
@@ -129,7 +129,7 @@ export class Applier<Result> {
     this.#raft.applied(last.index)
   }
 
-  /** Busy until the outcome is processed in a turn, not only until the promise resolves. */
+  /** Marks the applier as busy until the run loop processes the result of `work`. */
   #whileBusy(work: Promise<() => void>): Promise<() => void> {
     this.#busy = true
     return work.then((settle) => () => {
@@ -140,8 +140,8 @@ export class Applier<Result> {
 }
 
 /**
- * Checked before any caller gets its result: with a missing one, callers would get the results of
- * others.
+ * Validates the result count before any proposal resolves. If a result were missing, callers would
+ * receive each other's results.
  */
 function checkResults<Result>(
   commands: readonly Command[],

@@ -1,6 +1,6 @@
 /**
- * The arguments of a node's callers, checked and copied before a turn sees them: an exception in a
- * turn stops the node, and by then the caller may have changed its object.
+ * Validates and copies arguments before they reach the run loop. An exception inside the loop would
+ * stop the node, and the caller could mutate an argument while it is queued.
  */
 import {
   checkArray,
@@ -53,7 +53,7 @@ export function checkMembership(membership: Membership): void {
   if (![voters, outgoing, learners, peers, removed].every((list) => Array.isArray(list)))
     throw wrongType('membership', 'the result of bootstrapMembership(peers)', membership)
   peersFrom('membership.peers', peers)
-  // The codec knows the rules between the lists.
+  // Encoding checks that the member lists are consistent with each other.
   encodeMembership(membership)
 }
 
@@ -64,7 +64,7 @@ export function idFrom(name: string, id: NodeId): NodeId {
   return id
 }
 
-/** A string that UTF-8 can encode. */
+/** Validates that the string can be encoded as UTF-8. */
 export function textFrom(name: string, text: string): string {
   checkString(name, text)
   if (/\p{Surrogate}/u.test(text)) throw new RangeError(`${name} contains a lone surrogate`)

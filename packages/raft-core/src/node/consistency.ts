@@ -1,22 +1,22 @@
 import type { LogIndex } from '../types.ts'
 
 /**
- * The consistency level of a read, from the most to the least expensive.
+ * Read consistency levels, from most to least expensive.
  *
- * - `linearizable`: sees everything that any node had acknowledged before the read started.
- * - `maxLagMs`: bounded staleness: sees everything that any node had acknowledged this many
- *   milliseconds before, by this node's clock. Contacts the leader only if no other read on this
- *   node has done so within that time.
- * - `atLeast`: sees everything up to this index, without contacting the leader. With the index of
- *   the caller's last proposal: read your writes. With the index of its last read, on any node:
- *   monotonic reads.
+ * - `linearizable`: reflects every write acknowledged by any node before the read started.
+ * - `maxLagMs`: bounded staleness. Reflects every write acknowledged at least this many
+ *   milliseconds ago, measured on this node's clock. Contacts the leader only if no other read on
+ *   this node did so within that time.
+ * - `atLeast`: reflects every write up to this index, without contacting the leader. Pass the index
+ *   of your last proposal for read-your-writes consistency, or the index of your last read (on any
+ *   node) for monotonic reads.
  */
 export type Consistency =
   | 'linearizable'
   | { readonly maxLagMs: number }
   | { readonly atLeast: LogIndex }
 
-/** A RangeError if the value is invalid, or null. */
+/** Returns a RangeError if the consistency level is invalid, otherwise null. */
 export function faultOf(consistency: Consistency): RangeError | null {
   if (consistency === 'linearizable') return null
   if (typeof consistency === 'object' && consistency !== null) {

@@ -12,23 +12,25 @@ import { AppendedBatches, isRepeat, LossDetector, type Placement } from './repea
 
 type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 
-/** The maximum size of a batch to the leader, so that it does not delay the messages behind it. */
+/** Maximum size of a forwarded batch, to limit head-of-line blocking. */
 const MAX_BATCH_BYTES = 1 << 20
 
 /**
- * Forwards a follower's proposals to the leader (§8). The leader replies only with their log
- * position; the follower resolves them after it has applied them itself.
+ * Forwards a follower's proposals to the leader (§8). The leader replies with their log position,
+ * and the follower resolves them once it has applied them locally.
  *
- * A follower may forward a batch again if the term of the first attempt has ended without it. It can
- * be sure of that because a leader appends a batch only in the term in which it was sent, and because
- * the entries of a batch come with its receipt. Within the term, the rules of repeats.ts apply.
+ * A follower may forward a batch again if the original term ended without committing it. The
+ * follower can detect this because a leader appends a batch only in the term in which it was sent,
+ * and replicates a receipt along with its entries. For retries within a term, see
+ * retransmission.ts.
  *
- * These invariants make a command take effect at most once. Each is asserted where it could break:
+ * The following invariants guarantee at-most-once execution, and are enforced by assertions:
  *
- * 1. A pending proposal is in exactly one stage, and only a queued proposal is sent (proposal.ts).
- * 2. No batch is forwarded while the outcome of a proposal of an earlier term is open (proposals.ts).
- * 3. A proposal returns to the queue with its command, and the quotas drain to zero (proposals.ts).
- * 4. A batch is sent only in its term, and resent only to a leader that recognizes copies.
+ * 1. A pending proposal is in exactly one stage, and only queued proposals are sent (proposal.ts).
+ * 2. No batch is forwarded while a proposal from an earlier term is unresolved (proposals.ts).
+ * 3. A requeued proposal still has its command, and the quotas drain to zero (proposals.ts).
+ * 4. A batch is sent only in its own term, and is resent only to a leader that deduplicates
+ *    batches.
  * 5. A leader appends a batch only in the batch's term.
  * 6. A leader records a receipt for every batch that it appends, in log order (receipts.ts).
  */
@@ -39,9 +41,12 @@ export class Forwarding<Result> {
   readonly #options: Options
   readonly #receipts: ReceiptBook
   readonly #appended: AppendedBatches
-  /** The newest term whose leader sends receipts. One that does not appends a batch in any term. */
+  /**
+   * The latest term whose leader sends receipts. Leaders without receipt support may append a batch
+   * in any term.
+   */
   #termWithReceipts: Term | null = null
-  /** The newest term whose leader recognizes the copies of a batch. */
+  /** The latest term whose leader deduplicates batches. */
   #termWithCopies: Term | null = null
   readonly #losses = new LossDetector()
 
@@ -61,7 +66,7 @@ export class Forwarding<Result> {
 
   // The follower's side.
 
-  /** Sends all queued proposals, at the tick `now`. */
+  /** Forwards all queued proposals. `now` is the current tick. */
   forward(leader: NodeId, now: number): void {
     const { term, commitIndex: after } = this.#raft
     const isTraceable = this.#termWithReceipts === term
@@ -72,12 +77,15 @@ export class Forwarding<Result> {
     }
   }
 
-  /** The transport reports that messages to this peer were lost. */
+  /** Records that the transport lost messages to `peer`. */
   noteLoss(peer: NodeId, now: number): void {
     if (peer === this.#raft.leader) this.#losses.noteReport(now)
   }
 
-  /** Resends lost batches and probes for overdue ones, while their leader stays and a caller waits. */
+  /**
+   * Resends lost batches and sends a probe for overdue batches, provided that the leader is
+   * unchanged and a caller is still waiting.
+   */
   repeatOverdue(now: number): void {
     const { leader, term } = this.#raft
     if (leader === null) return
@@ -117,8 +125,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * The leader's reply, or its receipt: accepted proposals have a position in the log, the others go
-   * back to the queue.
+   * Handles a reply or receipt from the leader. Records the log position of accepted proposals, and
+   * requeues the rest.
    */
   handleReply({ id, accepted, first }: Pick<ProposeReply, 'id' | 'accepted' | 'first'>): void {
     this.#losses.noteReply(id)
@@ -165,7 +173,7 @@ export class Forwarding<Result> {
 
   #appendOnce(message: Propose): Placement {
     const raft = this.#raft
-    // The sender may have seen that term end, and have forwarded the commands again.
+    // Reject batches from another term, because the sender may already have forwarded them again.
     if (message.term !== raft.term) return raft.propose([])
     const earlier = this.#appended.find(message)
     if (earlier === 'unknown') return raft.propose([])
@@ -178,8 +186,8 @@ export class Forwarding<Result> {
   }
 
   /**
-   * The leader's own limit on command size applies too: it appends only the commands before one that
-   * is too large, and rejects that one when it is the first.
+   * Appends commands up to the first one that exceeds the leader's size limit. An oversized command
+   * is rejected only when it is first in the batch.
    */
   #append({ commands }: Propose): Placement {
     const raft = this.#raft
@@ -188,7 +196,7 @@ export class Forwarding<Result> {
     return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
   }
 
-  /** The message of the protocol as it is sent. */
+  /** Attaches receipts to an outgoing AppendEntries or heartbeat message. */
   addReceipts(message: Message): Message {
     if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
     const { completeFrom, batches } = this.#receipts.select(message)

@@ -12,9 +12,9 @@ interface Access {
 }
 
 /**
- * Hands leadership over before a node closes (thesis 3.10). Resolves when another node leads, when no
- * voter replies any more, or after an election timeout: an election would take no longer. Until then
- * the node runs on, because its successor may need its vote.
+ * Transfers leadership before shutdown (thesis 3.10). Resolves when another node becomes leader or
+ * no voter is responsive. Gives up after an election timeout, since an election would be just as
+ * fast. The node keeps running in the meantime, because the successor may need its vote.
  */
 export async function handOver({ raft, turns, ticking, options }: Access): Promise<void> {
   const deadline = ticking.now + options.electionTicks
@@ -22,7 +22,7 @@ export async function handOver({ raft, turns, ticking, options }: Access): Promi
   await turns.eventually(() => {
     if (ticking.now >= deadline) return true
     if (raft.role !== 'leader') return raft.leader === null ? null : true
-    // A silent voter is not waited for: often the whole cluster is closing.
+    // Do not wait for unresponsive voters, because the whole cluster may be shutting down.
     const candidates = raft.successors
     const [best] = candidates
     if (best === undefined) return true

@@ -3,12 +3,12 @@ import type { NodeOptions } from '../options.ts'
 import type { NodeId } from '../types.ts'
 import type { Turns } from './turns.ts'
 
-/** The input since the last turn: received messages, and what the transport reports of peers. */
+/** Buffers incoming messages and peer status events until the next run loop iteration. */
 export class Inbox {
   readonly #turns: Turns
   readonly #options: Pick<NodeOptions, 'maxPendingMessages'>
   #messages: Message[] = []
-  /** A set, since a peer may be reported several times per turn. */
+  /** Uses a set because a peer may be reported several times per iteration. */
   #unreachable = new Set<NodeId>()
   #down = new Set<NodeId>()
   #up = new Set<NodeId>()
@@ -18,7 +18,9 @@ export class Inbox {
     this.#options = options
   }
 
-  /** Drops messages above `maxPendingMessages`, as a network may do. */
+  /**
+   * Queues a message, or drops it if `maxPendingMessages` is reached. Raft tolerates message loss.
+   */
   receive(message: Message): void {
     if (this.#turns.isOver || this.#messages.length >= this.#options.maxPendingMessages) return
     this.#messages.push(message)

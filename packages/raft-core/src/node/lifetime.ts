@@ -5,12 +5,12 @@ interface Failure {
 }
 
 /**
- * The end of a node: disposed, removed, or failed. A failed node stops at once (fail-stop: a node
- * that cannot trust its disk or its state does nothing more). Storage and transport must exist
- * until the work in progress has ended.
+ * Manages node shutdown after disposal, removal or failure. A failed node stops immediately
+ * (fail-stop), because its disk or state can no longer be trusted. The storage and transport must
+ * stay open until background work completes.
  */
 export class Lifetime {
-  /** Resolves when the node has stopped: with the reason, or with null if it was disposed. */
+  /** Resolves with the cause when the node stops, or with null if it was disposed. */
   readonly stopped: Promise<Error | null>
   #resolveStopped: (cause: Error | null) => void = () => {}
   readonly #onEnd: (refusal: RaftError) => void
@@ -21,7 +21,7 @@ export class Lifetime {
   #failure: Failure | null = null
 
   constructor(on: {
-    /** Called once, with the error for all pending callers. */
+    /** Called once on shutdown, with the error used to reject pending requests. */
     readonly end: (refusal: RaftError) => void
     /** Called before `end` if the node has failed. */
     readonly failure: (cause: unknown) => void
@@ -42,7 +42,7 @@ export class Lifetime {
     return this.#abort.signal
   }
 
-  /** The error for calls after the end of the node. */
+  /** Creates the error for calls made after the node stopped. */
   refusal(): RaftError {
     return this.#failure === null
       ? new RaftError('STOPPED', 'the node was disposed')
@@ -50,8 +50,8 @@ export class Lifetime {
   }
 
   /**
-   * Runs work in the background. This is the only place that does so: if the work fails, the node
-   * fails.
+   * Runs a background task, and stops the node if the task fails. All background work goes through
+   * this method.
    */
   spawn(work: Promise<unknown>): void {
     const watched = work
@@ -60,7 +60,7 @@ export class Lifetime {
     this.#background.add(watched)
   }
 
-  /** Resolves when all background work has ended. */
+  /** Resolves when all background tasks have settled. */
   async settled(): Promise<void> {
     while (this.#background.size > 0) await Promise.allSettled(this.#background)
   }
@@ -70,16 +70,13 @@ export class Lifetime {
     try {
       this.#onFailure(cause)
     } catch (again) {
-      // The trace throws, which may well be why the node fails.
+      // The trace callback threw. It may also have caused the original failure.
       this.end({ cause: new AggregateError([cause, again], `the trace threw ${String(again)}`) })
     }
     this.end({ cause })
   }
 
-  /**
-   * Ends the node because of `failure`, or, if null, because it is disposed. Only the first call
-   * counts.
-   */
+  /** Stops the node. `failure` is null for normal disposal. Later calls are no-ops. */
   end(failure: Failure | null): void {
     if (this.#isOver) return
     this.#isOver = true

@@ -42,70 +42,74 @@ import { RunLoop } from './run-loop.ts'
 import { exposed, type NodeStatus } from './status.ts'
 
 /**
- * A running member of the cluster (§8). A call with a malformed argument rejects with a TypeError or
- * RangeError: nothing has happened, and the node runs on.
+ * A running cluster member (§8). Calls with invalid arguments reject with a TypeError or
+ * RangeError, have no effect, and do not stop the node.
  */
 export interface RaftNode<Result = unknown> extends AsyncDisposable {
   readonly id: NodeId
 
   /**
-   * Proposes a command; resolves after the cluster has committed it and this node has applied it.
-   * Works on every node: a follower forwards it to the leader. Without a leader it waits for one.
-   * A command that a change of leader has lost is proposed again; it is never applied twice.
-   * The command is copied, so the caller may reuse its buffer at once.
+   * Proposes a command, and resolves once it is committed and applied on this node. Can be called
+   * on any node: followers forward the command to the leader, waiting for an election if necessary.
+   * A command lost in a leader change is retried automatically, and is never applied twice. The
+   * command is copied, so the caller may reuse its buffer immediately.
    *
-   * Rejects with a {@link RaftError}: `PROPOSAL_DROPPED`, `PROPOSAL_TOO_LARGE` (it did not happen),
-   * `OUTCOME_UNKNOWN`, `STOPPED` (perhaps it did), or with the signal's reason (perhaps it did).
+   * Rejects with a {@link RaftError} or the signal's abort reason. After `PROPOSAL_DROPPED` or
+   * `PROPOSAL_TOO_LARGE`, the command did not take effect. After `OUTCOME_UNKNOWN`, `STOPPED` or an
+   * abort, it may have.
    */
   propose(command: Uint8Array, options?: ProposeOptions): Promise<Applied<Result>>
 
   /**
-   * Resolves after this node has applied everything that any node had acknowledged before the call,
-   * so that reading the state machine now is linearizable (thesis 6.4). Works on every node. Weaker
-   * levels are faster: see {@link Consistency}. Resolves with an index that the state machine has
-   * applied.
+   * Read barrier. Resolves once this node has applied every write acknowledged by any node before
+   * the call, so that reading the state machine is linearizable (thesis 6.4). Can be called on any
+   * node, and resolves with an applied index. See {@link Consistency} for weaker, faster levels.
    *
-   * Rejects with `UNAVAILABLE` if no majority confirmed the read or this node did not catch up
-   * before the request timeout; with `STOPPED`; or with a RangeError if `consistency` is invalid.
+   * Rejects with `UNAVAILABLE` if no quorum confirms the read or this node does not catch up within
+   * the request timeout, with `STOPPED` if the node stops, or with a RangeError if `consistency` is
+   * invalid.
    */
   read(options?: ReadOptions): Promise<LogIndex>
 
   /**
-   * Transfers leadership to `to`, or to the up-to-date voter with the highest `leaderPriority`
-   * (thesis 3.10), and resolves when that node is leader. Other nodes than the leader reject with
-   * `NOT_LEADER`. Rejects with `UNAVAILABLE` if the transfer stalled for an election timeout,
-   * and then this node remains leader; or if another node than `to` became leader, or none within
-   * `requestTimeoutTicks`.
+   * Transfers leadership to `to`, or by default to the up-to-date voter with the highest
+   * `leaderPriority` (thesis 3.10). Resolves when that node becomes leader.
+   *
+   * Rejects with `NOT_LEADER` if this node is not the leader. Rejects with `UNAVAILABLE` if the
+   * transfer stalls for an election timeout (this node remains leader), if a node other than `to`
+   * is elected, or if no leader is elected within `requestTimeoutTicks`.
    */
   transferLeadership(to?: NodeId, options?: Waiting): Promise<void>
 
   /**
-   * Makes a follower vote as if it had not heard from its leader. For callers that know that the
-   * leader is gone: the election then need not wait for the followers' election timeouts. The term
-   * stays, and the next message of the leader makes the node follow it again. Resolves with whether
-   * there was a leader to forget; false on a leader. Rejects with a TypeError if `reads` is
-   * `lease`, since it would break the leader lease.
+   * Makes a follower forget its leader, so that it can vote without waiting for its election
+   * timeout. Use this when the leader is known to be down. The term is unchanged, and the node
+   * follows the leader again if another message arrives from it.
+   *
+   * Resolves with true if the node was following a leader, so always with false on the leader
+   * itself. Rejects with a TypeError if `reads` is `lease`, because voting early would violate the
+   * leader lease.
    */
   forgetLeader(options?: Waiting): Promise<boolean>
 
   /**
-   * Changes options while the node runs: all but `preVote`, `checkQuorum` and `reads`; with leases
-   * also not `electionTicks`, `tickMs` and `maxClockDrift`. Pending requests keep their deadline.
-   * Resolves with all options after the change. Rejects with a RangeError that names the invalid
-   * option, and then changes nothing.
+   * Changes options at runtime, and resolves with the full set of options. `preVote`, `checkQuorum`
+   * and `reads` cannot be changed. With lease reads, neither can `electionTicks`, `tickMs` or
+   * `maxClockDrift`. Pending requests keep their deadlines. If an option is invalid, rejects with a
+   * RangeError that names it, and changes nothing.
    */
   reconfigure(changes: Partial<LiveOptions>, options?: Waiting): Promise<NodeOptions>
 
   /**
-   * Changes the membership. All steps take effect together, by joint consensus if they change more
-   * than one voter (§6). Resolves with the new membership after it is committed and joint consensus
-   * has ended. Needs a leader that has committed an entry of its term: a `read` waits for that.
-   * `expectedIndex` is the `membershipIndex` that the caller has seen; the change is refused if
-   * another one came in between.
+   * Applies membership changes atomically, using joint consensus if more than one voter changes
+   * (§6). Resolves with the new membership once it is committed and joint consensus is complete.
+   * The leader must have committed an entry in its current term; call `read` to wait for that. If
+   * `expectedIndex` is set, the change is rejected unless it matches the current `membershipIndex`.
    *
-   * Rejects with `NOT_LEADER`, `MEMBERSHIP_CHANGE_PENDING`, `MEMBERSHIP_CHANGE_REFUSED` (it did not
-   * happen), `OUTCOME_UNKNOWN` (leadership changed, or it took longer than `requestTimeoutTicks`)
-   * or `STOPPED`: the change may have happened, or may still happen.
+   * Rejects with `NOT_LEADER`, `MEMBERSHIP_CHANGE_PENDING` or `MEMBERSHIP_CHANGE_REFUSED` if the
+   * change did not take effect. After `OUTCOME_UNKNOWN` (the leader changed or
+   * `requestTimeoutTicks` elapsed) or `STOPPED`, the change may have taken effect or may still do
+   * so.
    */
   changeMembership(
     changes: readonly MembershipChange[],
@@ -113,32 +117,35 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
   ): Promise<Membership>
 
   /**
-   * Replaces a member by a new one with an empty storage: adds it as a learner, waits until it has
-   * caught up, then promotes it and removes the old member in one joint change, so that the number
-   * of voters never drops. Only on the leader. If the call ends early, the completed steps stay,
-   * and a repeated call resumes. Rejects as `changeMembership` does, and with `OUTCOME_UNKNOWN` if
-   * the new member did not reply for `requestTimeoutTicks`.
+   * Replaces a member with a new node whose storage is empty. Adds the node as a learner, waits for
+   * it to catch up, then promotes it and removes the old member in one joint change, so the voter
+   * count never drops. Must be called on the leader. If the call fails, completed steps are kept
+   * and a retry resumes from there.
+   *
+   * Rejects with the same errors as `changeMembership`, and with `OUTCOME_UNKNOWN` if the new
+   * member is unresponsive for `requestTimeoutTicks`.
    */
   replaceMember(replacement: Replacement, options?: Waiting): Promise<Membership>
 
   /**
-   * Takes a snapshot of everything applied at the time of the call, and compacts the log. Resolves
-   * with the metadata of the snapshot, or of the newest one if it already covers that much.
+   * Takes a snapshot of all entries applied so far, compacts the log, and resolves with the
+   * snapshot metadata. Reuses the latest snapshot if it is already up to date.
    */
   snapshot(options?: Waiting): Promise<SnapshotMeta>
 
-  /** The current status of this node, without contacting others. */
+  /** Returns this node's current status, without contacting other nodes. */
   status(): NodeStatus
 
   /**
-   * The status now and after every change of role, leader, term or membership. A slow reader skips
-   * to the newest. Ends when the node stops; the last status of a removed node has `removed` set.
+   * Yields the current status, then a new status whenever the role, leader, term or membership
+   * changes. Slow consumers receive only the latest status. Completes when the node stops. If the
+   * node was removed, the final status has `removed` set.
    */
   watch(options?: Waiting): AsyncIterable<NodeStatus>
 
   /**
-   * Resolves when the node has stopped: with null if it was disposed, with a {@link RaftError} of
-   * code `REMOVED` if it was removed from the cluster, else with the error that stopped it.
+   * Resolves when the node stops. The value is null after disposal, a {@link RaftError} with code
+   * `REMOVED` after removal from the cluster, and otherwise the fatal error.
    */
   readonly stopped: Promise<Error | null>
 }
@@ -167,46 +174,49 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    * empty. Omit it on a node that will be added to a running cluster.
    */
   readonly membership?: Membership
-  /** The addresses of members, for a node that will be added to a running cluster. */
+  /** Existing members to connect to when joining a running cluster. */
   readonly contacts?: readonly Peer[]
   /**
-   * The address of this node, in the format of its transport. If the membership contains another
-   * one, the node reports it to its peers, and the leader updates the membership. Default: the
-   * address in the membership.
+   * This node's advertised address, in the transport's format. If it differs from the address in
+   * the membership, the node notifies its peers and the leader updates the membership. Defaults to
+   * the address in the membership.
    */
   readonly address?: string
-  /** Time, randomness and scheduling. Default: the system's. */
+  /** Source of time, randomness and scheduling. Defaults to the system environment. */
   readonly environment?: Environment
   readonly trace?: Trace
   /**
-   * Checks the invariants of the protocol after every input, and stops the node if one is violated:
-   * `stopped` then resolves with the {@link InvariantError}. For tests, since it costs time with
-   * every message. Default false.
+   * Checks protocol invariants after every input. A violation stops the node, and `stopped`
+   * resolves with the {@link InvariantError}. Intended for tests, because it adds overhead to every
+   * message. Default false.
    */
   readonly checkInvariants?: boolean
   /**
-   * If false, `propose` keeps the caller's bytes instead of a copy. They must then never change, not
-   * even after the proposal has resolved. Default true.
+   * If false, `propose` does not copy the command. The caller must then never modify the buffer,
+   * even after the proposal resolves. Default true.
    */
   readonly copyCommands?: boolean
   /**
-   * A leader that is closed first hands leadership over, for at most `electionTicks`, so that the
-   * cluster need not wait for an election. Default true; with an `environment` false, since closing
-   * then ends only if its time advances.
+   * Whether a leader transfers leadership before closing, so that the cluster avoids waiting for an
+   * election. The transfer takes at most `electionTicks`. Default true, or false with a custom
+   * `environment`, because closing would block until its clock advances.
    */
   readonly handOver?: boolean
 }
 
 /**
- * Starts one member of a cluster, with the state from its storage. Resolves when its peers can
- * connect to it; it may not know a leader yet. The signal aborts only the start, which may have to
- * restore a large snapshot, not the running node.
+ * Starts a cluster member from the state in its storage. Resolves once the node accepts peer
+ * connections, possibly before a leader is elected. The signal aborts startup, which may involve
+ * restoring a large snapshot. It has no effect on the running node.
  *
- * The caller disposes storage and transport, after the node. Rejects if the storage cannot be read
- * or is inconsistent, or if the transport cannot start; with `WRONG_STORAGE` if the storage belongs
- * to another node or is an incomplete copy; with `STATE_MISSING` if the log needs a snapshot that
- * neither the storage nor a durable state machine has; with a TypeError for a missing or incomplete
- * component; with a RangeError for an invalid option.
+ * The caller must dispose the storage and transport after the node.
+ *
+ * Rejects if the storage is unreadable or inconsistent, if the transport fails to start, or with:
+ *
+ * - `WRONG_STORAGE` if the storage belongs to another node or is an incomplete copy.
+ * - `STATE_MISSING` if neither the storage nor a durable state machine has the required snapshot.
+ * - A TypeError if a component is missing or incomplete.
+ * - A RangeError if an option is invalid.
  *
  * @example
  * await using node = await startNode({
@@ -276,14 +286,16 @@ function checkParts<Result>(parts: StartOptions<Result>): void {
   })
 }
 
-/** The public face of a run loop: only checked arguments go in, and no state of its own comes out. */
+/**
+ * Wraps a run loop in the public API, which validates arguments and never exposes internal state.
+ */
 function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): StartedNode<Result> {
   const { operations, lifetime } = loop
   const copyCommands = parts.copyCommands ?? true
   const handOver = parts.handOver ?? !parts.environment
   const close = (): Promise<void> => loop.close({ handOver })
 
-  /** Not `async`, which would cost every proposal another promise. */
+  /** Avoids `async`, which would allocate an extra promise per proposal. */
   function request<Value>(options: Waiting, send: () => Promise<Value>): Promise<Value> {
     try {
       checkWaiting(options)

@@ -13,13 +13,13 @@ const REFUSALS = {
   invalid: 'MEMBERSHIP_CHANGE_REFUSED',
 } as const
 
-/** The administrative operations of a node: rare, and possibly slow. */
+/** Implements administrative operations, which are infrequent and may be slow. */
 export class Operations {
   readonly #raft: Raft
   readonly #turns: Turns
   /**
-   * The node's options, shared by all its parts. Changed in place, so that all see the change at
-   * once.
+   * Options shared by all node components. Mutated in place, so that changes apply everywhere
+   * immediately.
    */
   readonly #options: NodeOptions
   readonly #ticking: Ticking
@@ -75,7 +75,10 @@ export class Operations {
     return { transferee, term }
   }
 
-  /** While this node is still leader: null during the transfer, and an error after its timeout. */
+  /**
+   * Checks the transfer while this node is still leader. Returns null if it is in progress, and
+   * throws if it timed out.
+   */
   #whileLeader(transferee: NodeId): null {
     if (this.#raft.transferring) return null
     throw new RaftError(
@@ -85,7 +88,9 @@ export class Operations {
     )
   }
 
-  /** After this node lost leadership: the result depends on the next known leader. */
+  /**
+   * Checks the transfer after this node stepped down. The outcome depends on which node is elected.
+   */
   #afterLeadership(to: NodeId | null, deadline: number): true | null {
     const { leader, id } = this.#raft
     if (leader !== null) {
@@ -143,7 +148,10 @@ export class Operations {
     return this.#turns.eventually(() => this.#membershipOf(term, deadline), signal)
   }
 
-  /** The membership requested in `term`, after the change is complete; null until then. */
+  /**
+   * Returns the new membership once the change requested in `term` completes, or null while it is
+   * pending.
+   */
   #membershipOf(term: Term, deadline: number): Membership | null {
     const { membership, membershipIndex, appliedIndex, leader } = this.#raft
     const unknown = (why: string): RaftError => new RaftError('OUTCOME_UNKNOWN', why, { leader })
@@ -156,8 +164,8 @@ export class Operations {
   }
 
   /**
-   * A likely reason for the timeout: a node of another cluster never replies as a member of this
-   * one.
+   * Builds an error hint listing members that belong to another cluster, a likely cause of the
+   * timeout.
    */
   #foreignMembersHint(): string {
     const { foreignMembers } = this.#raft
@@ -186,7 +194,7 @@ export class Operations {
     try {
       Object.assign(this.#options, changeOptions(this.#options, changes))
     } catch (error) {
-      // An error of the caller, which must not stop the node.
+      // An invalid option is a caller error, and must not stop the node.
       if (error instanceof RangeError) return error
       throw error
     }

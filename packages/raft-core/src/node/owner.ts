@@ -3,8 +3,8 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 
 /**
- * The commit index of a storage while `copyStorage` writes to it. Every storage has a hard state, and
- * earlier releases also reject a commit index beyond the end of the log.
+ * Sentinel commit index that marks a storage while `copyStorage` writes to it. It works with any
+ * storage implementation, and earlier releases also reject a commit index past the end of the log.
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 
@@ -19,9 +19,9 @@ export function checkComplete({ hardState }: Stored, name: string): void {
 }
 
 /**
- * Throws `WRONG_STORAGE` if the storage belongs to another node: with its state this node could
- * vote twice in a term (§5.2). Accepts an empty storage, and one that does not support owners.
- * An incomplete copy belongs to no node.
+ * Throws `WRONG_STORAGE` if the storage is an incomplete copy or belongs to another node. Using
+ * another node's state could cause two votes in one term (§5.2). Accepts storages that are empty or
+ * do not record an owner.
  */
 export function checkOwner(stored: Stored, id: NodeId): void {
   checkComplete(stored, 'the storage')

@@ -6,19 +6,19 @@ type Stage = 'queued' | 'forwarded' | 'placed'
 
 /** A pending command, which is settled exactly once. */
 export interface Proposal<Result> {
-  /** `NO_COMMAND` if it will not be proposed again. */
+  /** The command, or `NO_COMMAND` once the proposal can no longer be retried. */
   command: Uint8Array
-  /** Counts the proposals of a node, which keep their order when they are proposed again. */
+  /** Per-node sequence number, which preserves proposal order across retries. */
   readonly serial: number
-  /** The tick at which it times out. */
+  /** The tick at which the proposal times out. */
   readonly deadline: number
-  /** The collection of `Proposals` that holds it; null between two stages. */
+  /** The current stage in `Proposals`, or null during a transition. */
   stage: Stage | null
-  /** The term in which it was last forwarded or appended; 0 before that. */
+  /** The term in which the proposal was last forwarded or appended. Initially 0. */
   term: Term
-  /** Whether the caller has its result; later results are ignored. */
+  /** Whether the caller's promise has settled. Later results are ignored. */
   settled: boolean
-  /** Whether the caller still wants it; undefined for always. */
+  /** Optional callback that returns false if the caller cancelled the proposal. */
   isWanted: (() => boolean) | undefined
   resolve: (applied: Applied<Result>) => void
   reject: (reason: unknown) => void
@@ -26,7 +26,9 @@ export interface Proposal<Result> {
 
 export const NO_COMMAND: Uint8Array = new Uint8Array(0)
 
-/** A proposal in two stages could be appended twice. */
+/**
+ * Moves a proposal into `stage`. It must not be in another stage, or it could be appended twice.
+ */
 export function enterStage<Result>(proposal: Proposal<Result>, stage: Stage): void {
   assert(proposal.stage === null, 'a proposal is in one stage at a time')
   proposal.stage = stage
@@ -40,8 +42,8 @@ export function leaveStage<Result>(proposal: Proposal<Result>, stage: Stage): vo
 export function fulfill<Result>(proposal: Proposal<Result>, applied: Applied<Result>): void {
   if (!proposal.settled) proposal.resolve(applied)
   proposal.settled = true
-  // V8 links the outgrown tables of a Map, which keep deleted proposals alive until the next full
-  // garbage collection. They must not keep the caller's request alive, too.
+  // Release references to the caller's request. V8 retains a Map's old hash tables after a resize,
+  // which keeps deleted proposals alive until the next full garbage collection.
   proposal.command = NO_COMMAND
   proposal.isWanted = undefined
   proposal.resolve = ignore
@@ -54,7 +56,10 @@ export function isAwaited<Result>(proposal: Proposal<Result>): boolean {
   return !proposal.settled && proposal.isWanted?.() !== false
 }
 
-/** Rejects a proposal that its caller no longer wants, before it is sent or appended. */
+/**
+ * Rejects the proposal if the caller cancelled it. Returns whether it should still be sent or
+ * appended.
+ */
 export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   if (!proposal.settled && proposal.isWanted?.() === false)
     fail(proposal, new RaftError('PROPOSAL_DROPPED', 'the caller no longer wanted the proposal'))
@@ -75,7 +80,10 @@ export function fail<Result>(proposal: Proposal<Result>, reason: unknown): void 
   proposal.reject(reason)
 }
 
-/** The signal ends the wait; it cancels the proposal only while it is queued. */
+/**
+ * Rejects the caller's promise when the signal aborts. The command itself is cancelled only if it
+ * is still queued.
+ */
 export function withSignal<Result>(
   proposal: Proposal<Result>,
   signal: AbortSignal,

@@ -16,15 +16,18 @@ import {
 import type { SentCopy } from './repeats.ts'
 import type { Applied, ProposeOptions } from './requests.ts'
 
-/** Proposals that were forwarded in one message, to which the leader has not replied. */
+/** Proposals that were forwarded in one message and are awaiting the leader's reply. */
 export interface Batch<Result> {
   readonly proposals: readonly Proposal<Result>[]
   readonly term: Term
-  /** The tick at which the wait for a reply ends. */
+  /** The tick at which the batch times out. */
   deadline: number
-  /** It can be committed only in its term, and not without this node seeing its receipt. */
+  /**
+   * True if the batch can only be appended in its own term, and this node is guaranteed to receive
+   * a receipt if it commits.
+   */
   isTraceable: boolean
-  /** Null if its leader would not recognize a second copy. */
+  /** The latest send attempt, or null if the leader does not deduplicate batches. */
   sent: SentCopy | null
 }
 
@@ -34,29 +37,31 @@ type Limits = Pick<
 >
 
 /**
- * The pending proposals of one node, by stage. The stage decides the error if the wait ends early:
- * a proposal that is still queued did not happen; one that was forwarded or appended may have. One
- * that can no longer be committed goes back to the queue.
+ * Tracks a node's pending proposals by stage. The stage determines the error on timeout: a queued
+ * proposal did not take effect, whereas a forwarded or appended proposal may have. Proposals that
+ * can no longer commit are requeued.
  */
 export class Proposals<Result> {
   readonly #options: Limits
-  /** Queued: they wait for a leader, or until the leader has room. */
+  /** Proposals waiting for a leader to be elected or to have capacity. */
   #queue: Proposal<Result>[] = []
-  /** Forwarded to the leader, which has not replied yet. By batch id. */
+  /** Forwarded batches awaiting the leader's reply, by batch id. */
   readonly #forwarded = new Map<number, Batch<Result>>()
   #forwardedBytes = 0
   #queuedBytes = 0
-  /** Appended, by log index. Another entry may still be committed at that index. */
+  /** Appended proposals by log index. A different entry may still commit at that index. */
   readonly #placed = new Map<LogIndex, Proposal<Result>>()
-  /** The size of the commands that appended proposals keep for another attempt. */
+  /** Total size of the appended commands that are retained for retries. */
   #placedBytes = 0
-  /** Found to be lost by the entries that are being applied; empty between two batches of them. */
+  /** Proposals superseded by the entries being applied. Cleared after each apply batch. */
   readonly #overwritten: Proposal<Result>[] = []
-  /** The term in which proposals last left the queue. */
+  /** The term in which proposals were last forwarded or appended. */
   #sentTerm: Term = 0
   #appliedTerm: Term = 0
   #serial = 0
-  /** The leader rejected some: retry at the next tick or with another leader. */
+  /**
+   * Set when the leader rejects proposals, to pause sending until the next tick or leader change.
+   */
   #isRefused = false
   #batchId: number
   #forwardedCount = 0
@@ -67,8 +72,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Whether proposals are queued and the leader of this term may accept them. They wait for the
-   * outcome of those of an earlier term, which they must not overtake.
+   * Whether queued proposals can be sent to the leader of `term`. To preserve ordering, they wait
+   * until all proposals from earlier terms are resolved.
    */
   wantsLeader(term: Term): boolean {
     return this.#queue.length > 0 && !this.#isRefused && this.#maySendIn(term)
@@ -78,7 +83,7 @@ export class Proposals<Result> {
     return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
   }
 
-  /** The batches without a reply, by id, the oldest first. */
+  /** Unacknowledged batches by id, oldest first. */
   get forwarded(): ReadonlyMap<number, Batch<Result>> {
     return this.#forwarded
   }
@@ -121,8 +126,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Backpressure: the error if the command or the queue is too large, or null. A single command
-   * always fits the queue.
+   * Returns an error if the command is too large or the queue is full (backpressure), otherwise
+   * null. An empty queue always has capacity for one command.
    */
   #refusal({ length: size }: Uint8Array): RaftError | null {
     const { maxCommandBytes, maxPendingProposals, maxPendingProposalBytes } = this.#options
@@ -145,7 +150,7 @@ export class Proposals<Result> {
     return null
   }
 
-  /** Takes all queued proposals. The caller returns those it does not use with `putBack`. */
+  /** Drains the queue. The caller must `requeue` any proposals that it does not use. */
   takeQueue(): readonly Proposal<Result>[] {
     const queue = this.#queue.filter(isStillWanted)
     for (const proposal of queue) leaveStage(proposal, 'queued')
@@ -164,7 +169,7 @@ export class Proposals<Result> {
     this.#queuedBytes += bytesOf(proposals)
   }
 
-  /** The command exceeds the leader's limit, which is lower than this node's. */
+  /** Rejects a command that is within this node's size limit but exceeds the leader's. */
   refusedAsTooLarge(proposal: Proposal<Result>): void {
     const size = proposal.command.length
     fail(
@@ -176,18 +181,21 @@ export class Proposals<Result> {
     )
   }
 
-  /** A leader rejected them: they go back to the queue. That of a later `term` may take them at once. */
+  /**
+   * Requeues proposals that the leader rejected. If the term has advanced, they can be resent
+   * immediately.
+   */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
     if (proposals[0]?.term === term) this.#isRefused = true
     this.putBack(proposals)
   }
 
-  /** A tick has passed or the leader changed: the queue may be sent again. */
+  /** Resumes sending after a tick or a leader change. */
   retry(): void {
     this.#isRefused = false
   }
 
-  /** The proposals are in the log at consecutive indexes from `first` on. */
+  /** Records that the proposals were appended at consecutive indexes, starting at `first`. */
   place(proposals: readonly Proposal<Result>[], first: Position): void {
     let { index } = first
     for (const proposal of proposals) {
@@ -203,7 +211,10 @@ export class Proposals<Result> {
     }
   }
 
-  /** An earlier proposal at this index was overwritten, at least in that log. */
+  /**
+   * Registers the proposal at `index`. An earlier proposal at that index fails with an unknown
+   * outcome, because it may survive in another node's log.
+   */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
     const earlier = this.#placed.get(index)
     if (earlier !== undefined) {
@@ -240,8 +251,7 @@ export class Proposals<Result> {
   }
 
   /**
-   * The leader has replied to a batch. Returns its proposals, or null if they are no longer
-   * pending.
+   * Removes a forwarded batch and returns its proposals, or null if the batch is no longer pending.
    */
   takeForwarded(id: number): readonly Proposal<Result>[] | null {
     const proposals = this.#forwarded.get(id)?.proposals
@@ -253,20 +263,26 @@ export class Proposals<Result> {
     return proposals
   }
 
-  /** Entries of these terms have arrived without receipts: any batch of such a term may be among them. */
+  /**
+   * Marks batches from these terms as untraceable, because they may be among entries that arrived
+   * without receipts.
+   */
   loseTrack(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
       if (terms.has(batch.term)) batch.isTraceable = false
   }
 
-  /** Ends the wait for the batches of this term that cannot be repeated at `deadline`, at the latest. */
+  /** Caps the deadline of batches from `term` that cannot be resent. */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
       if (batch.term === term && batch.sent === null)
         batch.deadline = Math.min(batch.deadline, deadline)
   }
 
-  /** The entry at `index` is committed and applied. It is the proposal if the term matches. */
+  /**
+   * Resolves the proposal at `index` if the applied entry has the same term. Otherwise the proposal
+   * was overwritten.
+   */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
     const proposal = this.#placed.get(index)
     if (proposal === undefined) return
@@ -276,8 +292,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Entries were applied, the last of them of this term. Terms never decrease along the log (§5.3),
-   * so a proposal of an earlier term that has not been applied never will be.
+   * Requeues lost proposals after entries up to `term` were applied. Terms never decrease along the
+   * log (§5.3), so an unapplied proposal from an earlier term can no longer commit.
    */
   appliedTerm(term: Term): void {
     if (term > this.#appliedTerm) this.#endTermsBefore(term)
@@ -309,14 +325,20 @@ export class Proposals<Result> {
     return this.#placed.size > 0
   }
 
-  /** A snapshot has replaced the entries up to this position. Any batch may be among them. */
+  /**
+   * Handles a snapshot restore. Forwarded batches become untraceable, because the snapshot may
+   * include them.
+   */
   restored({ index, term }: Position): void {
     for (const batch of this.#forwarded.values()) batch.isTraceable = false
     this.skipped(index)
     this.appliedTerm(term)
   }
 
-  /** The entries up to `index` were applied without their proposals, whose results are unknown. */
+  /**
+   * Fails pending proposals up to `index` with an unknown outcome, because their results are
+   * unavailable.
+   */
   skipped(index: LogIndex): void {
     for (const [at, proposal] of this.#placed) {
       if (at > index) continue
@@ -325,7 +347,7 @@ export class Proposals<Result> {
     }
   }
 
-  /** Rejects proposals after their deadline. All collections are in the order of arrival. */
+  /** Rejects expired proposals. Relies on all collections being in arrival order. */
   expire(now: number, leader: NodeId | null): void {
     this.#checkQuotas()
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now

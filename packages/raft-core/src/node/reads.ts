@@ -17,7 +17,7 @@ interface Request {
   readonly askedAtMs: number
 }
 
-/** After `index` is applied, everything acknowledged before `askedAtMs` is applied. */
+/** Reads waiting for `index`, which covers every write acknowledged before `requestedAtMs`. */
 interface Known {
   readonly index: LogIndex
   readonly askedAtMs: number
@@ -28,32 +28,31 @@ interface Known {
 const RETRY_TICKS = 5
 
 /**
- * The reads of one node (thesis 6.4): some wait for a read index from the leader, others until this
- * node has applied their index. All reads of one turn share one request (batching).
+ * Tracks a node's pending reads (thesis 6.4). A read first obtains a read index from the leader,
+ * then waits for this node to apply it. Reads from the same run loop iteration are batched into one
+ * request.
  *
- * A read index is valid for every read that began before it was requested. So a response to any
- * attempt completes its request and all earlier ones, however late it arrives, and only the newest
- * request is ever retried. A read never joins a request that was already sent.
+ * A read index is valid for every read that began before it was requested. Any response, however
+ * late, therefore completes its own request and all earlier requests, and only the latest request
+ * needs retrying. A read never joins a request that was already sent.
  */
 export class Reads {
   readonly #options: Pick<NodeOptions, 'maxPendingReads'>
-  /** Request an index in the next turn. */
+  /** New reads, which will request a read index in the next iteration. */
   #fresh: Read[] = []
   /**
-   * Waiting for the leader, oldest first. Ids are never reused, so a late response cannot confirm a
-   * later read.
+   * Requests awaiting the leader's response, oldest first. Ids are never reused, so a late response
+   * cannot confirm a later read.
    */
   #asked: Request[] = []
   #retryAtTick = 0
   #isRetryDue = false
-  /** Waiting for this node to apply their index, in ascending order. */
+  /** Reads waiting for their index to be applied, in ascending index order. */
   #known: Known[] = []
   /** The number of reads in the lists above. Includes aborted ones until they are removed. */
   #count = 0
   #requestId: number
-  /**
-   * The newest read index: the log up to there contains everything acknowledged before `askedAtMs`.
-   */
+  /** The latest read index. It covers every write acknowledged before `requestedAtMs`. */
   #confirmed = { index: 0, askedAtMs: Number.NEGATIVE_INFINITY }
   /** This node has applied everything acknowledged before this time. */
   #currentAsOfMs = Number.NEGATIVE_INFINITY
@@ -109,7 +108,7 @@ export class Reads {
     return askedAtMs >= sinceMs ? index : null
   }
 
-  /** Sends one request for all reads since the last turn, or resends the newest request. */
+  /** Sends one request for all new reads, or resends the latest request if there are none. */
   ask(raft: Raft, { tick, nowMs }: { readonly tick: number; readonly nowMs: number }): void {
     if (this.#fresh.length > 0) {
       this.#requestId += 1
@@ -122,7 +121,7 @@ export class Reads {
   }
 
   answered({ id, index }: ReadOutcome, appliedIndex: LogIndex): void {
-    // A response to a request from before this node's restart.
+    // Ignore responses to requests sent before this node restarted.
     if (id > this.#requestId) return
     if (index < 0) {
       // Only this attempt was rejected: an earlier one may still succeed.

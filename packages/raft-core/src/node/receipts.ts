@@ -3,7 +3,10 @@ import type { AppendEntries, Heartbeat, Receipt, Receipts } from '../messages.ts
 import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 
-/** At least this many are kept, and at most twice as many. A follower rarely lags by more batches. */
+/**
+ * Minimum number of receipts to retain; the maximum is twice this value. Followers rarely lag by
+ * more batches.
+ */
 const KEPT_RECEIPTS = 2_048
 
 const NO_RECEIPTS: readonly Receipt[] = Object.freeze([])
@@ -11,18 +14,19 @@ const NO_RECEIPTS: readonly Receipt[] = Object.freeze([])
 type LogView = Pick<Raft, 'firstIndex' | 'lastIndex' | 'termAt'>
 
 /**
- * Which of the newest entries of the log were forwarded, and by whom.
+ * Records which recent log entries were forwarded, and by which follower.
  *
- * Follower b forwards a command to leader a, which replicates it to c and crashes before its reply
- * reaches b. Then c is elected and commits the command. The bytes cannot tell b whether the entry is
- * its own, since c may have proposed the same. So a receipt travels with the entries, from a to c and
- * from c to b. Receipts are not stored: every node says from which index on it has all of them.
+ * Suppose follower b forwards a command to leader a, which replicates it to c and crashes before
+ * replying. Node c is then elected and commits the command. Node b cannot identify the entry by
+ * content, because c may have proposed an identical command. A receipt is therefore replicated
+ * along with the entries. Receipts are not persisted, so each node also advertises the index from
+ * which its receipts are complete.
  */
 export class ReceiptBook {
   readonly #log: LogView
-  /** In the order of the log. */
+  /** Receipts in log order. */
   #receipts: Receipt[] = []
-  /** An entry from here on that no receipt covers was not forwarded. Never decreases. */
+  /** Every forwarded entry at or after this index has a receipt. Never decreases. */
   #completeFrom: LogIndex
 
   constructor(log: LogView) {
@@ -30,7 +34,7 @@ export class ReceiptBook {
     this.#completeFrom = log.lastIndex + 1
   }
 
-  /** This node, the leader, has appended a forwarded batch. */
+  /** Records a forwarded batch that this node appended as leader. */
   record(receipt: Receipt): void {
     assert(endOf(receipt) === this.#log.lastIndex + 1, 'a new receipt covers the end of the log')
     this.#dropReplaced()
@@ -39,8 +43,8 @@ export class ReceiptBook {
   }
 
   /**
-   * Takes the receipts of a message that the protocol has handled. Returns those of its entries that
-   * are in the log now, but of unknown origin.
+   * Copies the receipts from a message that the protocol has processed. Returns the appended
+   * entries whose origin is unknown.
    */
   copyFrom({ entries, receipts }: AppendEntries): readonly Entry[] {
     const [first] = entries
@@ -54,7 +58,9 @@ export class ReceiptBook {
     return entries.slice(0, knownFrom - first.index)
   }
 
-  /** The receipt of a batch that can only be after this index; null if it is not in the log. */
+  /**
+   * Looks up a batch's receipt after the given index. Returns null if the batch is not in the log.
+   */
   find({ node, id }: Pick<Receipt, 'node' | 'id'>, after: LogIndex): Receipt | 'unknown' | null {
     const found = this.#receipts.findLast(
       (each) => each.first.index <= after || (each.id === id && each.node === node),
@@ -63,7 +69,7 @@ export class ReceiptBook {
     return this.#completeFrom <= after + 1 ? null : 'unknown'
   }
 
-  /** The receipts to send with a message of this leader. */
+  /** Selects the receipts to attach to an outgoing message. */
   select(message: AppendEntries | Heartbeat): Receipts {
     const completeFrom = this.#completeFrom
     if (message.type === 'heartbeat' || message.entries.length === 0)
@@ -78,13 +84,16 @@ export class ReceiptBook {
   }
 
   #add(receipt: Receipt): void {
-    // A batch may be spread over several messages, and a message may be repeated.
+    // Skip duplicates: a batch can span several messages, and messages can be resent.
     if (receipt.first.index <= (this.#receipts.at(-1)?.first.index ?? 0)) return
     if (this.#receipts.push(receipt) <= 2 * KEPT_RECEIPTS) return
     for (const old of this.#receipts.splice(0, KEPT_RECEIPTS)) this.#forgetBefore(endOf(old))
   }
 
-  /** Drops the last receipts if their entries were truncated, or compacted so that nobody can tell. */
+  /**
+   * Drops trailing receipts whose entries were truncated, or were compacted and can no longer be
+   * verified.
+   */
   #dropReplaced(): void {
     for (let last = this.#receipts.at(-1); last !== undefined; last = this.#receipts.at(-1)) {
       if (this.#isInLog(last.first)) return

@@ -19,61 +19,64 @@ import { checkOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
- * The term of the recovered cluster is higher than the survivor's by this. So a member of the old
- * cluster that still runs has an outdated term, and cannot reach the new one by holding elections.
+ * Recovery advances the term by this amount. This fences off any old members that are still
+ * running, because they cannot reach the new term through elections.
  */
 const TERM_STEP = 1_000_000
 
 export interface RecoveryOptions {
-  /** The survivor, to which the storage belongs: a member of the lost cluster. */
+  /** The id of the surviving member that owns the storage. */
   readonly id: NodeId
   /**
-   * The members of the new cluster, all voters: the survivor, and nodes with an empty storage and a
-   * new id. It is best to start with the survivor alone and to add the others while it runs.
+   * The voters of the new cluster: the survivor, plus any nodes with empty storage and new ids.
+   * Prefer starting with only the survivor and adding members once it is running.
    */
   readonly members: readonly Peer[]
   /**
-   * The log may contain entries that are not known to be committed. True: commit them all. False:
-   * refuse the recovery if there are any. Default false.
+   * Whether to commit log entries that are not known to be committed. If false, recovery fails when
+   * such entries exist. Default false.
    */
   readonly commitUncertain?: boolean
   /**
-   * The state machine of the survivor, if it is durable: it has the newest snapshot. It is loaded, so
-   * open it anew before a node is started with it.
+   * The survivor's durable state machine, if any, which holds the latest snapshot. Recovery loads
+   * it, so reopen it before starting the node.
    */
   readonly stateMachine?: DurableStateMachine
 }
 
-/** The result of a recovery, and which entries may be lost. */
+/** The result of a recovery, including the range of entries that may be lost. */
 export interface Recovery {
   /** The new membership. */
   readonly membership: Membership
-  /** The previous membership. The ids of members that are not in the new one cannot be reused. */
+  /** The membership before recovery. The ids of dropped members cannot be reused. */
   readonly previous: Membership
   /** The log position of the new membership. Everything before it is committed now. */
   readonly position: Position
   /**
-   * The commit index in this storage. Entries that the lost cluster committed after `position.index
-   * - 1` are lost. Entries between the two may or may not have been committed; now they are.
+   * The survivor's commit index before recovery. Recovery also commits the later entries before
+   * `position.index`, whether or not the old cluster did. Entries that the old cluster committed at
+   * or after `position.index` are lost.
    */
   readonly knownCommitted: LogIndex
 }
 
 /**
- * Disaster recovery: creates a new cluster from the storage of one member after a permanent quorum
- * loss. Entries that only the lost members had are lost, even if they were acknowledged. Do not use
- * it while a majority can be restored.
+ * Disaster recovery: creates a new cluster from one member's storage after permanent quorum loss.
+ * Entries stored only on the lost members are lost, even if they were acknowledged. Do not use this
+ * function if quorum can be restored.
  *
- * Run it on one storage only: that of the survivor with the most up-to-date log (highest last term,
- * then longest log). No node may use the storage meanwhile, and no other old member may run again
- * with its data: they return with an empty storage and a new id. This function loads the storage,
- * so open it anew before a node is started with it.
+ * Run it only on the survivor with the most up-to-date log (highest last term, then longest log),
+ * while that node is stopped. Other old members must never restart with their data; they can rejoin
+ * with empty storage and new ids. This function loads the storage, so reopen it before starting the
+ * node.
  *
- * Rejects with `RECOVERY_REFUSED`, and changes nothing, if the storage never belonged to a member,
- * if `members` reuses an id, or if there are uncertain entries without `commitUncertain`; with
- * `WRONG_STORAGE` if it belongs to another member or is an incomplete copy; with `STATE_MISSING` if
- * the log needs the snapshot of a durable `stateMachine`; with the error of the storage if it is in
- * use or corrupted.
+ * Rejects with:
+ *
+ * - `RECOVERY_REFUSED` if the storage never belonged to a member, `members` reuses an id, or there
+ *   are possibly uncommitted entries and `commitUncertain` is not set. Nothing is changed.
+ * - `WRONG_STORAGE` if the storage belongs to another member or is an incomplete copy.
+ * - `STATE_MISSING` if the log requires a snapshot held by a durable `stateMachine`.
+ * - A storage error if the storage is in use or corrupted.
  *
  * @example
  * await using storage = levelStorage({ location: '/var/lib/orders' })
@@ -114,7 +117,7 @@ export async function recoverCluster(
   return { membership, previous, position, knownCommitted: survivor.commitIndex }
 }
 
-/** The protocol with the state from the storage; throws if that state is inconsistent. */
+/** Creates a protocol instance from stored state. Throws if the state is inconsistent. */
 function restoreProtocol(stored: Stored, id: NodeId): Raft {
   return new Raft({
     id,

@@ -1,26 +1,28 @@
 /**
- * A batch that is lost on its way to a leader that stays is sent again, with the same id. Its commands
- * take effect once, in whatever order the copies arrive:
+ * If a forwarded batch is lost and the leader is unchanged, the follower resends it with the same
+ * id. Its commands execute at most once, regardless of the order in which the attempts arrive:
  *
- * - A follower repeats a batch only to a leader that has said that it recognizes copies.
- * - That leader answers a copy from its receipt, and refuses one whose receipt it may have dropped.
- * - After a repeat, the follower believes no refusal, since another copy may be accepted.
+ * - A follower resends only to a leader that advertises deduplication.
+ * - The leader replies to a duplicate from its receipt, or rejects it if the receipt may have been
+ *   evicted.
+ * - After resending, the follower ignores rejections, because another attempt may be accepted.
  *
- * The model in apps/sim/models checks these rules in every order of events.
+ * The model in apps/sim/models checks these rules for every interleaving.
  */
 import type { BatchCopy, Propose, Receipt } from '../messages.ts'
 import type { LogIndex } from '../types.ts'
 import type { ReceiptBook } from './receipts.ts'
 
-/** The newest copy of a batch that its follower has sent. */
+/** The follower's latest attempt to send a batch. */
 export interface SentCopy extends BatchCopy {
   readonly tick: number
 }
 
 /**
- * Distinguishes a lost batch from a slow one. Copies of a batch that is still in transit would congest
- * the link, and make the next batches overdue too. So a timeout only triggers a probe: an empty batch.
- * Batches arrive in order, so the reply to the probe shows that earlier ones without a reply are lost.
+ * Distinguishes lost batches from slow ones. Resending a batch that is still in flight would
+ * congest the link and delay later batches, so a timeout only triggers a probe (an empty batch).
+ * Delivery is ordered, so a reply to the probe proves that earlier unacknowledged batches were
+ * lost.
  */
 export class LossDetector {
   /** The tick at which the transport last reported a loss. */
@@ -42,11 +44,14 @@ export class LossDetector {
 
   isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
     if (tick < this.#drainedAt) return true
-    // Transports limit the rate of their reports, so one may also stand for losses just after it.
+    // Loss reports are rate-limited, so a report may also cover losses shortly after it.
     return this.#reportedAt >= tick - 1 && now - tick >= Math.min(2 ** (number - 1), electionTicks)
   }
 
-  /** The id of the probe to send now, or null. A retry keeps the id, so a reply to any attempt counts. */
+  /**
+   * Returns a probe id if a probe is due, otherwise null. Retries reuse the id, so a reply to any
+   * attempt is valid.
+   */
   takeProbe(now: number, electionTicks: number, createId: () => number): number | null {
     if (now - this.#probedAt < electionTicks) return null
     this.#probedAt = now
@@ -59,10 +64,13 @@ export function isRepeat(copy: BatchCopy | null | undefined): boolean {
   return (copy?.number ?? 1) > 1
 }
 
-/** The batches that this node has appended as the leader. */
+/** Deduplicates the forwarded batches that this node appends as leader. */
 export class AppendedBatches {
   readonly #receipts: ReceiptBook
-  /** Where the newest repeat was appended. Only a repeat can have overtaken a first copy. */
+  /**
+   * Log index of the latest retransmitted batch. A first attempt can only be a duplicate if a
+   * retransmission overtook it.
+   */
   #lastRepeatIndex: LogIndex = 0
 
   constructor(receipts: ReceiptBook) {
@@ -74,7 +82,7 @@ export class AppendedBatches {
     if (isRepeat(copy)) this.#lastRepeatIndex = first.index
   }
 
-  /** The receipt of another copy of this batch; null if none was appended. */
+  /** Returns the receipt if this batch was already appended, or null if it was not. */
   find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
     if (copy === undefined) return null
     if (!isRepeat(copy) && this.#lastRepeatIndex <= copy.after) return null
@@ -82,5 +90,5 @@ export class AppendedBatches {
   }
 }
 
-/** The part of a batch that is in the log, and where. */
+/** How many commands of a batch were appended, and at which log position. */
 export type Placement = Pick<Receipt, 'accepted' | 'first'>

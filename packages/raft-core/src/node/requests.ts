@@ -1,17 +1,17 @@
-/** The options of requests to a node, and the result of a command. */
+/** Request options and result types for node methods. */
 import type { LogIndex, Term } from '../types.ts'
 import type { Consistency } from './consistency.ts'
 
 export interface Waiting {
-  /** Ends the wait with the signal's reason. It does not cancel the request itself. */
+  /** Rejects the call with the abort reason. The request itself may still take effect. */
   readonly signal?: AbortSignal
 }
 
 export interface ProposeOptions extends Waiting {
   /**
-   * Called just before the command is appended or forwarded, which may be long after `propose`, and
-   * again if a change of leader has lost it: if it returns false, the command is dropped. Must not
-   * throw. Cheaper than `signal`, but it does not end the wait early.
+   * Return false to drop the command. Called just before the command is appended or forwarded,
+   * which may be long after `propose`, and again before a retry after a leader change. Must not
+   * throw. Cheaper than `signal`, but does not reject the call immediately.
    */
   readonly isWanted?: () => boolean
 }

@@ -8,7 +8,7 @@ import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
-/** Takes the place of a snapshot that the state machine has taken over. */
+/** Placeholder written to the storage once its snapshot has moved to the state machine. */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
   membership: bootstrapMembership([]),
@@ -16,15 +16,15 @@ const NO_SNAPSHOT: SnapshotMeta = {
 }
 
 export interface RestoredState {
-  /** The newest snapshot, behind which the log continues. */
+  /** The latest snapshot. The log continues from its last index. */
   readonly snapshot: SnapshotMeta | null
-  /** The last index whose effects the state machine has. */
+  /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /** The interval after the snapshot; 0 if it is not known. */
+  /** Bytes to apply before the next snapshot, or 0 if unknown. */
   readonly interval: SnapshotInterval
 }
 
-/** What a node has at its start. */
+/** Inputs for restoring state at startup. */
 interface Parts<Machine> {
   readonly storage: Storage
   /** The result of loading the storage. */
@@ -33,7 +33,7 @@ interface Parts<Machine> {
   readonly signal: AbortSignal
 }
 
-/** Restores the state machine at the start of its node. */
+/** Restores the state machine at node startup. */
 export async function restoreState(
   parts: Parts<StateMachine | DurableStateMachine>,
 ): Promise<RestoredState> {
@@ -55,8 +55,8 @@ export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMe
 }
 
 /**
- * Throws `STATE_MISSING` if the storage has a compacted log but no snapshot, which is how a node with
- * a durable state machine leaves it.
+ * Throws `STATE_MISSING` if the storage has a compacted log but no snapshot. This happens if the
+ * node previously ran with a durable state machine.
  */
 export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
   if (compacted.index === 0 || indexOf(snapshot) > 0) return
@@ -80,8 +80,9 @@ async function restoreMemory(parts: Parts<StateMachine>): Promise<RestoredState>
 }
 
 /**
- * Opens a durable state machine, and returns its newest snapshot. One in the storage is newer if the
- * state was in memory until now, or was restored from a backup: the state machine takes it over.
+ * Opens a durable state machine and returns its latest snapshot. Imports the storage's snapshot if
+ * that is newer, which happens after migrating from an in-memory state machine or restoring a
+ * backup.
  */
 async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotMeta | null> {
   const { storage, stateMachine, signal } = parts
@@ -99,7 +100,7 @@ async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotM
   return newest
 }
 
-/** The snapshot that ends later; the first one if both end at the same entry. */
+/** Returns the snapshot with the higher index, or `a` if they are equal. */
 export function newerOf(a: SnapshotMeta | null, b: SnapshotMeta | null): SnapshotMeta | null {
   return indexOf(b) > indexOf(a) ? b : a
 }

@@ -36,22 +36,22 @@ export interface LoopParts<Result> {
   readonly environment: Environment
   readonly options: NodeOptions
   readonly trace: Trace | null
-  /** The newest snapshot, and the interval after it; 0 if it is not known. */
+  /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
 }
 
 /**
- * Drives the protocol, one turn at a time. Input waits for the next turn; a turn processes all
- * input that arrived before it, then executes the effects of the protocol. So many messages share
- * one write (group commit), and no input interrupts a turn.
+ * Drives the protocol. Each iteration processes all queued input, then executes the resulting
+ * effects. Many messages can therefore share one write (group commit), and new input never
+ * interrupts an iteration.
  */
 export class RunLoop<Result> {
   readonly #raft: Raft
   readonly #storage: Storage
   readonly #transport: Transport
   readonly #environment: Environment
-  /** One object, shared with all parts of the node. Only `reconfigure` changes it. */
+  /** Shared by all node components, and modified only by `reconfigure`. */
   readonly #options: NodeOptions
   readonly #trace: Trace | null
 
@@ -70,7 +70,7 @@ export class RunLoop<Result> {
   readonly #snapshots: Snapshots
   readonly #watchers: Watchers
 
-  /** The term and leader at the end of the last turn. */
+  /** The term and leader at the end of the previous iteration. */
   #known: { readonly term: Term; readonly leader: NodeId | null }
   #closed: Promise<void> | null = null
 
@@ -113,7 +113,7 @@ export class RunLoop<Result> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => this.#inbox.receive(message),
-      // A snapshot is stored outside of the turns.
+      // Snapshots are stored outside the run loop, so bind the async context here.
       onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
       onUnreachable: (peer) => this.#inbox.lose(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
@@ -124,7 +124,7 @@ export class RunLoop<Result> {
     this.#turns.request()
   }
 
-  // Calls from the application, between turns.
+  // Application requests, called between iterations.
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Applied<Result>> {
     this.#turns.request()
@@ -153,7 +153,7 @@ export class RunLoop<Result> {
     return this.#watchers.watch(() => this.status(), waiting)
   }
 
-  /** Whether the node takes requests. */
+  /** Whether the node accepts requests. */
   get isOpen(): boolean {
     return this.#closed === null && !this.lifetime.isOver
   }
@@ -205,7 +205,7 @@ export class RunLoop<Result> {
       this.#forwarding.noteLoss(peer, now)
       this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
     }
-    // After the messages: the last ones of a leader would make this node follow it again.
+    // Handle down events after messages, or a dead leader's last messages would reinstate it.
     for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
     for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
     this.#turns.runJobs()
@@ -263,12 +263,12 @@ export class RunLoop<Result> {
   #requestReadIndex(): void {
     const nowMs = this.#environment.now()
     this.#reads.ask(this.#raft, { tick: this.#ticking.now, nowMs })
-    // Reads may have arrived since the turn began, so the lease must still be valid now.
+    // Refresh the clock for the lease check, because reads may have arrived during this iteration.
     this.#raft.clock(nowMs)
   }
 
   #execute(effects: Effects): void {
-    // Before sending, or messages to a new peer would be lost.
+    // Update addresses first, or messages to a new peer would be dropped.
     if (effects.peers !== null) this.#addresses.follow(effects.peers)
     for (const message of effects.messages)
       this.#transport.send(this.#forwarding.addReceipts(message))
@@ -287,13 +287,15 @@ export class RunLoop<Result> {
   }
 
   /**
-   * Resolves when the transport has sent the messages of this turn: the leader writes to its disk in
-   * parallel with its followers (thesis 10.2.1), even if that write blocks the event loop.
+   * Resolves once the transport has flushed this iteration's messages. This lets the leader and
+   * followers write to disk in parallel (thesis 10.2.1), even if the leader's write blocks the
+   * event loop.
    */
   #messagesSent(): Promise<void> {
-    // Sockets are written to after the current callback, and before the next promise callback.
+    // Sockets are flushed after the current callback, before the next microtask.
     if (!this.#turns.isImmediate) return Promise.resolve()
-    // An immediate turn is itself a promise callback, and all of those come before the sockets.
+    // An immediate iteration runs in a microtask, and sockets are not flushed until the microtask
+    // queue drains.
     return new Promise((sent) => this.#environment.schedule(sent))
   }
 
@@ -307,7 +309,7 @@ export class RunLoop<Result> {
 
   async #fetch({ id, from, end, maxBytes }: FetchWork): Promise<void> {
     const entries = await this.#storage.entries(from, end, { maxBytes }).catch((error: unknown) => {
-      // The log was compacted meanwhile: the follower gets a snapshot.
+      // The log was compacted during the read, so the follower will receive a snapshot.
       if (error instanceof RaftError && error.code === 'COMPACTED') return null
       // This node lost leadership and a new leader replaced the entries: a leader never truncates
       // its own log (§5.3).
@@ -317,11 +319,11 @@ export class RunLoop<Result> {
     this.#turns.enqueue(() => this.#raft.entriesFetched(id, entries))
   }
 
-  /** Applies one batch of committed entries per turn, so that heartbeats are sent in between. */
+  /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
-      // Under constant load, an asynchronous state machine is idle only now. It gets the rest of
-      // this turn to begin its snapshot.
+      // Under sustained load, this is the only point at which an asynchronous state machine is
+      // idle. If a snapshot starts, defer applying to the next iteration.
       if (this.#snapshots.takeIfDue()) return this.#turns.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
@@ -337,23 +339,24 @@ export class RunLoop<Result> {
     const { appliedIndex, id, term } = this.#raft
     this.#trace?.({ type: 'entries-applied', node: id, term, index: appliedIndex })
     this.#reads.applied(appliedIndex)
-    // The entries may have sent proposals back to the queue, or ended the wait of those in it.
+    // Applying entries may have requeued proposals or unblocked the queue.
     if (this.#applier.isBehind || this.#proposals.wantsLeader(term)) this.#turns.request()
   }
 
-  /** After a change of leader: retries queued proposals and reads with the new one. */
+  /** Retries queued proposals and reads after a leader change. */
   #handleLeaderChange(): void {
     const { term, leader } = this.#raft
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // If the same leader is back, no new term will reveal what became of the messages lost meanwhile.
+    // If the same leader reconnects, no term change will resolve the lost batches, so time them out
+    // early.
     this.#proposals.expectReplies(term, this.#ticking.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()
   }
 
-  /** This node was removed from the cluster: stops it. */
+  /** Stops the node after its removal from the cluster. */
   #stopIfRemoved(): void {
     if (this.lifetime.isOver) return
     this.#watchers.notify()
@@ -362,9 +365,8 @@ export class RunLoop<Result> {
 }
 
 /**
- * Request ids are never reused, not even after a restart: a reply to a request from before a crash
- * may still arrive, and would be taken for the reply to another one. So each start of a node counts
- * from a random number.
+ * Picks a random initial request id, so that ids are not reused after a restart. Otherwise a
+ * delayed reply from before a crash could be matched to a new request.
  */
 function randomFirstId(environment: Environment): number {
   return Math.floor(environment.random() * 2 ** 32) * 2 ** 20

@@ -9,11 +9,14 @@ export interface NodeStatus {
   readonly id: NodeId
   readonly role: Role
   readonly term: Term
-  /** The leader of `term`; null if this node knows none. */
+  /** The leader of the current term, or null if unknown. */
   readonly leader: NodeId | null
-  /** Present while this voter elects a leader at once, because its leader's process has ended or it has just started. */
+  /**
+   * Set while this voter runs an early election, because the leader's process exited or this node
+   * just started.
+   */
   readonly isLeaderDown?: true
-  /** The first and last entry in the log; `firstIndex` is one more than `lastIndex` if it is empty. */
+  /** The index of the first log entry, or `lastIndex + 1` if the log is empty. */
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
   /** The last entry that is durable on this node. */
@@ -36,7 +39,7 @@ export interface NodeStatus {
 
 /** The replication progress of a peer. */
 export interface PeerProgress extends PeerStatus {
-  /** The snapshot transfer to it, or null. */
+  /** The snapshot transfer in progress to this peer, or null. */
   readonly snapshot: SnapshotProgress | null
 }
 
@@ -44,13 +47,13 @@ export interface PeerProgress extends PeerStatus {
 export interface SnapshotProgress {
   /** The last index of the snapshot. */
   readonly index: LogIndex
-  /** Includes the bytes that the follower had from an earlier transfer. */
+  /** Bytes sent so far, including bytes from an earlier interrupted transfer. */
   readonly sentBytes: number
-  /** 0 until the follower has accepted the snapshot. */
+  /** The snapshot size in bytes, or 0 until the follower accepts the transfer. */
   readonly totalBytes: number
 }
 
-/** The part of the status that the node's snapshots provide. */
+/** Snapshot information used in the node status. */
 interface SnapshotStatus {
   readonly index: LogIndex
   sendingTo(peer: NodeId): SnapshotProgress | null
@@ -79,8 +82,8 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
 const copies = new WeakMap<Membership, Membership>()
 
 /**
- * The copy of a membership that callers get: `voters.pop()` must not change the quorum. It is made
- * once, since the status is read often.
+ * Returns a defensive copy, so that callers cannot change the quorum by mutating the membership.
+ * The copy is cached, because the status is read often.
  */
 export function exposed(membership: Membership): Membership {
   const known = copies.get(membership)

@@ -3,9 +3,9 @@ import type { NodeOptions } from '../options.ts'
 import type { Turns } from './turns.ts'
 
 /**
- * The ticks of one node, the unit of all its timeouts. Ticks missed during a pause of the process
- * are skipped, not repeated: so the node first handles the messages received meanwhile, which may
- * show that the leader is alive.
+ * A node's logical clock. All timeouts are measured in ticks. Ticks missed during a process pause
+ * are skipped, so that the node first handles queued messages, which may show that the leader is
+ * alive.
  */
 export class Ticking {
   readonly #environment: Environment
@@ -35,7 +35,7 @@ export class Ticking {
     return this.#now + this.#options.requestTimeoutTicks
   }
 
-  /** Starts the ticks, or restarts them with a new length. */
+  /** Starts the timer, or restarts it with the current `tickMs`. */
   start(): void {
     this.stop()
     this.#stop = this.#environment.every(this.#options.tickMs, () => {

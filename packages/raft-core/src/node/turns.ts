@@ -4,13 +4,13 @@ import { RaftError } from '../errors.ts'
 
 interface Job {
   readonly run: () => void
-  /** Called instead if the node stops first. */
+  /** Called instead of `run` if the node stops first. */
   readonly cancel?: (reason: RaftError) => void
 }
 
 /**
- * The queue of jobs for the next turn of the run loop. Other code never accesses the protocol
- * directly: it enqueues a job here, and the jobs run in order at the next turn.
+ * Schedules run loop iterations and queues jobs for them. Code outside the loop accesses the
+ * protocol by enqueuing jobs, which run in order in the next iteration.
  */
 export class Turns {
   readonly #environment: Environment
@@ -23,16 +23,17 @@ export class Turns {
 
   constructor(environment: Environment, turn: () => void) {
     this.#environment = environment
-    // A turn serves all callers, not the one that has requested it.
+    // An iteration serves many callers, so it must not inherit the async context of any one of
+    // them.
     this.#turn = bindContext(turn)
   }
 
-  /** The node has stopped and runs no more turns. */
+  /** True once the node has stopped. */
   get isOver(): boolean {
     return this.#stopped !== null
   }
 
-  /** Schedules a turn, unless one is scheduled already. */
+  /** Schedules an iteration, unless one is already scheduled. */
   request(): void {
     if (this.#isRequested || this.#stopped !== null) return
     this.#isRequested = true
@@ -47,12 +48,17 @@ export class Turns {
     this.request()
   }
 
-  /** The current turn was not scheduled: it runs in a promise callback. */
+  /**
+   * True if the current iteration was started by `runNow`, and is therefore running in a microtask.
+   */
   get isImmediate(): boolean {
     return this.#isImmediate
   }
 
-  /** Runs a turn at once, which begins with `job`. Must not be called during a turn. */
+  /**
+   * Enqueues `job` and runs an iteration synchronously. Must not be called from within an
+   * iteration.
+   */
   runNow(job: () => void): void {
     if (this.#stopped !== null) return
     this.#jobs.push({ run: job })
@@ -61,7 +67,7 @@ export class Turns {
     this.#isImmediate = false
   }
 
-  /** Runs `job` in the next turn and resolves with its result. */
+  /** Runs `job` in the next iteration and resolves with its result. */
   enter<Value>(job: () => Value): Promise<Value> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped)
     return new Promise((resolve, reject) => {
@@ -79,9 +85,7 @@ export class Turns {
     })
   }
 
-  /**
-   * Calls `attempt` at the end of every turn, until it returns a value other than null or throws.
-   */
+  /** Polls `attempt` at the end of every iteration, until it returns a non-null value or throws. */
   eventually<Value>(attempt: () => Value | null, signal?: AbortSignal): Promise<Value> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped)
     return new Promise((resolve, reject) => {
@@ -115,7 +119,7 @@ export class Turns {
 
   runJobs(): void {
     if (this.#jobs.length === 0) return
-    // They leave the queue afterwards: if one throws, `stop` must find those behind it.
+    // Dequeue jobs only after running them, so that `stop` can cancel the rest if one throws.
     const { length } = this.#jobs
     for (let at = 0; at < length; at++) this.#jobs[at]?.run()
     this.#jobs = this.#jobs.slice(length)

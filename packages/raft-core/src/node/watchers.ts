@@ -3,15 +3,15 @@ import type { Waiting } from './requests.ts'
 import type { NodeStatus } from './status.ts'
 
 interface Watcher {
-  /** The status has changed since its last read. */
+  /** True if the status changed since this watcher last read it. */
   isNew: boolean
   wake: () => void
 }
 
-/** The fields whose changes watchers receive. */
+/** The status fields that trigger a notification when they change. */
 type Watched = Pick<NodeStatus, 'role' | 'term' | 'leader' | 'membership'>
 
-/** The watchers of the node's status. A slow watcher skips to the newest status. */
+/** Notifies watchers of status changes. A slow watcher receives only the latest status. */
 export class Watchers {
   readonly #watchers = new Set<Watcher>()
   #last: Watched
@@ -21,7 +21,7 @@ export class Watchers {
     this.#last = watchedFieldsOf(raft)
   }
 
-  /** Called in every turn: notifies all watchers if a field has changed. */
+  /** Notifies all watchers if a watched field changed. Called in every run loop iteration. */
   notifyIfChanged(raft: Raft): void {
     const { role, term, leader, membership } = this.#last
     const isKnown =
@@ -41,13 +41,13 @@ export class Watchers {
     }
   }
 
-  /** Ends all watches, after a last change that a watcher has not read yet. */
+  /** Closes all watches. Any unread change is delivered first. */
   stop(): void {
     this.#isOver = true
     for (const watcher of this.#watchers) watcher.wake()
   }
 
-  /** The status now and after every change, until the node stops. */
+  /** Yields the current status and each later change, until the node stops. */
   async *watch(status: () => NodeStatus, { signal }: Waiting): AsyncGenerator<NodeStatus> {
     const watcher: Watcher = { isNew: !this.#isOver, wake: () => {} }
     const wake = (): void => watcher.wake()

@@ -12,7 +12,7 @@ export class Writes {
   #isBusy = false
   #toCompact: Position | null = null
 
-  /** If work passed to `spawn` fails, the node fails. */
+  /** `spawn` runs a background task, and stops the node if the task fails. */
   constructor(storage: Storage, spawn: (work: Promise<unknown>) => void) {
     this.#storage = storage
     this.#spawn = spawn
@@ -23,7 +23,7 @@ export class Writes {
     this.#next()
   }
 
-  /** Compacts the log up to `position`. Several waiting compactions are merged. */
+  /** Compacts the log up to `position`. Queued compactions are coalesced. */
   compact(position: Position): void {
     const isWaiting = this.#toCompact !== null
     this.#toCompact = position

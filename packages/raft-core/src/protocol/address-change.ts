@@ -5,12 +5,12 @@ import { changeMembership } from './membership-change.ts'
 import { membership, type RaftState } from './state.ts'
 
 /**
- * Members that restart at another address. Addresses are part of the membership, so a change needs
- * a log entry: the member reports its new address to the leader until the membership contains it.
- * Until then the node finds the member's address by itself: see addresses.ts.
+ * Handles members that restart at a new address. Addresses are part of the membership, so a change
+ * requires a log entry. The member reports its address to the leader until the membership is
+ * updated. See addresses.ts for how it is reached in the meantime.
  */
 
-/** Once per tick: reports this node's address if the membership has another one. */
+/** Reports this node's address if it differs from the membership. Called on every tick. */
 export function reportAddress(raft: RaftState): void {
   const { id, address, leader, term } = raft
   if (address === null || leader === null || !hasOtherAddress(raft, id, address)) return
@@ -27,14 +27,14 @@ export function handleMoved(raft: RaftState, message: Moved): void {
 }
 
 /**
- * Refused while another membership change is in progress; the member then reports its address
- * again.
+ * Proposes an address change. If another membership change is in progress, this fails and the
+ * member retries.
  */
 function move(raft: RaftState, id: NodeId, address: string): void {
   changeMembership(raft, [{ type: 'move', peer: { id, address } }], null)
 }
 
-/** Whether the membership contains the member with another address. */
+/** Whether the membership lists a different address for this member. */
 function hasOtherAddress(raft: RaftState, id: NodeId, address: string): boolean {
   const known = membership(raft).peers.find((peer) => peer.id === id)
   return known !== undefined && known.address !== address

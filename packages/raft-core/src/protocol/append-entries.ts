@@ -15,15 +15,14 @@ import { continueTransfer, extendTransfer } from './transfer.ts'
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * A leader's log contains all committed entries (§5.4.3). One that lacks any leads another cluster
- * or has lost data.
+ * A leader has all committed entries (§5.4.3), so a conflict means a cluster mismatch or data loss.
  */
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
 
 // The leader's side.
 
-/** Sends consecutive entries from `peer.nextIndex` on, or none, with the commit index. */
+/** Sends zero or more entries starting at `peer.nextIndex`, along with the commit index. */
 export function sendAppend(raft: RaftState, peer: Progress, entries: readonly Entry[]): void {
   const prevIndex = peer.nextIndex - 1
   const { commitIndex } = raft
@@ -74,18 +73,18 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
  */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
-  // The reply is outdated if the entry was accepted since, or if it does not belong to the last
+  // A rejection is stale if the entry has since been accepted, or if it is not for the latest
   // probe.
   const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
-  // Before its first index the leader has no terms to compare: the follower needs a snapshot.
+  // The leader cannot compare terms in the compacted range, so the follower needs a snapshot.
   const isCompacted = start < raft.log.compacted.index
   const agreed = isCompacted ? start : raft.log.agreementBefore(start, hint.term).index
   becomeProbe(peer, agreed + 1)
 }
 
-// The follower's side. The term rule has run, and the sender is the leader.
+// Follower side. The term was already checked, and the sender is the leader.
 
 /** AppendEntries RPC, receiver (Fig. 2, steps 2 to 5). */
 export function handleAppendEntries(raft: RaftState, message: AppendEntries): void {
@@ -93,7 +92,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // Committed entries match in all logs, also those that are compacted here.
+    // Committed entries match in all logs, even if they are compacted on this node.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = dropKnown(raft, entries)
@@ -109,8 +108,9 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
 }
 
 /**
- * Returns the entries from the first one that is missing here or has another term (steps 3 and 4).
- * The log already has those before it, so a delayed or duplicate message truncates nothing.
+ * Skips entries that are already in the log, and returns the rest from the first missing or
+ * conflicting entry (steps 3 and 4). A delayed or duplicate message therefore never truncates the
+ * log.
  */
 function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
   const { log } = raft

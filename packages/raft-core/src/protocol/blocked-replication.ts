@@ -5,9 +5,10 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Heartbeats do not queue behind entries, so they can prevent an election although no entry arrives,
- * for example on a path that drops large packets. Time alone cannot distinguish that from a slow link.
- * But a slow link loses nothing, whereas a blocked connection fails again after every reconnect.
+ * Detects blocked replication. Heartbeats bypass the entry queue, so they can suppress elections
+ * even when no entries get through, for example on a path that drops large packets. A timeout
+ * cannot distinguish this from a slow link, but message loss can: only a blocked connection keeps
+ * failing after each reconnect.
  */
 
 /** Losses must span this many election timeouts, because one outage causes several reports. */
@@ -15,7 +16,7 @@ const BLOCKED_TIMEOUTS = 3
 /** The former leader has the longest log, so it delays its campaign to let another node win. */
 const CAMPAIGN_DELAY_TIMEOUTS = 3
 
-/** The transport has lost messages to this peer. Snapshot transfers have their own stall detection. */
+/** Records message loss to a peer. Snapshot transfers have their own stall detection. */
 export function noteLoss({ log, options }: RaftState, peer: Progress): void {
   const awaitsEntries = peer.matchIndex < log.lastIndex && peer.nextIndex > log.compacted.index
   if (!awaitsEntries || !isResponsive(peer, options)) return

@@ -19,12 +19,15 @@ export function isActive(raft: RaftState, peer: Progress): boolean {
   return hasRepliedWithin(raft, peer, raft.electionElapsed)
 }
 
-/** Whether the peer has replied since the quorum check before the last one. */
+/** Whether the peer replied in the current or previous quorum check interval. */
 export function isRecentlyActive(raft: RaftState, peer: Progress): boolean {
   return hasRepliedWithin(raft, peer, raft.electionElapsed + raft.options.electionTicks)
 }
 
-/** No ticks pass while this process is paused, so after a pause only replies to a new round count. */
+/**
+ * Ticks stop while the process is paused, so after a pause only replies to a new heartbeat round
+ * count as recent.
+ */
 function hasRepliedWithin(raft: RaftState, peer: Progress, ticks: number): boolean {
   return peer.silentTicks <= ticks && peer.ackedRound >= raft.confirmingRound
 }

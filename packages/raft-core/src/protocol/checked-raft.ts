@@ -13,10 +13,10 @@ import {
 } from './raft.ts'
 
 /**
- * The protocol with invariant checks after every input: is the state valid, and is the transition
- * from the previous state valid? If not, the input throws {@link InvariantError}.
+ * A protocol variant that validates the state and the state transition after every input, and
+ * throws {@link InvariantError} on a violation.
  *
- * For tests and simulations: an error is reported where it occurs, not where it has consequences.
+ * Intended for tests and simulations, where it detects bugs at their source.
  */
 export class CheckedRaft extends Raft {
   #before: Summary
@@ -28,7 +28,7 @@ export class CheckedRaft extends Raft {
     this.#before = summarize(stateOf(this))
   }
 
-  /** Checks the state after an input, and passes the result of the input on. */
+  /** Checks the invariants, then returns its argument unchanged. */
   #checked<Answer>(answer: Answer): Answer {
     const state = stateOf(this)
     checkState(state)

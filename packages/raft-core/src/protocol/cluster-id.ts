@@ -5,20 +5,19 @@ import { ignore, send } from './effects.ts'
 import { membership, type RaftState } from './state.ts'
 
 /**
- * The cluster id: protects against messages between clusters.
+ * Cluster ids prevent nodes from accepting messages from another cluster.
  *
- * The logs of two clusters can have equal terms and lengths but different commands, and Raft's
- * consistency check would accept them. So every cluster has a random id. The first leader generates
- * it and writes it into its no-op, directly after the founding membership: it is committed like any
- * other entry, so two candidates at the start cannot produce two ids. A node that joins later
- * learns it from the leader. Clusters created by versions without cluster ids have none, and accept
- * every node.
+ * Two clusters can have logs with equal terms and lengths but different commands, which Raft's
+ * consistency check would not detect. The first leader therefore generates a random id and stores
+ * it in its no-op, directly after the initial membership. The id is committed like any other entry,
+ * so competing candidates cannot establish two ids. Nodes that join later get it from the leader.
+ * Clusters created before cluster ids existed have none, and accept any node.
  */
 const CLUSTER_ID_INDEX: LogIndex = 2
 
 const NO_DATA = new Uint8Array(0)
 
-/** The data of a new leader's no-op: the first one of a cluster contains the cluster id. */
+/** Returns the payload of a new leader's no-op. A cluster's first no-op contains the cluster id. */
 export function noOpData(raft: RaftState): Uint8Array {
   if (raft.log.lastIndex + 1 !== CLUSTER_ID_INDEX) return NO_DATA
   return encodeClusterId(1 + Math.floor(raft.random() * (Number.MAX_SAFE_INTEGER - 1)))
@@ -30,7 +29,10 @@ export function readClusterId(raft: RaftState, { index, type, data }: Entry): vo
     setClusterId(raft, data.length === 0 ? null : decodeClusterId(data))
 }
 
-/** The log was truncated: another leader may have written a different cluster id. */
+/**
+ * Discards the cluster id if its entry was truncated, because another leader may have written a
+ * different id.
+ */
 export function dropClusterId(raft: RaftState, from: LogIndex): void {
   if (from <= CLUSTER_ID_INDEX) setClusterId(raft, null)
 }
@@ -46,7 +48,7 @@ export function ownCluster(raft: RaftState): { readonly clusterId?: ClusterId } 
   return clusterId === null ? {} : { clusterId }
 }
 
-/** A node that does not know its cluster id adopts that of the leader it follows. */
+/** Adopts the leader's cluster id if this node does not have one yet. */
 export function learnClusterId(raft: RaftState, message: Message): void {
   const clusterId = clusterIdIn(message)
   if (clusterId !== null && clusterIdOf(raft) === null) setClusterId(raft, clusterId)
@@ -71,8 +73,8 @@ function clusterIdIn(message: Message): ClusterId | null {
 }
 
 /**
- * Drops a message from another cluster and tells its sender. This node keeps running: its own
- * cluster may need it.
+ * Drops a message from another cluster and notifies the sender. This node keeps running, because
+ * its own cluster may need it.
  */
 export function rejectForeign(raft: RaftState, message: Message): void {
   const { id, term } = raft
@@ -84,8 +86,7 @@ export function rejectForeign(raft: RaftState, message: Message): void {
 }
 
 /**
- * Marks a member whose node belongs to another cluster, until it sends a message as a member of
- * this one.
+ * Flags a member as having a cluster id mismatch, until it sends a valid message for this cluster.
  */
 function markForeign(raft: RaftState, id: NodeId): void {
   if (raft.foreignMembers.has(id) || !membership(raft).peers.some((peer) => peer.id === id)) return

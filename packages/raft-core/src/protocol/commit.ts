@@ -9,8 +9,8 @@ import { membership, progressOf, type RaftState } from './state.ts'
 /**
  * Commits entries that are durable on a majority (Fig. 2, Rules for Servers, last rule).
  *
- * Computed from all matchIndexes each time: no second state to keep consistent, and it costs a few
- * nanoseconds.
+ * The index is recomputed from every matchIndex on each call. This takes a few nanoseconds, and
+ * avoids keeping derived state in sync.
  */
 export function advanceCommitIndex(raft: RaftState): void {
   assert(raft.role === 'leader', 'only a leader advances the commit index by counting replicas')
@@ -19,7 +19,7 @@ export function advanceCommitIndex(raft: RaftState): void {
   if (index >= raft.termStart) commitUpTo(raft, index)
 }
 
-/** The last entry that is durable on a voter. The leader counts itself like any other. */
+/** Returns the last durable index of a voter, which may be the leader itself. */
 function durableIndexOf(raft: RaftState, id: string): LogIndex {
   if (id === raft.id) return raft.log.stableIndex
   return progressOf(raft, id)?.matchIndex ?? 0
@@ -33,9 +33,9 @@ export function commitUpTo(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Sends the commit index to followers, one turn after it advanced: waiting clients get their reply
- * first, and an append in between carries the commit index at no cost. Returns whether any follower
- * still lacks it.
+ * Sends the commit index to followers one iteration after it advances. The delay lets client
+ * replies go out first, and lets the index piggyback on an append. Returns whether any follower
+ * still needs the update.
  */
 export function sendCommitIndex(raft: RaftState): boolean {
   const isFresh = raft.commitIndex > raft.commitAtLastTurn

@@ -12,21 +12,24 @@ export type { FetchWork, ReadOutcome } from './pending-effects.ts'
  * completion.
  */
 export interface Effects {
-  /** To send now, in this order. */
+  /** Messages to send immediately, in order. */
   readonly messages: readonly Message[]
   /**
-   * One batch to make durable, then reported by `appendDone`. Null while a write is in progress.
+   * A batch to persist; call `appendDone` once it is durable. Null while a write is in progress.
    */
   readonly append: AppendBatch | null
-  /** Entries to read from the storage for a follower, then reported by `entriesFetched`. */
+  /** Entries to read from the storage for a follower. Pass the result to `entriesFetched`. */
   readonly fetches: readonly FetchWork[]
-  /** Followers that need the newest snapshot; reported by `snapshotSent`. */
+  /** Followers that need the latest snapshot. Report each outcome with `snapshotSent`. */
   readonly snapshots: readonly NodeId[]
-  /** Reads with a known outcome. */
+  /** Completed read index requests. */
   readonly reads: readonly ReadOutcome[]
   /** The peers that the transport must connect to, or null if they have not changed. */
   readonly peers: readonly Peer[] | null
-  /** Low-priority effects remain: call `effects` again in another turn, even without new input. */
+  /**
+   * True if low-priority effects remain. Call `effects` again in the next iteration, even without
+   * new input.
+   */
   readonly more: boolean
 }
 
@@ -51,8 +54,8 @@ export function sendWhenDurable(raft: RaftState, message: Message): void {
 }
 
 /**
- * The newest reply replaces earlier ones to the same leader or candidate. So the number of held
- * messages stays bounded, however slow the disk is.
+ * Defers a message, replacing earlier replies to the same leader or candidate. This bounds the
+ * queue, however slow the disk is.
  */
 function hold(held: Message[], message: Message): void {
   const at = held.findIndex((earlier) => supersedes(message, earlier))
@@ -72,7 +75,7 @@ export function ignore(raft: RaftState, message: Message, why: string): void {
   })
 }
 
-/** Takes all pending effects out of the protocol. */
+/** Returns and clears all pending effects. */
 export function takeEffects(raft: RaftState, rest: Pick<Effects, 'peers' | 'more'>): Effects {
   const { effects } = raft
   const append = effects.writing === null && isUnsaved(raft) ? takeWrite(raft) : null
@@ -126,8 +129,8 @@ function takeWrite(raft: RaftState): AppendBatch {
 }
 
 /**
- * The write in progress is durable: sends the messages held for it. Returns the term and vote that
- * it made durable.
+ * Completes the current write and releases the messages that were waiting for it. Returns the
+ * persisted term and vote.
  */
 export function finishWrite(raft: RaftState): {
   readonly term: Term

@@ -10,7 +10,7 @@ import { ownAddress, type RaftState, statedPriority } from './state.ts'
 
 // The leader's side.
 
-/** Sends all followers the commit index and a round to acknowledge (§5.2). */
+/** Sends a heartbeat with the commit index and round number to all followers (§5.2). */
 export function broadcastHeartbeat(raft: RaftState): void {
   for (const peer of raft.peers) sendHeartbeat(raft, peer)
 }
@@ -30,7 +30,7 @@ function sendHeartbeat(raft: RaftState, peer: Progress): void {
   })
 }
 
-/** One tick for one peer; sends the heartbeat if it is due and needed. */
+/** Advances a peer's timers, and sends a heartbeat if one is due and needed. */
 export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolean): void {
   const flows = isFlowing(raft, peer)
   if (isHeartbeatDue) {
@@ -42,8 +42,8 @@ export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolea
 }
 
 /**
- * Whether appends were sent and acknowledged during the last tick. Behind a backlog, they would
- * deliver the commit index later than a heartbeat.
+ * Whether appends were sent and acknowledged during the last tick, without a backlog. Backlogged
+ * appends would deliver the commit index later than a heartbeat.
  */
 function isFlowing({ options }: RaftState, peer: Progress): boolean {
   return (
@@ -52,10 +52,12 @@ function isFlowing({ options }: RaftState, peer: Progress): boolean {
 }
 
 /**
- * AppendEntries carries all that a heartbeat does, but its reply waits for the follower's disk. So
- * a steady flow of acknowledged appends replaces heartbeats only if no read waits for a round, if
- * `heartbeatTicks + 1 < electionTicks` (the last append may be one tick older than the heartbeat
- * would be), and without leases, which only heartbeats renew.
+ * AppendEntries can serve as a heartbeat, but its reply waits for the follower's disk. A steady
+ * stream of acknowledged appends therefore replaces heartbeats only if:
+ *
+ * - No read is waiting for a heartbeat round.
+ * - `heartbeatTicks + 1 < electionTicks`, because the last append may be one tick old.
+ * - Leases are disabled, because only heartbeats renew them.
  */
 function needsHeartbeat({ reads, confirmingRound, options }: RaftState): boolean {
   if (reads.pending.length > 0 || confirmingRound > 0) return true
@@ -67,13 +69,13 @@ export function handleHeartbeatReply(raft: RaftState, message: HeartbeatReply): 
   if (peer !== null) extendLease(raft, peer, message)
 }
 
-// The follower's side. The term rule has run, and the sender is the leader.
+// Follower side. The term was already checked, and the sender is the leader.
 
 /**
- * A heartbeat carries no entries, and its commit index covers only entries that this node has
- * acknowledged. The reply leaves at once, without waiting for the disk: it states that this node
- * follows no newer leader at this moment, which stays true after a crash. So a read does not wait
- * for this node's disk.
+ * Handles a heartbeat, which has no entries and only commits entries that this node has
+ * acknowledged. The reply is sent immediately, so reads never wait for this node's disk. This is
+ * safe because the reply only confirms that the node had no newer leader at that moment, which a
+ * crash cannot change.
  */
 export function handleHeartbeat(raft: RaftState, message: Heartbeat): void {
   adoptCommitIndex(raft, message)

@@ -51,7 +51,7 @@ export class Inflight {
     this.#totalBytes += bytes
   }
 
-  /** The follower has acknowledged all entries up to `index`. */
+  /** Frees the in-flight messages acknowledged up to `index`. */
   acknowledge(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndex[this.#start] as LogIndex) <= index) {
       this.#totalBytes -= this.#bytes[this.#start] as number

@@ -11,8 +11,8 @@ import { progressOf, type RaftState } from './state.ts'
 // The leader's side.
 
 /**
- * The follower needs entries that are compacted (§7). An inactive follower gets its snapshot after
- * it replies again.
+ * Requests a snapshot for a follower that needs compacted entries (§7). For an inactive follower,
+ * this is deferred until it responds again.
  */
 export function requestSnapshot(raft: RaftState, peer: Progress): void {
   if (!isActive(raft, peer)) return
@@ -37,8 +37,8 @@ export function announceSnapshot(
 }
 
 /**
- * The transfer has ended. After a failure the follower is in `probe` and waits, so that its next
- * heartbeat reply starts the next attempt.
+ * Handles the outcome of a snapshot transfer. After a failure, the follower is paused in the
+ * `probe` state, and its next heartbeat reply triggers a retry.
  */
 export function handleSnapshotSent(raft: RaftState, to: NodeId, received: boolean): void {
   const peer = progressOf(raft, to)
@@ -49,8 +49,8 @@ export function handleSnapshotSent(raft: RaftState, to: NodeId, received: boolea
 }
 
 /**
- * The log may be compacted up to this index: followers that receive a snapshot need the entries
- * after it.
+ * The highest index that can be compacted without dropping entries that a snapshot receiver will
+ * need.
  */
 export function compactableIndex(raft: RaftState): LogIndex {
   let index = Number.POSITIVE_INFINITY
@@ -62,8 +62,8 @@ export function compactableIndex(raft: RaftState): LogIndex {
 // The follower's side.
 
 /**
- * Whether this node needs the snapshot. If not, the reply tells the leader how far this log
- * matches.
+ * Returns whether this node needs the snapshot. If not, replies to the leader with the matching log
+ * index.
  */
 export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   if (message.term < raft.term || isForeign(raft, message)) return false
@@ -73,8 +73,9 @@ export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolea
 }
 
 /**
- * The snapshot is durable. Unless the log contains its last entry, the snapshot replaces the whole
- * log (Fig. 13, steps 6 and 7). Returns whether the state machine must restore it.
+ * Installs a snapshot once it is durable. The snapshot replaces the entire log, unless the log
+ * contains its last entry (Fig. 13, steps 6 and 7). Returns whether the state machine must be
+ * restored.
  */
 export function installSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   const { position, membership, membershipIndex } = message.meta

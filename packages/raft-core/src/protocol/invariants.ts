@@ -4,12 +4,12 @@ import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Invariants of one node, for each state and for each transition: the part of Figure 3 that a
- * single node can check. Tests check all of them after every input; a production node asserts
- * single ones in the code that could violate them.
+ * State and transition invariants from Figure 3 that a single node can check. Tests check all of
+ * them after every input. In production, individual invariants are asserted where they could be
+ * violated.
  */
 
-/** The part of a state that is needed to check the next one. */
+/** The state fields needed to validate the next transition. */
 export interface Summary {
   readonly term: Term
   readonly votedFor: NodeId | null
@@ -26,7 +26,6 @@ export interface Summary {
 
 export function summarize(raft: Readonly<RaftState>): Summary {
   const { log, commitIndex } = raft
-  // A snapshot replaces only committed entries.
   assert(commitIndex >= log.compacted.index, 'a snapshot covers only committed entries')
   return {
     term: raft.term,
@@ -151,7 +150,7 @@ export function checkStep(before: Summary, after: Readonly<RaftState>): void {
   assert(after.now >= before.now, 'time never decreases')
   checkEntryStays(before.commit, after, 'a committed entry never changes')
   if (before.isLeader && after.term === before.term)
-    // A leader that steps down within its term keeps its log too, until a message of a later term.
+    // This also holds after a leader steps down, until it receives a message with a higher term.
     checkEntryStays(before.lastLog, after, 'a leader only appends to its log')
   if (before.isLeader && after.role === 'leader') {
     assert(after.term === before.term, 'a leader leads only one term')

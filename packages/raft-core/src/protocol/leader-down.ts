@@ -14,18 +14,18 @@ import { becomeFollower } from './roles.ts'
 import { isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
 
 /**
- * An election without the election timeout, when the transport reports that the leader's process has
- * ended. The report only starts a pre-vote (thesis 9.6), so safety does not depend on it, and a
- * follower that is wrong is outvoted by those that still hear from the leader.
+ * Fast failover: skips the election timeout when the transport reports that the leader's process
+ * exited. The report only triggers a pre-vote (thesis 9.6), so it does not affect safety. After a
+ * false report, followers that are still in contact with the leader reject the pre-vote.
  *
- * All followers get the report at nearly the same moment, so no randomized timeout keeps them from
- * splitting the vote (§5.2). Their rank does: the more up-to-date log, then the higher priority,
- * then the lower id.
+ * All followers get the report almost simultaneously, so randomized timeouts cannot prevent a split
+ * vote (§5.2). Candidates are ranked instead: by most up-to-date log, then highest priority, then
+ * lowest id.
  */
 
 /**
- * The transport reports that this peer is down. Without a pre-vote, one false report would depose
- * the leader; and `forgetLeader` refuses to break a leader lease.
+ * Handles a report that a peer is down. Fast failover requires pre-vote, or one false report could
+ * depose the leader. `forgetLeader` ensures that no leader lease is violated.
  */
 export function handlePeerDown(raft: RaftState, peer: NodeId): void {
   if (peer !== raft.leader || !raft.options.preVote || !forgetLeader(raft)) return
@@ -33,9 +33,9 @@ export function handlePeerDown(raft: RaftState, peer: NodeId): void {
 }
 
 /**
- * The transport reports that it reaches this peer. A node that has found no leader since its start
- * supposes that all were down. Once the term has changed, an election is under way or over, and
- * another would only disturb it.
+ * Handles a report that a peer is reachable. A node that has seen no leader since startup assumes a
+ * full cluster restart, and campaigns. It does not campaign if the term has changed, because that
+ * would disrupt an ongoing or completed election.
  */
 export function handlePeerUp(raft: RaftState, peer: NodeId): void {
   if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
@@ -50,20 +50,26 @@ function campaignByRank(raft: RaftState): void {
   campaign(raft)
 }
 
-/** Ranks count for one election timeout: the node with the highest may be unable to win. */
+/**
+ * Ends ranked voting after one election timeout, because the top-ranked node may be unable to win.
+ */
 export function tickLeaderDown(raft: RaftState): void {
   if (raft.leaderDown === null) return
   raft.leaderDown.ticksLeft -= 1
   if (raft.leaderDown.ticksLeft === 0) raft.leaderDown = null
 }
 
-/** Of two nodes that campaign because the leader is down, one yields and the other asks again. */
+/**
+ * Breaks the tie between two nodes that campaign during fast failover. The lower-ranked node
+ * yields, and the other resends its request.
+ */
 export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
   if (raft.leaderDown?.term !== message.term || message.term !== raft.term)
     return handlePreVote(raft, message)
   if (outranks(raft, message)) {
     answerPreVote(raft, message, 'a better candidate campaigns')
-    // The sender may have refused this node before it knew that the leader is down.
+    // Resend the request, because the sender may have rejected it before detecting that the leader
+    // is down.
     if (raft.role === 'pre-candidate') requestPreVote(raft, message.from)
   } else {
     becomeFollower(raft, raft.term, null)
@@ -71,7 +77,10 @@ export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
   }
 }
 
-/** Both rivals must get the same result, so priorities count only if the message has one. */
+/**
+ * Whether this node outranks the sender. Both nodes must agree on the result, so priorities are
+ * compared only if the message includes one.
+ */
 export function outranks(raft: RaftState, message: PreVote | RequestVote): boolean {
   const { log } = raft
   const { from, lastLog } = message

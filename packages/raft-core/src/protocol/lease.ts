@@ -40,7 +40,7 @@ export function holdsLease(raft: RaftState): boolean {
   return now < leaseStart(raft) + electionMs(raft) * (1 - options.maxClockDrift)
 }
 
-/** When the newest round whose replies extended the lease on a majority began. */
+/** The start time of the latest heartbeat round in which a majority extended the lease. */
 function leaseStart(raft: RaftState): number {
   const promised = quorumValue(membership(raft), (id) =>
     id === raft.id ? raft.reads.round : (progressOf(raft, id)?.leaseRound ?? 0),
@@ -49,8 +49,8 @@ function leaseStart(raft: RaftState): number {
 }
 
 /**
- * Ignores a follower whose election timeout is shorter than this leader's: its promise does not
- * cover the lease.
+ * Counts a heartbeat reply towards the lease. Followers with a shorter election timeout are
+ * ignored, because they could vote before the lease expires.
  */
 export function extendLease(raft: RaftState, peer: Progress, message: HeartbeatReply): void {
   const { round } = message
@@ -59,8 +59,9 @@ export function extendLease(raft: RaftState, peer: Progress, message: HeartbeatR
 }
 
 /**
- * Called before TimeoutNow is sent: votes for the transferee are granted despite the lease (thesis
- * 3.10). TimeoutNow may arrive at any later time, so the leader gets no lease again in this term.
+ * Disables the lease before TimeoutNow is sent, because nodes vote for the transferee regardless of
+ * the lease (thesis 3.10). TimeoutNow can be delayed arbitrarily, so the lease stays disabled for
+ * the rest of the term.
  */
 export function disableLease(raft: RaftState): void {
   raft.lease.isDisabled = true
@@ -68,19 +69,19 @@ export function disableLease(raft: RaftState): void {
 
 // The follower's side.
 
-/** A message of a leader arrived: from now on this node grants no vote for an election timeout. */
+/** Records leader contact. This node will not vote for the next election timeout. */
 export function grantLease(raft: RaftState): void {
   raft.leaderContactAt = raft.now
 }
 
-/** For how long this node grants no vote; part of every heartbeat reply. 0 without leases. */
+/** The lease duration that this node grants in heartbeat replies, or 0 if leases are disabled. */
 export function promiseMs(raft: RaftState): number {
   return raft.options.reads === 'lease' ? electionMs(raft) : 0
 }
 
 /**
- * Whether a leader may hold a lease that this node has granted. A newer term or a lost leader does
- * not end it earlier.
+ * Whether a lease granted by this node may still be valid. Neither a higher term nor losing the
+ * leader revokes it.
  */
 export function isLeaseGranted(raft: RaftState): boolean {
   return raft.now < raft.leaderContactAt + promiseMs(raft)

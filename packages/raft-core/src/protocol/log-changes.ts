@@ -6,9 +6,8 @@ import { trackPeers } from './peers.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Changes of the log with their consequences: a membership is in effect from its append until its
- * truncation (§6), and a write in progress makes fewer entries durable if the log is truncated
- * meanwhile.
+ * Log mutations and their side effects. A membership takes effect when appended, and is reverted if
+ * truncated (§6). Truncation also lowers the index that an in-flight write makes durable.
  */
 
 /** Appends to the log. A membership among the entries takes effect at once (§6). */
@@ -45,7 +44,7 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
   raft.trace?.({ type: 'entries-truncated', node: raft.id, term: raft.term, from: index })
 }
 
-/** Replaces the log by a snapshot. The write in progress makes no entry of the new log durable. */
+/** Replaces the log with a snapshot. An in-flight write no longer advances the durable index. */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)
   raft.effects.reset = position

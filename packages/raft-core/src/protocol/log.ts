@@ -9,7 +9,7 @@ import { TermRuns } from './term-runs.ts'
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
-/** The size of an entry with this data for every limit on entries in memory. */
+/** The accounted size of an entry with this payload, used for all memory limits. */
 export function entryBytes(data: Uint8Array): number {
   return data.length + ENTRY_OVERHEAD_BYTES
 }
@@ -41,7 +41,7 @@ export class Log {
   /** The last entry that is durable on this node. */
   #stableIndex: LogIndex
 
-  /** The last slice: followers that keep up all need the same one, and share it. */
+  /** Caches the last slice, because up-to-date followers all request the same range. */
   #slice: readonly Entry[] = NO_ENTRIES
 
   constructor(stored: Stored) {
@@ -104,8 +104,9 @@ export class Log {
   }
 
   /**
-   * The last position where this log may match another log that has `term` at `index`: the last one
-   * up to `index` whose term is not later. Skips a whole term per probe (§5.3, end).
+   * Finds the last position at which this log may match a log that has `term` at `index`: the
+   * highest index up to `index` whose term is at most `term`. This skips a whole term per probe
+   * (end of §5.3).
    */
   agreementBefore(index: LogIndex, term: Term): Position {
     const end = Math.min(index, this.#lastIndex)
@@ -179,7 +180,10 @@ export class Log {
     return to <= start ? 0 : this.#bytesBefore(to) - this.#bytesBefore(start)
   }
 
-  /** The entries in [from, to), which are in the window, up to `maxBytes` but at least one. */
+  /**
+   * Returns the in-memory entries in [from, to), limited to `maxBytes` but always at least one
+   * entry.
+   */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     assert(from >= this.#windowStart && to <= this.#lastIndex + 1, 'slices are within the window')
     if (from >= to) return NO_ENTRIES

@@ -55,8 +55,9 @@ export function continueChange(raft: RaftState): void {
 }
 
 /**
- * A leader that is no longer a voter leads until its removal is committed, without counting itself
- * (thesis 4.2.2). Then it transfers leadership, or steps down if no voter can take over.
+ * A leader that is no longer a voter stays leader until the change commits, but does not count
+ * towards the quorum (thesis 4.2.2). It then transfers leadership, or steps down if there is no
+ * successor.
  */
 function leaveLeadership(raft: RaftState): void {
   if (startTransfer(raft, null) === null) becomeFollower(raft, raft.term, null)
@@ -66,7 +67,7 @@ function appendMembership(raft: RaftState, next: Membership): LogIndex {
   const index = raft.log.lastIndex + 1
   const data = encodeMembership(next)
   appendToLog(raft, [{ index, term: raft.term, type: 'membership', data }])
-  // With the removed voters gone, the remaining replies may be a majority.
+  // After voters are removed, the replies received so far may already form a quorum.
   confirmReads(raft)
   return index
 }

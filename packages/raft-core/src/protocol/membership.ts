@@ -17,9 +17,9 @@ interface IndexedMembership {
 }
 
 /**
- * The memberships from the last applied one on, oldest first. The newest is in effect from the
- * moment its entry is appended, committed or not (§6); if the entry is truncated, the one before it
- * is in effect again.
+ * The last applied membership and all later ones, oldest first. The latest takes effect as soon as
+ * it is appended, even before it commits (§6). Truncating its entry reverts to the previous
+ * membership.
  */
 export class MembershipHistory {
   readonly #memberships: IndexedMembership[]
@@ -70,7 +70,7 @@ export class MembershipHistory {
     this.#memberships.push({ index, membership })
   }
 
-  /** Discards the memberships of truncated entries, which may be several. */
+  /** Discards the memberships of all truncated entries. */
   truncate(index: LogIndex): void {
     while (this.currentIndex >= index) {
       assert(this.#memberships.length > 1, 'a committed membership is never truncated')
@@ -78,7 +78,7 @@ export class MembershipHistory {
     }
   }
 
-  /** Discards the memberships that were replaced at or before `index`, which is applied. */
+  /** Discards memberships that were superseded at or before the applied `index`. */
   forgetBefore(index: LogIndex): void {
     while (
       this.#memberships.length > 1 &&

@@ -9,8 +9,8 @@ import {
 /** Computes the next membership (§6), as pure functions. */
 
 /**
- * The membership after `changes`, joint if they change more than one voter; or the reason to refuse
- * them.
+ * Returns the membership after `changes`, or the reason they are invalid. The result is a joint
+ * membership if more than one voter changes.
  */
 export function applyChanges(
   current: Membership,
@@ -54,8 +54,8 @@ function refusalOf(change: MembershipChange, state: Current): string | null {
     case 'add-learner': {
       const { id } = change.peer
       if (voters.has(id) || learners.has(id)) return `${id} is already a member`
-      // A new node with this id would not know the votes of the old one, and could receive its
-      // messages.
+      // A new node reusing this id would lack the old node's voting record, and could receive
+      // messages meant for it.
       return removed.has(id) ? `${id} was removed, and node ids cannot be reused` : null
     }
     case 'promote-learner':
@@ -95,7 +95,7 @@ function assemble(
   }
 }
 
-/** The removed peers, old and new, limited to the newest `MAX_REMOVED`. */
+/** Returns the updated list of removed peers, limited to the latest `MAX_REMOVED`. */
 export function removedFrom(current: Membership, members: ReadonlySet<NodeId>): readonly Peer[] {
   const leaving = current.peers.filter((peer) => !members.has(peer.id))
   return leaving.length === 0
@@ -104,8 +104,8 @@ export function removedFrom(current: Membership, members: ReadonlySet<NodeId>): 
 }
 
 /**
- * The membership after joint consensus: both majorities have committed the joint one, so the old
- * voters leave (§6).
+ * Returns the final membership without the outgoing voters, for use once the joint membership is
+ * committed (§6).
  */
 export function leaveJoint(joint: Membership): Membership {
   const members = new Set([...joint.voters, ...joint.learners])

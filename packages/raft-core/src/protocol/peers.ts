@@ -6,9 +6,9 @@ import { acknowledgeRound } from './read-index.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * One {@link Progress} for each other node of the membership in effect, in the order of their ids.
- * Peers that stay keep theirs. Removed peers are replicated to for a while longer, so that they
- * learn of their removal.
+ * Maintains one {@link Progress} per peer in the current membership, sorted by id. Existing peers
+ * keep their progress. Replication to removed peers continues briefly, so that they receive their
+ * removal entry.
  */
 export function trackPeers(raft: RaftState): void {
   const next = raft.log.lastIndex + 1
@@ -26,9 +26,7 @@ export function trackPeers(raft: RaftState): void {
   raft.peers = [...staying, ...known.values()]
 }
 
-/**
- * After their removal is committed, removed peers are replicated to for one more election timeout.
- */
+/** Stops replicating to a removed peer one election timeout after its removal commits. */
 export function tickLeaving(raft: RaftState): void {
   if (raft.memberships.currentIndex > raft.commitIndex) return
   if (raft.peers.every((peer) => peer.leavingTicks === 0)) return

@@ -2,12 +2,12 @@ import type { Message } from '../messages.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 
 /**
- * The effects pending between two turns.
+ * Effects accumulated between run loop iterations.
  *
- * A vote or an acknowledgement must not be sent before the state behind it is durable (thesis 3.8).
- * The protocol holds such messages here until the write completes, so that a driver cannot send one
- * too early. The same holds for refusals and for RequestVote: a candidate whose term is not durable
- * could campaign twice in the same term.
+ * A vote or acknowledgement must not be sent until the corresponding state is durable (thesis 3.8).
+ * The protocol holds such messages here until the write completes, so that a driver cannot send
+ * them early. This also applies to rejections and RequestVote, because a candidate whose term is
+ * not durable could campaign twice in the same term.
  */
 export interface PendingEffects {
   messages: Message[]
@@ -16,7 +16,9 @@ export interface PendingEffects {
   /** The write in progress, with the messages that depend on it. */
   writing: Writing | null
   hardStateChanged: boolean
-  /** The node id or cluster id in the storage is outdated: the next write includes them. */
+  /**
+   * True if the stored node id or cluster id is outdated, and must be included in the next write.
+   */
   ownerChanged: boolean
   savedCommitIndex: LogIndex
   reset: Position | null
@@ -27,14 +29,14 @@ export interface PendingEffects {
 }
 
 interface Writing {
-  /** Its duration so far. */
+  /** Ticks since the write started. */
   ticks: number
   readonly term: Term
   readonly votedFor: NodeId | null
   /** The last entry that this write makes durable; lowered if the log is truncated meanwhile. */
   lastIndex: LogIndex
   readonly held: readonly Message[]
-  /** Messages created after the write began that depend on no later write. */
+  /** Messages created after this write started that can be sent as soon as it completes. */
   readonly late: Message[]
 }
 
@@ -63,8 +65,8 @@ export interface FetchWork {
 }
 
 /**
- * The read may be served after `index` is applied; -1 if its read index was lost and must be
- * requested again.
+ * The result of a read index request. The read can be served once `index` is applied. An index of
+ * -1 means that the request failed and must be retried.
  */
 export interface ReadOutcome {
   readonly id: number

@@ -9,25 +9,39 @@ import { membership, ownPriority, type RaftState } from './state.ts'
 import { priorityAsSuccessor, rankSuccessors, startTransfer } from './transfer.ts'
 
 /**
- * Leader priority, by leadership transfer (thesis 3.10). A follower states its priority in every
- * reply, and the leader hands over to a voter with a higher one. No vote depends on a priority, so
- * neither does safety, and the node with the newest log can always be elected.
+ * Implements leader priority through leadership transfer (thesis 3.10). Followers report their
+ * priority in every reply, and the leader transfers leadership to a higher-priority voter. Votes do
+ * not depend on priority, so safety is unaffected and the most up-to-date node can always be
+ * elected.
  */
 
-/** For how many election timeouts a successor must have followed without a break. */
+/**
+ * Probation period, in election timeouts: how long a follower must be stable before leadership is
+ * transferred to it.
+ */
 const PROBATION_TIMEOUTS = 5
-/** The same if the leader has priority 0. */
+/** Probation period when the leader has priority 0. */
 const SHORT_PROBATION_TIMEOUTS = 1
-/** Each recent take-over of a node doubles its probation, up to this many election timeouts. */
+/**
+ * Maximum probation period, in election timeouts. Each recent transfer to a node doubles its
+ * probation.
+ */
 const MAX_PROBATION_TIMEOUTS = 320
-/** For how many election timeouts a take-over is recent: longer than any probation. */
+/**
+ * How long transfer attempts are tracked, in election timeouts. Exceeds the maximum probation
+ * period.
+ */
 const MEMORY_TIMEOUTS = 600
-/** A take-over has succeeded if its node leads after this many election timeouts. */
+/**
+ * A transfer counts as successful if the target is still leader after this many election timeouts.
+ */
 const SUCCESS_TIMEOUTS = 60
 
 // The leader's side.
 
-/** Hands leadership to the best voter that has a higher priority and has passed its probation. */
+/**
+ * Transfers leadership to the best higher-priority voter that has completed its probation period.
+ */
 export function tickPriority(raft: RaftState): void {
   const own = ownPriority(raft)
   for (const peer of raft.peers)
@@ -46,7 +60,9 @@ function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): 
   return state === 'replicate' && silentTicks < options.electionTicks
 }
 
-/** The caller of a membership change would not learn its outcome from another leader. */
+/**
+ * Transfers wait for membership changes to complete, or the caller would get an unknown outcome.
+ */
 function isSettled(raft: RaftState): boolean {
   if (refusesProposals(raft) !== null || !hasCommittedInTerm(raft)) return false
   const { currentIndex, current } = raft.memberships
@@ -59,16 +75,18 @@ function probation(raft: RaftState, { id }: Progress): number {
   return Math.min(timeouts, MAX_PROBATION_TIMEOUTS) * raft.options.electionTicks
 }
 
-// Every node.
+// All roles.
 
 /**
- * A node may crash whenever it leads, or reach the leader and no majority. Each attempt to make it
- * leader then costs an election, after which another node may lead. So all nodes count the attempts.
+ * Records a transfer attempt, for backoff. A node might crash whenever it becomes leader, or reach
+ * the leader but not a quorum. Each attempt then causes an election that any node may win, so every
+ * node tracks the attempts.
  */
 export function noteTakeOver(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
   const earlier = raft.takeOvers.get(id)
-  // The leader sees the attempt that it began once more, as a request for its vote.
+  // Avoid counting twice: the leader that started the transfer also receives the resulting vote
+  // request.
   if (earlier !== undefined && earlier.ticksAgo <= raft.options.electionTicks) return
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }
@@ -84,12 +102,12 @@ export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
 // The follower's side.
 
 /**
- * A node of priority 0 has a longer election timeout, so that others campaign first. It gives up
- * that delay when a candidate has an older log than its own: it may be the only one that can win.
+ * A node with priority 0 delays its campaign to let others go first. This cancels the delay when a
+ * candidate's log is behind, because this node may be the only one that can win.
  */
 export function noteOutdatedCandidate(raft: RaftState, { lastLog }: PreVote | RequestVote): void {
   if (ownPriority(raft) > 0 || raft.role === 'candidate' || hasActiveLeader(raft)) return
-  // The sender is no candidate: see `probeForRemoval`.
+  // Index 0 indicates a removal probe rather than a real candidate (see `probeForRemoval`).
   if (lastLog.index === 0) return
   if (!raft.log.isUpToDate(lastLog)) raft.electionElapsed = raft.electionTimeout
 }

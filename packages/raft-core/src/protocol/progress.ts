@@ -3,12 +3,11 @@ import type { LogIndex, Membership, NodeId } from '../types.ts'
 import { Inflight } from './inflight.ts'
 
 /**
- * How a leader replicates to one follower (thesis 10.2.1).
+ * The replication state of a follower (thesis 10.2.1).
  *
- * - `probe`: the leader does not know where the logs match and sends one message at a time to find
- *   out.
- * - `replicate`: the leader knows and pipelines messages within the in-flight window.
- * - `snapshot`: the entries that the follower needs are compacted; it receives a snapshot.
+ * - `probe`: the match index is unknown, so the leader sends one message at a time to find it.
+ * - `replicate`: the leader pipelines messages, up to the in-flight limit.
+ * - `snapshot`: the follower needs compacted entries, so the leader sends a snapshot.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
@@ -20,14 +19,14 @@ export interface Progress {
   matchIndex: LogIndex
   /** The next entry to send. */
   nextIndex: LogIndex
-  /** The highest commit index sent to it. */
+  /** The highest commit index sent to the follower. */
   sentCommit: LogIndex
-  /** `probe`: a message is in flight, so send no other. */
+  /** In the `probe` state, true while a message is in flight, which pauses sending. */
   probing: boolean
   readonly inflight: Inflight
   /**
-   * The id of the storage read in progress for this follower, or 0. The result of any other id is
-   * outdated.
+   * The id of the pending storage read for this follower, or 0. Results with any other id are
+   * stale.
    */
   fetching: number
   /** `snapshot`: the index of the snapshot being sent, or 0 before the transfer begins. */
@@ -36,43 +35,51 @@ export interface Progress {
   ackedRound: number
   /** The newest round whose reply extended the leader lease. */
   leaseRound: number
-  /** Ticks since its last reply. A new peer counts as having just replied. */
+  /** Ticks since the follower's last reply. Starts at 0 for a new peer. */
   silentTicks: number
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
-  /** `stalledTicks` at the first and the last loss since then: see blocked-replication.ts. */
+  /**
+   * The values of `stalledTicks` at the first and latest message loss in the current stall (see
+   * blocked-replication.ts).
+   */
   losses: { readonly first: number; readonly last: number } | null
-  /** Ticks since AppendEntries was last sent to it. */
+  /** Ticks since AppendEntries was last sent to the follower. */
   idleTicks: number
   /** Appends were sent and acknowledged during the previous tick: see heartbeat.ts. */
   wasFlowing: boolean
-  /** The priority that its last reply stated. */
+  /** The priority reported in the follower's last reply. */
   priority: number
-  /** For how many ticks it has followed without a break: see priority.ts. */
+  /** Consecutive ticks for which the follower has been stable (see priority.ts). */
   steadyTicks: number
-  /** Removed from the membership, and still replicated to for this many ticks; 0 for members. */
+  /** Remaining ticks of replication to a removed peer, or 0 for a current member. */
   leavingTicks: number
 }
 
 /** The status of a peer, as its leader sees it. */
 export interface PeerStatus {
   readonly id: NodeId
-  /** `leaving`: removed, but still replicated to, so that it learns of its removal. */
+  /**
+   * The peer's membership role. A `leaving` peer was removed, but still receives entries so that it
+   * can detect its removal.
+   */
   readonly part: 'voter' | 'learner' | 'leaving'
   readonly state: ProgressState
-  /** The highest entry known to be in its log. */
+  /** The highest index known to be replicated to the peer. */
   readonly matchIndex: LogIndex
-  /** The next entry to send; the entries between the two are in flight. */
+  /** The next index to send. Entries between `matchIndex` and this index are in flight. */
   readonly nextIndex: LogIndex
   /** AppendEntries messages in flight. */
   readonly inflightMessages: number
-  /** Entries in them, in bytes. */
+  /** Total size of the in-flight entries, in bytes. */
   readonly inflightBytes: number
-  /** Ticks since its last reply, or since this node became leader or the peer became a member. */
+  /**
+   * Ticks since the peer last replied. Starts at 0 when this node becomes leader or the peer joins.
+   */
   readonly silentTicks: number
-  /** It has replied within the last one or two election timeouts. */
+  /** Whether the peer replied within the last one to two election timeouts. */
   readonly active: boolean
-  /** Its node belongs to another cluster. A new member must start with an empty storage. */
+  /** True if the peer belongs to another cluster. A new member must start with empty storage. */
   readonly foreign?: boolean
 }
 
@@ -108,7 +115,7 @@ export function tickProgress(progress: Progress): void {
 
 const MAX_MISSED_HEARTBEATS = 2
 
-/** Whether it has replied just now. */
+/** Whether the peer replied recently. */
 export function isResponsive(
   { silentTicks }: Progress,
   { heartbeatTicks }: ProtocolOptions,

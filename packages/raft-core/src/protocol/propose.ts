@@ -9,11 +9,11 @@ export interface ProposeOutcome {
   readonly accepted: number
   /** The log position of the first command. */
   readonly first: Position
-  /** Why the others were rejected; null if all were accepted. */
+  /** Why the remaining commands were rejected, or null if all were accepted. */
   readonly why: Refusal | 'too much is uncommitted' | null
 }
 
-/** Released values, which programs compare: they stay as they are. */
+/** These strings are part of the public API and must not change. */
 type Refusal = 'not the leader' | 'leadership is being handed over' | 'leadership is in doubt'
 
 /**
@@ -40,7 +40,7 @@ export function propose(raft: RaftState, commands: readonly Uint8Array[]): Propo
   return { accepted: entries.length, first, why }
 }
 
-/** Why the node rejects every proposal now, or null if it accepts them. */
+/** Returns the reason that the node is rejecting all proposals, or null if it accepts them. */
 export function refusesProposals(raft: RaftState): Refusal | null {
   if (raft.role !== 'leader') return 'not the leader'
   if (raft.transfer !== null) return 'leadership is being handed over'

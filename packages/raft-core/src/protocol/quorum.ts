@@ -39,7 +39,7 @@ const scratch: number[] = []
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   const size = voters.length
   if (size === 0) return Number.POSITIVE_INFINITY
-  // Insertion sort, largest first: for a handful of voters nothing is faster.
+  // Insertion sort in descending order, which is fastest for a small number of voters.
   for (let filled = 0; filled < size; filled += 1) {
     const value = valueOf(voters[filled] as NodeId)
     let at = filled
@@ -49,6 +49,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     }
     scratch[at] = value
   }
-  // floor(n/2) + 1 voters have reached the value at place floor(n/2).
+  // A majority, floor(n/2) + 1 voters, has reached the value at index floor(n/2).
   return scratch[Math.floor(size / 2)] as number
 }

@@ -66,12 +66,12 @@ export function stateOf(raft: Raft): RaftState {
 }
 
 /**
- * The protocol of one node: inputs in, effects out. No clock, no randomness, no promise, no I/O.
+ * The Raft protocol for one node, as a pure, synchronous state machine that turns inputs into
+ * effects. It performs no I/O, and has no clock or randomness of its own.
  *
- * The driver calls the inputs in any order, then takes `effects()`, executes them, and reports
- * their completion by further inputs. Inputs never throw because of a peer's message; they throw
- * {@link InvariantError} if the state of this node is no longer correct, and then the node must
- * stop.
+ * The driver calls input methods in any order, executes the result of `effects()`, and reports
+ * completion through further inputs. A peer's message never causes an exception by itself. Inputs
+ * throw {@link InvariantError} if this node's state is invalid, in which case the node must stop.
  */
 export class Raft {
   readonly #raft: RaftState
@@ -90,42 +90,47 @@ export class Raft {
     this.#raft.startedInTerm = this.#raft.term
     restartElectionTimer(this.#raft)
     this.#raft.electionElapsed = init.options.initialElectionTickAdvance ?? 0
-    // The only voter needs no election timeout: no other node can be elected.
+    // A sole voter can campaign immediately, because no other node can be elected.
     if (isOnlyVoter(membership(this.#raft), init.id)) campaignNow(this.#raft)
   }
 
   // Inputs: time and network.
 
-  /** Monotonic time in milliseconds. Leases and pauses of the process are measured with it. */
+  /** Updates the monotonic time, in milliseconds. Used for leases and to detect process pauses. */
   clock(now: number): void {
     advanceClock(this.#raft, now)
   }
 
-  /** One tick has passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     tickRemovedSenders(this.#raft)
     for (const peer of this.#raft.peers) tickProgress(peer)
     tick(this.#raft)
   }
 
-  /** A message has arrived. */
+  /** Processes an incoming message. */
   step(message: ProtocolMessage): void {
     step(this.#raft, message)
   }
 
-  /** Messages to this peer are lost: probe its log again. */
+  /** Reports message loss to a peer, so that the leader probes its log again. */
   peerUnreachable(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
     if (peer !== null) noteLoss(this.#raft, peer)
     if (peer?.state === 'replicate') becomeProbe(peer, peer.matchIndex + 1)
   }
 
-  /** The process of this peer has ended: if it is the leader, campaign without waiting. */
+  /**
+   * Reports that a peer's process exited. If it was the leader, this node campaigns immediately.
+   */
   peerDown(id: NodeId): void {
     handlePeerDown(this.#raft, id)
   }
 
-  /** Messages to this peer begin to get through: repeat a probe or, after a start, campaign. */
+  /**
+   * Reports that a peer became reachable. A leader resends its probe, and a newly started node may
+   * campaign.
+   */
   peerUp(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
     if (peer?.state === 'probe') peer.probing = false
@@ -177,7 +182,7 @@ export class Raft {
     return forgetLeader(this.#raft)
   }
 
-  /** Replaces the options. `resolveOptions` or `changeOptions` has validated them. */
+  /** Replaces the options, which must come from `resolveOptions` or `changeOptions`. */
   reconfigure(options: ProtocolOptions): void {
     const raft = this.#raft
     raft.options = options
@@ -187,7 +192,7 @@ export class Raft {
 
   // Inputs: completed effects.
 
-  /** The write is durable. */
+  /** Reports that the pending write is durable. */
   appendDone(): void {
     const raft = this.#raft
     noteWriteDone(raft)
@@ -198,7 +203,7 @@ export class Raft {
     if (raft.role === 'candidate' && isOwnVote) countOwnVote(raft)
   }
 
-  /** The state machine has applied everything up to `index`. */
+  /** Reports that the state machine applied all entries up to `index`. */
   applied(index: LogIndex): void {
     const raft = this.#raft
     assert(index <= raft.commitIndex, 'only committed entries are applied')
@@ -210,7 +215,7 @@ export class Raft {
     raft.log.evict(raft.commitIndex, raft.options.maxWindowBytes)
   }
 
-  /** The entries of a fetch, or null if the storage no longer has them. */
+  /** Delivers the result of a fetch. Pass null if the storage no longer has the entries. */
   entriesFetched(id: number, entries: readonly Entry[] | null): void {
     handleFetched(this.#raft, id, entries)
   }
@@ -227,12 +232,18 @@ export class Raft {
     handleSnapshotSent(this.#raft, to, received)
   }
 
-  /** Call after `step`: whether to store the announced snapshot and then call `installSnapshot`. */
+  /**
+   * Returns whether the driver should store the offered snapshot and call `installSnapshot`. Call
+   * this after `step`.
+   */
   wantsSnapshot(message: InstallSnapshot): boolean {
     return wantsSnapshot(this.#raft, message)
   }
 
-  /** The snapshot is durable. Returns whether the state machine must be restored from it. */
+  /**
+   * Installs a snapshot once it is durable. Returns whether the state machine must be restored from
+   * it.
+   */
   installSnapshot(message: InstallSnapshot): boolean {
     return installSnapshot(this.#raft, message)
   }
@@ -251,7 +262,9 @@ export class Raft {
 
   // Outputs.
 
-  /** All pending effects. A leader first replicates to its followers. */
+  /**
+   * Returns and clears all pending effects. On the leader, first generates replication messages.
+   */
   effects(): Effects {
     const raft = this.#raft
     if (raft.role === 'leader') continueChange(raft)
@@ -265,8 +278,9 @@ export class Raft {
   }
 
   /**
-   * Committed entries from `from` on that may be applied. They are durable on this node too, so the
-   * state machine is never ahead of the log. Null if they must be read from the storage.
+   * Returns the entries ready to apply, starting at `from`, or null if they must be read from the
+   * storage. They are committed and locally durable, so the state machine is never ahead of the
+   * log.
    */
   committedEntries(from: LogIndex, maxBytes: number): readonly Entry[] | null {
     const { log } = this.#raft
@@ -294,7 +308,7 @@ export class Raft {
     return this.#raft.leader
   }
 
-  /** This node began to campaign by `peerDown` or `peerUp`, less than an election timeout ago. */
+  /** True if `peerDown` or `peerUp` triggered a campaign within the last election timeout. */
   get isLeaderDown(): boolean {
     return this.#raft.leaderDown !== null
   }
@@ -355,7 +369,7 @@ export class Raft {
   }
 
   /**
-   * Whether a follower still waits for the entries of this fetch. None does after this node loses
+   * Whether a follower is still waiting for this fetch. Always false after this node loses
    * leadership.
    */
   awaitsFetch(id: number): boolean {
@@ -379,7 +393,7 @@ export class Raft {
   }
 
   /**
-   * The voters that have replied just now, the best successor first; none unless this node leads.
+   * Responsive voters, ranked with the best successor first. Empty unless this node is the leader.
    *
    * @internal
    */
@@ -389,7 +403,7 @@ export class Raft {
       .map((peer) => peer.id)
   }
 
-  /** Members whose node belongs to another cluster. They reject the messages of this one. */
+  /** Members with a different cluster id, which reject this cluster's messages. */
   get foreignMembers(): readonly NodeId[] {
     return [...this.#raft.foreignMembers]
   }

@@ -20,7 +20,7 @@ import {
 
 const LOST = -1
 
-/** A read on this node. A follower forwards the request to the leader. */
+/** Starts a local read. A follower forwards the request to the leader. */
 export function requestRead(raft: RaftState, id: number): void {
   if (raft.role === 'leader') enqueue(raft, { id, from: null })
   else if (raft.leader === null) raft.effects.reads.push({ id, index: LOST })
@@ -45,10 +45,9 @@ function enqueue(raft: RaftState, read: PendingRead): void {
 }
 
 /**
- * All reads since the last round share the next one (batching); a leader with a lease needs no
- * round. Before an entry of its own term is committed, a leader does not know the commit index, so
- * reads wait for the no-op (§8). Returns whether a round began, which heartbeats must now carry to
- * all followers.
+ * Batches all waiting reads into a new heartbeat round, unless the leader holds a lease. Reads wait
+ * until the leader's no-op commits, because the commit index is unknown before then (§8). Returns
+ * true if a round started, in which case the caller must broadcast heartbeats.
  */
 export function startReadRound(raft: RaftState): boolean {
   const { reads } = raft
@@ -65,7 +64,10 @@ export function startReadRound(raft: RaftState): boolean {
   return true
 }
 
-/** A follower acknowledged this round: it still followed this leader after the round began. */
+/**
+ * Records a follower's acknowledgement, which proves that it still recognized this leader after the
+ * round started.
+ */
 export function acknowledgeRound(raft: RaftState, peer: Progress, round: number): void {
   if (round <= peer.ackedRound) return
   if (round > raft.reads.round) return

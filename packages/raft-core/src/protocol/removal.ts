@@ -6,10 +6,9 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Removed nodes (thesis 4.2.3). The leader still replicates to them for a while, so that they learn
- * of their removal. A node that was down or partitioned at that time does not know it and would
- * request votes for ever: members reject its messages and reply that it was removed, and then it
- * stops.
+ * Handles removed nodes (thesis 4.2.3). The leader keeps replicating to them briefly, so that they
+ * receive their removal entry. A node that was down or partitioned at the time would request votes
+ * indefinitely, so members reply with a removal notice, which stops it.
  */
 
 /** A removed node that sends a request gets replies for this many election timeouts. */
@@ -26,12 +25,12 @@ const MAX_REMOVED_SENDERS = 16
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
   // Fast path: nearly all messages come from the leader or a tracked peer. A leader that removed
-  // itself leads until it has handed over.
+  // itself stays leader until it transfers leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }
 
-/** Drops a message of a removed node, and answers requests with the notice of its removal. */
+/** Drops a message from a removed node. Requests get a removal notice in reply. */
 export function rejectRemoved(raft: RaftState, message: Message): void {
   ignore(raft, message, 'its sender was removed')
   if (message.type.endsWith('-reply') || message.type === 'removed') return
@@ -50,15 +49,18 @@ export function rejectRemoved(raft: RaftState, message: Message): void {
 }
 
 /**
- * A learner never campaigns, so it would never receive the notice. Without a leader, it requests
- * pre-votes for an empty log: no voter grants them, and every version responds with the notice.
+ * Lets a learner detect its removal, since it never campaigns. When it has no leader, it sends
+ * pre-vote requests with an empty log. Voters never grant these, but all versions reply with a
+ * removal notice if one applies.
  */
 export function probeForRemoval(raft: RaftState): void {
   if (raft.removedAt !== null) return
   for (const to of otherVoters(raft)) requestPreVote(raft, to, ORIGIN)
 }
 
-/** Accepts the notice only from a member that knows a later committed membership than this node. */
+/**
+ * Accepts a removal notice only from a member whose committed membership is newer than this node's.
+ */
 export function handleRemoved(raft: RaftState, message: Removed): void {
   const { index, membership: theirs, from } = message
   if (index <= raft.memberships.committedIndex(raft.commitIndex))
@@ -93,9 +95,11 @@ export function tickRemovedSenders(raft: RaftState): void {
 }
 
 /**
- * The peers to connect to, or null if they have not changed: the members; nodes whose removal is
- * not committed, since committing it may need their votes; removed nodes that are still replicated
- * to; a leader that has removed itself; and removed nodes that sent a request.
+ * Returns the peers to connect to, or null if unchanged. In addition to members, this includes:
+ *
+ * - Nodes whose removal is uncommitted, because committing it may require their votes.
+ * - Removed nodes that still receive entries, or that recently sent a request.
+ * - A leader that removed itself.
  */
 export function takePeersToConnect(raft: RaftState): readonly Peer[] | null {
   const current = membership(raft)
@@ -120,7 +124,7 @@ function removedToConnect(raft: RaftState, current: Membership): readonly Peer[]
   )
 }
 
-/** Whether no removed node needs a connection. A fast check, since it runs in every turn. */
+/** True if no removed node needs a connection. Runs in every iteration, so it must be cheap. */
 function isSettled(raft: RaftState, current: Membership): boolean {
   if (current.removed.length === 0) return true
   if (raft.removedSenders.size > 0 || raft.memberships.currentIndex > raft.commitIndex) return false

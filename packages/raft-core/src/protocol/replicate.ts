@@ -11,12 +11,15 @@ import type { RaftState } from './state.ts'
  */
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
-/** With this many messages in flight, the next one has at least `minBatchBytes`. */
+/** The in-flight message count at which the batching threshold reaches `minBatchBytes`. */
 const FULL_FLOOR_MESSAGES = 8
-/** Data that fits one packet is resent without evidence of a loss: a probe would cost as much. */
+/**
+ * Data that fits in one packet is resent without confirming the loss, because a probe would cost
+ * just as much.
+ */
 export const MAX_BLIND_RESEND_BYTES = 1_024
 
-/** Sends a follower all entries that its in-flight window has room for. */
+/** Sends entries to a follower until it is up to date or its in-flight window is full. */
 export function replicate(raft: RaftState, peer: Progress): void {
   while (sendNext(raft, peer));
 }
@@ -47,17 +50,16 @@ function sendNext(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * The minimum size of the next message: batching. Few large messages cost both sides less, so the
- * minimum grows with the number of messages in flight. But over a slow link the replies take long,
- * and waiting for them would only delay proposals: after a tick without an append there is no
- * minimum.
+ * Returns the minimum batch size for the next message. Larger batches are cheaper for both sides,
+ * so the minimum grows with the number of in-flight messages. It drops to zero after a tick without
+ * an append, so that waiting for replies on a slow link does not delay proposals.
  */
 function batchFloor({ options }: RaftState, { inflight, idleTicks }: Progress): number {
   if (inflight.count < 2 || idleTicks > 0) return 0
   return options.minBatchBytes * Math.min(1, inflight.count / FULL_FLOOR_MESSAGES)
 }
 
-/** The leader finds out where the logs match before it reads entries from the disk. */
+/** Selects the entries to send with a probe. Avoids disk reads until the match index is known. */
 function probeEntries(raft: RaftState, peer: Progress): readonly Entry[] {
   return peer.nextIndex < raft.log.windowStart ? NO_ENTRIES : nextEntries(raft, peer)
 }
@@ -99,24 +101,24 @@ function fetchEntries(raft: RaftState, peer: Progress): void {
 }
 
 /**
- * The result of a fetch, or null if the storage no longer has the entries. The result may be
- * outdated: if the follower has progressed or the term has changed, the id no longer matches.
+ * Handles a fetch result, which is null if the storage no longer has the entries. Stale results are
+ * ignored: their id no longer matches once the follower progresses or the term changes.
  */
 export function handleFetched(raft: RaftState, id: number, entries: readonly Entry[] | null): void {
   const peer = raft.peers.find((candidate) => candidate.fetching === id)
   if (peer === undefined) return
   peer.fetching = 0
   if (entries === null || entries[0]?.index !== peer.nextIndex) return
-  // The window had room when the fetch began; `reconfigure` may have reduced it since.
+  // `reconfigure` may have shrunk the in-flight window since the fetch started.
   if (peer.inflight.full) return
   if (peer.state === 'replicate' && peer.nextIndex > raft.log.compacted.index)
     sendEntries(raft, peer, entries)
 }
 
 /**
- * Runs once per heartbeat. If a follower replies but its matchIndex does not advance, a message may be
- * lost, and no other event would reveal it: send an empty append, so that the reply shows the state
- * of its log. On a slow link the entries may still be in transit, and copies would congest it.
+ * Recovers from undetected message loss, once per heartbeat. If a follower responds but its
+ * matchIndex does not advance, the leader sends an empty append to check its log. Resending the
+ * entries could congest a slow link on which they are still in flight.
  */
 export function recoverLostMessage(raft: RaftState, peer: Progress): void {
   const { log, options } = raft

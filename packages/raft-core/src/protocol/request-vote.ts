@@ -15,8 +15,8 @@ import {
 import { membership, ownAddress, ownPriority, type RaftState } from './state.ts'
 
 /**
- * A voter of the membership in effect, or of the committed one: a node whose removal is in its log
- * but not committed may be the only one that can still be elected (thesis 4.2.2).
+ * Whether this node is a voter in the current or the committed membership. A node whose removal is
+ * not yet committed may be the only one that can be elected (thesis 4.2.2).
  */
 export function mayCampaign(raft: RaftState): boolean {
   const { memberships, commitIndex, id } = raft
@@ -55,9 +55,8 @@ export function requestPreVote(
 }
 
 /**
- * The candidate's term, its vote and the log it claims are durable before RequestVote is sent.
- * Otherwise it could forget, after a crash, that it campaigned in this term, and win the term again
- * with another log.
+ * Sends RequestVote once the candidate's term, vote and log are durable. Otherwise, after a crash,
+ * the node could win the same term again with a different log.
  */
 export function requestVotes(raft: RaftState, { transfer }: { readonly transfer: boolean }): void {
   becomeCandidate(raft)
@@ -82,7 +81,7 @@ export function countOwnVote(raft: RaftState): void {
   countVotes(raft)
 }
 
-/** RequestVote RPC, receiver (Fig. 2). The term rule has already run. */
+/** RequestVote RPC, receiver (Fig. 2). The term was already checked. */
 export function handleRequestVote(raft: RaftState, message: RequestVote): void {
   const refusal = refusesVote(raft, message)
   if (refusal === null) castVote(raft, message.from)
@@ -122,10 +121,10 @@ function refusesVote(raft: RaftState, message: RequestVote): string | null {
 }
 
 /**
- * Answers whether this node would vote for the sender. The reply is no vote and resets no election
- * timer: otherwise candidates that cannot win could delay every election.
+ * Replies with whether this node would vote for the sender. It does not record a vote or reset the
+ * election timer, or unelectable candidates could delay every election.
  *
- * A learner replies too: it may have been promoted to voter and not know it yet.
+ * Learners also reply, because they may not have received their promotion yet.
  */
 export function handlePreVote(raft: RaftState, message: PreVote): void {
   answerPreVote(raft, message, refusesPreVote(raft, message))
@@ -151,8 +150,8 @@ function refusesPreVote(raft: RaftState, message: PreVote): string | null {
 }
 
 /**
- * Has received a message of a leader within the minimum election timeout, or is the leader (thesis
- * 4.2.3).
+ * Whether this node is the leader, or had leader contact within the minimum election timeout
+ * (thesis 4.2.3).
  */
 export function hasActiveLeader(raft: RaftState): boolean {
   if (raft.role === 'leader' || isLeaseGranted(raft)) return true
@@ -160,10 +159,9 @@ export function hasActiveLeader(raft: RaftState): boolean {
 }
 
 /**
- * The application knows that the leader is gone: this follower votes from now on as if it had not
- * heard from it. The term stays, and the next message of the leader makes the node follow it again.
- * Returns whether there was a leader to forget. A leader cannot forget itself, nor can a follower
- * that has granted a leader lease.
+ * Clears the follower's leader so that it can vote immediately, for use when the leader is known to
+ * be down. The term is unchanged, and the leader's next message restores it. Returns whether a
+ * leader was cleared. Has no effect on the leader, or on a follower that granted a lease.
  */
 export function forgetLeader(raft: RaftState): boolean {
   if (raft.role !== 'follower' || raft.leader === null || raft.options.reads === 'lease')
@@ -198,7 +196,7 @@ function countVotes(raft: RaftState): void {
   const result = tallyVotes(raft)
   if (result === 'won') becomeLeader(raft)
   if (result !== 'lost') return
-  // A new random timeout would discard the order of rival candidates: see split-vote.ts.
+  // Keep the timeout, because randomizing it again would undo the tie-break in split-vote.ts.
   const timeout = Math.max(raft.electionTimeout, raft.options.electionTicks)
   becomeFollower(raft, raft.term, null)
   raft.electionTimeout = timeout

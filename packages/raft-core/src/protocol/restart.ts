@@ -25,7 +25,7 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   detectRemoval(raft)
   adoptTermOfLog(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
-  // Just before it stopped, it may have granted a lease that is still in force.
+  // The node may have granted a lease just before it stopped, so assume that one is still valid.
   if (!neverRan) grantLease(raft)
   if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
 }
@@ -44,8 +44,8 @@ function adoptTermOfLog(raft: RaftState): void {
 }
 
 /**
- * All founding members write the same first entry, so it is committed from the start. From then on
- * the membership is defined by the log alone.
+ * All initial members write the same first entry, so it starts out committed. After that, the log
+ * alone defines the membership.
  */
 function bootstrapCluster(raft: RaftState, founders: Membership): void {
   raft.term = 1

@@ -24,7 +24,7 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | nul
   changeRole(raft, 'follower', leader)
 }
 
-/** Starts a pre-vote, which changes no term and uses no vote (thesis 9.6). */
+/** Starts a pre-vote, without changing the term or casting a vote (thesis 9.6). */
 export function becomePreCandidate(raft: RaftState): void {
   assert(raft.role !== 'leader', 'a leader does not campaign')
   restartElectionTimer(raft)
@@ -58,7 +58,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.termStart = log.lastIndex + 1
   trackPeers(raft)
   changeRole(raft, 'leader', raft.id)
-  // The no-op announces the leader to all, but only the reply to a heartbeat starts a lease.
+  // The no-op announces the new leader, but acquiring a lease requires heartbeat replies.
   if (startLeaseRound(raft)) broadcastHeartbeat(raft)
   const noop: Entry = {
     index: raft.termStart,

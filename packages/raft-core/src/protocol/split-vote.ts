@@ -6,10 +6,10 @@ import type { RaftState } from './state.ts'
 const SPLIT_VOTE_TICKS = 2
 
 /**
- * Another candidate campaigns in the same term, which may split the vote (§5.2). Randomized timeouts
- * resolve that only if the round trip is much shorter than the election timeout. So the rival of higher
- * rank takes the shortest timeout, and the other the longest. If the leader is known to be down, the
- * higher one does not wait for a whole election timeout.
+ * Breaks the tie with another candidate in the same term (§5.2). Randomized timeouts resolve split
+ * votes only if the round-trip time is much shorter than the election timeout. Instead, the
+ * higher-ranked candidate uses the minimum timeout and the other uses the maximum. If the leader is
+ * known to be down, the higher-ranked candidate retries even sooner.
  */
 export function noteRival(raft: RaftState, message: RequestVote): void {
   if (raft.role !== 'candidate' || message.term !== raft.term) return

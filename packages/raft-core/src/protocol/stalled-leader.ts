@@ -5,10 +5,10 @@ import { ackedRoundOf, electionMs, isDiskStalled, membership, type RaftState } f
 import { startTransfer } from './transfer.ts'
 
 /**
- * A leader can stall without being dead. Heartbeats need no disk, so followers stay with a leader
- * whose disk hangs, and no request ever completes (etcd and others had outages of minutes this
- * way). And a process that was paused resumes as leader, although the others may have elected a new
- * one after an election timeout.
+ * Handles leaders that stall without crashing. Heartbeats do not touch the disk, so a leader with a
+ * hung disk stays leader while no request completes. This has caused outages of several minutes in
+ * etcd and other systems. Similarly, a paused process resumes as leader even though a new leader
+ * may have been elected.
  */
 
 /**
@@ -24,10 +24,9 @@ export function advanceClock(raft: RaftState, now: number): void {
 }
 
 /**
- * Starts a new heartbeat round at once and counts only replies to it: replies received during the
- * pause are as old as the pause. The leader does not step down, because it may be back before
- * another node is elected. Until a majority has replied it rejects proposals, which would be lost
- * if another node leads.
+ * Starts a new heartbeat round after a pause, because replies buffered during the pause are stale.
+ * The leader does not step down, since it may not have been replaced yet. It rejects proposals
+ * until a majority replies, because they would be lost if there is a new leader.
  */
 function confirmLeadership(raft: RaftState): void {
   raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'process' })
@@ -67,9 +66,9 @@ export function tickStalledDisk(raft: RaftState): void {
 }
 
 /**
- * The write in progress has completed. After a single stall the disk has recovered, which cancels the
- * forced transfer unless TimeoutNow was already sent. If every write stalls, the transfer continues:
- * on a slow link it takes longer than a write.
+ * Records a completed write. After an isolated stall, cancels the forced leadership transfer unless
+ * TimeoutNow was already sent. After consecutive stalls the transfer continues, because on a slow
+ * link it can take longer than a write.
  */
 export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0

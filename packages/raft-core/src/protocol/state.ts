@@ -7,7 +7,7 @@ import { MembershipHistory, NO_MEMBERSHIP } from './membership.ts'
 import { createPendingEffects, type PendingEffects } from './pending-effects.ts'
 import type { Progress } from './progress.ts'
 
-/** The state of a server, in the order of Figure 2. Only the files of this folder write it. */
+/** Server state, in the order of Figure 2. Only modules in this directory may modify it. */
 export interface RaftState {
   readonly id: NodeId
   options: ProtocolOptions
@@ -33,34 +33,34 @@ export interface RaftState {
 
   // Timers, in ticks (§5.2).
   /**
-   * Since the last message of the leader or the start of an election; for a leader, since its last
-   * quorum check.
+   * Ticks since the last leader contact or the start of an election. On the leader, ticks since the
+   * last quorum check.
    */
   electionElapsed: number
   electionTimeout: number
   heartbeatElapsed: number
 
-  // Monotonic time in milliseconds. Only leases and pauses of the process are measured with it.
+  // Monotonic time in milliseconds, used only for leases and to detect process pauses.
   /** The last value passed to `clock`; never decreases. */
   now: number
   /**
-   * When the last message of a leader arrived, of any term: with leases, this node grants no vote
-   * for an election timeout after it.
+   * Time of the last message from any leader. With leases enabled, this node does not vote for an
+   * election timeout afterwards.
    */
   leaderContactAt: number
 
   // Candidate variables.
   readonly votes: Map<NodeId, boolean>
-  /** This node campaigns because the leader of that term is down: see leader-down.ts. */
+  /** Set while this node campaigns because the leader of `term` is down (see leader-down.ts). */
   leaderDown: { readonly term: Term; ticksLeft: number } | null
-  /** The term that this node had when it started, until it knows a leader: see leader-down.ts. */
+  /** The term at startup, or null once a leader is known (see leader-down.ts). */
   startedInTerm: Term | null
 
   // Leader variables.
   peers: Progress[]
   /**
-   * `commitIndex` at the end of the last turn: entries committed since then are not yet announced
-   * by a message of their own.
+   * `commitIndex` at the end of the previous iteration. Later commits have not been announced in a
+   * Commit message yet.
    */
   commitAtLastTurn: LogIndex
   /**
@@ -71,28 +71,31 @@ export interface RaftState {
   readonly reads: Reads
   lease: Lease
   /**
-   * Set after this process was paused: until a majority has answered this round, another node may
-   * lead. 0 if leadership is not in doubt.
+   * The heartbeat round that a majority must acknowledge to confirm leadership after a process
+   * pause, or 0 if none is needed.
    */
   confirmingRound: number
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
 
-  /** For how many ticks committed entries have waited without any being applied. */
+  /** Ticks for which the state machine has made no progress on committed entries. */
   unappliedTicks: number
-  /** How many of the last writes in a row took an election timeout or longer. */
+  /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
-  /** The voters that have recently taken leadership over, or tried to: see priority.ts. */
+  /** Recent leadership transfer attempts, by target node (see priority.ts). */
   readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
   // Removal (thesis 4.2.3): see removal.ts.
   /** The log index of the committed membership that removed this node; null for a member. */
   removedAt: LogIndex | null
-  /** Removed nodes that sent a request recently, and for how many more ticks they get replies. */
+  /**
+   * Removed nodes that recently sent a request, mapped to the remaining ticks during which they get
+   * replies.
+   */
   readonly removedSenders: Map<NodeId, number>
   /** Members that reported another cluster id: see cluster-id.ts. */
   readonly foreignMembers: Set<NodeId>
-  /** The peers that the driver was last told to connect to. */
+  /** The peer list most recently passed to the driver. */
   connected: { readonly membership: Membership; readonly others: string }
 
   readonly effects: PendingEffects
@@ -105,18 +108,21 @@ export interface Reads {
    * reply to an old round can never confirm a new read, however often a client retries.
    */
   round: number
-  /** Reads that arrived after that round began: the next round confirms them. */
+  /** Reads that arrived after the current round started, and must wait for the next round. */
   waiting: PendingRead[]
   /** Rounds that wait for a majority, oldest first. */
   readonly pending: ReadRound[]
   count: number
 }
 
-/** The leader's side of its lease: for how long no other leader can be elected (thesis 6.4.1). */
+/** Leader lease state. No other leader can be elected while the lease is valid (thesis 6.4.1). */
 export interface Lease {
-  /** When the rounds of the last heartbeats began, oldest first. */
+  /** Start times of recent heartbeat rounds, oldest first. */
   readonly rounds: { readonly round: number; readonly sentAt: number }[]
-  /** A follower received TimeoutNow and may campaign at any time later in this term. */
+  /**
+   * Set once TimeoutNow is sent, because its recipient may campaign at any later point in this
+   * term.
+   */
   isDisabled: boolean
 }
 
@@ -125,13 +131,13 @@ export interface Transfer {
   elapsed: number
   /** TimeoutNow was sent to the transferee. */
   readonly timeoutNowSent: boolean
-  /** Started by this leader because its disk stalls. Cancelled if the disk recovers in time. */
+  /** True if a disk stall triggered the transfer. It is cancelled if the disk recovers in time. */
   readonly isForced: boolean
 }
 
 export interface PendingRead {
   readonly id: number
-  /** The node that requested it; null for this node. */
+  /** The node that requested the read, or null for a local read. */
   readonly from: NodeId | null
 }
 
@@ -147,7 +153,7 @@ export interface RaftInit {
   readonly options: ProtocolOptions
   readonly stored: Stored
   /**
-   * The founding members; used only by a node that has never run. Null: wait to be added to a
+   * The initial membership, used only on first start. If null, the node waits to be added to a
    * cluster.
    */
   readonly bootstrap: Membership | null
@@ -156,7 +162,7 @@ export interface RaftInit {
    * committed.
    */
   readonly appliedIndex: LogIndex
-  /** Uniform in [0, 1): randomizes election timeouts, and generates the cluster id. */
+  /** Returns a uniform random number in [0, 1). Used for election timeouts and the cluster id. */
   readonly random: () => number
   /** The address of this node, if it may have changed: see address-change.ts. */
   readonly address?: string | null
@@ -218,10 +224,7 @@ export function membership(raft: RaftState): Membership {
   return raft.memberships.current
 }
 
-/**
- * The address where this node receives replies. Includes a leader that is removed but leads until
- * its removal is committed.
- */
+/** Returns this node's advertised address, even for a leader whose own removal is pending. */
 export function ownAddress(raft: RaftState): string {
   return raft.address ?? raft.memberships.addressOf(raft.id) ?? ''
 }
@@ -236,11 +239,11 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
 }
 
 /**
- * The priority in a reply: see priority.ts.
+ * Returns the priority to report in replies (see priority.ts).
  *
- * A node that could not serve as the leader states 0, because the leader sees
- * neither its state machine nor its disk. A slow disk counts until a write is fast again: as the
- * leader, the node would give up leadership at its first write.
+ * The leader cannot observe a follower's state machine or disk, so a node that is unfit to lead
+ * reports 0. A disk is considered slow until a fast write completes, because as leader the node
+ * would step down on its first write.
  */
 export function statedPriority(raft: RaftState): { readonly priority?: number } {
   const { maxPromotionLag, electionTicks } = raft.options
@@ -256,7 +259,10 @@ export function electionMs({ options }: RaftState): number {
   return options.electionTicks * options.tickMs
 }
 
-/** The newest round that a voter has answered. The leader counts itself. */
+/**
+ * The latest heartbeat round acknowledged by a voter. The leader implicitly acknowledges its own
+ * rounds.
+ */
 export function ackedRoundOf(raft: RaftState, id: NodeId): number {
   return id === raft.id ? raft.reads.round : (progressOf(raft, id)?.ackedRound ?? 0)
 }

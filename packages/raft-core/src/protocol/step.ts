@@ -30,7 +30,7 @@ import { isDiskStalled, type RaftState } from './state.ts'
 /** The messages that the protocol handles; the node handles forwarded proposals. */
 export type ProtocolMessage = Exclude<Message, { readonly type: 'propose' | 'propose-reply' }>
 
-/** Handles one message: first the term rule, the same for all types, then the rule of its type. */
+/** Handles a message: checks its term, then dispatches on its type. */
 export function step(raft: RaftState, message: ProtocolMessage): void {
   raft.trace?.({
     type: 'message-received',
@@ -51,11 +51,10 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
 }
 
 /**
- * A node that was partitioned or removed may campaign with a higher term than all others. While
- * this node hears from a leader, such a candidate gets no vote and its term is not adopted (thesis
- * 4.2.3), unless the leader itself requested the election (leadership transfer). If a member really
- * has a higher term, it rejects the leader's messages, and the leader learns the term from the
- * reply.
+ * A partitioned or removed node may campaign with an inflated term. While this node has an active
+ * leader, it neither votes for such a candidate nor adopts its term (thesis 4.2.3), except during a
+ * leadership transfer. A member with a higher term still rejects the leader's messages, which
+ * propagates the term to the leader.
  */
 function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   if (message.type !== 'pre-vote' && (message.type !== 'request-vote' || message.transfer))
@@ -75,8 +74,8 @@ function leaderOf(message: ProtocolMessage): NodeId | null {
 }
 
 /**
- * Requests are answered in any term: the reply tells the sender ours. And a removal holds whatever
- * term the removed node has reached.
+ * Whether a message is handled even if its term is stale. Requests are, so that the reply updates
+ * the sender's term. Removal notices are valid in any term.
  */
 function isAnsweredInAnyTerm({ type }: ProtocolMessage): boolean {
   return (
@@ -85,7 +84,8 @@ function isAnsweredInAnyTerm({ type }: ProtocolMessage): boolean {
 }
 
 /**
- * Drops a message of an earlier term, but tells a leader of that term about the newer one (Fig. 2).
+ * Drops a message with a stale term. If it came from a leader, replies with the current term (Fig.
+ * 2).
  */
 function handleStale(raft: RaftState, message: ProtocolMessage): void {
   ignore(raft, message, 'its term is over')

@@ -8,7 +8,7 @@ import type { LogIndex, Position, Term, TermRun } from '../types.ts'
  * Covers `compacted.index` (its term is kept although its entry is not) up to the last index.
  */
 export class TermRuns {
-  /** Ascending in `from` and in `term`. The first run starts at the compacted position. */
+  /** Runs are sorted by both `from` and `term`. The first run starts at the compacted position. */
   readonly #from: LogIndex[] = []
   readonly #term: Term[] = []
 
@@ -17,7 +17,7 @@ export class TermRuns {
     for (const run of runs) this.append(run.from, run.term)
   }
 
-  /** Discards all terms but that of `compacted`. */
+  /** Clears the table, keeping only the term of `compacted`. */
   reset(compacted: Position): void {
     this.#from.length = 0
     this.#term.length = 0
@@ -57,7 +57,10 @@ export class TermRuns {
     return this.#term[this.#term.length - 1] as Term
   }
 
-  /** The last index up to `index` whose term is at most `term`; the compacted one if there is none. */
+  /**
+   * Returns the highest index up to `index` whose term is at most `term`, or the compacted index if
+   * there is none.
+   */
   lastAtMost(index: LogIndex, term: Term): LogIndex {
     let run = this.#runOf(index)
     if ((this.#term[run] as Term) <= term) return index
@@ -68,8 +71,8 @@ export class TermRuns {
   }
 
   /**
-   * The run that contains `index`. Nearly always the last one; but if every leader appended only
-   * one entry, a log has as many runs as entries, so the others are found by binary search.
+   * Finds the run that contains `index`, which is nearly always the last run. Falls back to binary
+   * search, because in the worst case there is one run per entry.
    */
   #runOf(index: LogIndex): number {
     assert(
@@ -82,8 +85,8 @@ export class TermRuns {
 }
 
 /**
- * Binary search: the position of the last number up to `limit` among the first `end` of
- * `ascending`; 0 if there is none.
+ * Binary search for the last element that is at most `limit` in `ascending[0..end)`. Returns its
+ * index, or 0 if there is none.
  */
 function lastUpTo(ascending: readonly number[], limit: number, end: number): number {
   let found = 0

@@ -26,12 +26,12 @@ export function tick(raft: RaftState): void {
 }
 
 /**
- * A node that hears from no leader for an election timeout starts an election (§5.2). If it cannot
- * campaign, it only forgets its leader.
+ * Starts an election after an election timeout without leader contact (§5.2). A node that cannot
+ * campaign only clears its leader.
  */
 function tickElection(raft: RaftState): void {
   if (isLeaseGranted(raft)) return
-  // With a stalled disk its own vote could not become durable, nor could it commit as a leader.
+  // A node with a stalled disk could neither persist its own vote nor commit entries as leader.
   if (mayCampaign(raft) && !isDiskStalled(raft)) return campaign(raft)
   restartElectionTimer(raft)
   if (raft.role === 'follower') becomeFollower(raft, raft.term, null)

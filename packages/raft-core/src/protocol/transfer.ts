@@ -5,7 +5,10 @@ import { disableLease } from './lease.ts'
 import { isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
 
-/** A leader with a slow disk waits longer for a large message to reach its successor. */
+/**
+ * Timeout for a transfer caused by a slow disk, in election timeouts. Allows extra time for a large
+ * message to reach the successor.
+ */
 const FORCED_TIMEOUTS = 3
 
 /**
@@ -43,8 +46,9 @@ export function continueTransfer(raft: RaftState): void {
 }
 
 /**
- * The transferee has acknowledged entries. If the rest of the log is in flight, only the link delays
- * the transfer, so its timeout restarts. A transferee further behind would block proposals for too long.
+ * Resets the transfer timeout when the transferee acknowledges entries and the rest of the log is
+ * already in flight. A transferee that is further behind gets no extension, because it would block
+ * proposals for too long.
  */
 export function extendTransfer({ transfer, log }: RaftState, peer: Progress): void {
   if (transfer?.to === peer.id && peer.nextIndex > log.lastIndex) transfer.elapsed = 0
@@ -59,7 +63,7 @@ export function tickTransfer(raft: RaftState): void {
   if (transfer.elapsed >= timeouts * options.electionTicks) raft.transfer = null
 }
 
-/** The other voters, the best successor first: by priority, and then the most up-to-date. */
+/** Ranks the other voters as successors, by priority and then by replication progress. */
 export function rankSuccessors(raft: RaftState): readonly Progress[] {
   return raft.peers
     .filter((peer) => membership(raft).voters.includes(peer.id))
@@ -71,7 +75,9 @@ export function rankSuccessors(raft: RaftState): readonly Progress[] {
     )
 }
 
-/** Proposals wait during a transfer, so a priority counts only for a peer that can take over at once. */
+/**
+ * A transfer blocks proposals, so a peer's priority applies only if it can take over immediately.
+ */
 export function priorityAsSuccessor({ log, options }: RaftState, peer: Progress): number {
   const isClose = peer.matchIndex + options.maxPromotionLag >= log.lastIndex
   return peer.state === 'replicate' && isClose && isResponsive(peer, options) ? peer.priority : 0

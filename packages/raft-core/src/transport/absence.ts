@@ -1,27 +1,38 @@
-/** One hang-up may be that of a proxy that reloads, or of a peer that has too many connections. */
+/**
+ * Hang-ups required to consider a peer down. A single hang-up could be a proxy reload or a
+ * connection limit.
+ */
 const HANG_UPS = 3
 
-/** The errors of an address at which nothing listens. Some libraries have them only in their text. */
+/**
+ * Matches errors that mean nothing is listening. Some libraries expose the code only in the
+ * message.
+ */
 const NOBODY_LISTENS = /\bconnect (ECONNREFUSED|ENOENT)\b/
 const SILENCE = /\bconnect ETIMEDOUT\b/
 
 /**
- * How an attempt to connect has failed. A proxy accepts for a process that has ended, and then hangs up
- * without a byte.
+ * How a connection attempt failed. A proxy whose backend is down accepts the connection, then hangs
+ * up without sending data.
  */
 export type Failure = 'refused' | 'hung up' | 'other'
 
-/** Tells from failed attempts whether a peer's process has ended. A round tries each address once. */
+/**
+ * Infers from failed connection attempts whether a peer's process exited. Each round tries every
+ * address once.
+ */
 export class Absence {
   readonly #round = new Set<Failure>()
-  /** The rounds without a sign of life, since the last one with. */
+  /** Consecutive rounds with no sign that the peer is running. */
   #rounds = 0
 
   note(failure: Failure): void {
     this.#round.add(failure)
   }
 
-  /** All addresses have failed. Returns whether that shows that nobody is there. */
+  /**
+   * Completes a round in which every address failed. Returns whether the peer is considered down.
+   */
   endRound(): boolean {
     const needed = this.#round.has('hung up') ? HANG_UPS : 1
     this.#rounds = this.#round.has('other') ? 0 : this.#rounds + 1
@@ -29,7 +40,7 @@ export class Absence {
     return this.#rounds >= needed
   }
 
-  /** An attempt has succeeded. */
+  /** Resets the detector after a successful connection. */
   reset(): void {
     this.#round.clear()
     this.#rounds = 0
@@ -37,8 +48,9 @@ export class Absence {
 }
 
 /**
- * Node reports the failures of a name with several IP addresses as one error. Some may be unusable
- * from here; but the peer may listen at one that is silent.
+ * Whether the error means that the connection was refused. Node aggregates the errors for a host
+ * with several IP addresses. Unusable addresses are ignored, but a timeout is inconclusive, because
+ * the peer may be listening there.
  */
 export function isRefusal(reason: unknown): boolean {
   const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)

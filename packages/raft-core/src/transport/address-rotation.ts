@@ -1,4 +1,4 @@
-/** The addresses of one peer. One is in use until it fails; then the next one is tried. */
+/** Rotates through a peer's addresses, moving to the next when the current address fails. */
 export class AddressRotation {
   readonly #addresses: readonly string[]
   #at = 0
@@ -24,15 +24,15 @@ export class AddressRotation {
   }
 
   /**
-   * Switches to the next address. Returns null if it should be tried at once, or the combined
-   * reasons if all addresses have failed.
+   * Advances to the next address. Returns null if it should be tried immediately, or the combined
+   * error messages once every address has failed.
    */
   failed(why: string): string | null {
     const isOnly = this.#addresses.length === 1
     this.#failures.push(isOnly ? why : `${this.current}: ${why}`)
     this.#at = (this.#at + 1) % this.#addresses.length
     if (this.#failures.length < this.#addresses.length) return null
-    // Sorted, so that a persistent failure always gives the same text.
+    // Sort the errors, so that a persistent failure always produces the same message.
     return this.#failures.splice(0).toSorted().join('; ')
   }
 }

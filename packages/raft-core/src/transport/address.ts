@@ -37,7 +37,10 @@ export function formatPlace(place: Place): string {
   return 'path' in place ? `unix://${place.path}` : formatAddress(place.host, place.port)
 }
 
-/** Like `isIPv6` of Node, for all platforms. `URL` parses IPv6 addresses, but without zones. */
+/**
+ * A portable equivalent of Node's `isIPv6`. `URL` parses IPv6 addresses, but does not support zone
+ * ids.
+ */
 function isIPv6(text: string): boolean {
   const [, address] = IPV6_FORM.exec(text) ?? []
   return address !== undefined && URL.canParse(`http://[${address}]`)

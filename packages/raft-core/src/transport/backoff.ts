@@ -18,8 +18,8 @@ export class Backoff {
   }
 
   /**
-   * The next wait. Half of it is jitter from `random`, a random number in [0, 1), so that peers do
-   * not all reconnect at once.
+   * Returns the next delay. Half of it is scaled by `random`, a number in [0, 1), so that peers do
+   * not all reconnect simultaneously.
    */
   nextMs(random: number): number {
     // Without a limit, repeated doubling would reach Infinity.

@@ -1,8 +1,8 @@
 import type { Message } from '../messages.ts'
 
 /**
- * Whether the message belongs on the bulk connection. The type decides, not the size: a small
- * AppendEntries that overtook a large one would be rejected.
+ * Whether the message belongs on the bulk connection. Routing is by type rather than size, because
+ * a small AppendEntries that overtook a large one would be rejected.
  *
  * @internal
  */

@@ -1,7 +1,4 @@
-/**
- * Connection limit: the inbound connections of one listener, and which of them is closed when the
- * limit is reached.
- */
+/** Limits a listener's inbound connections, and chooses which to evict at the limit. */
 import { formatAddress } from './address.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 
@@ -15,13 +12,13 @@ export interface InboundSocket {
 }
 
 /**
- * When the limit is reached, a new connection replaces the oldest one that has not completed its
- * handshake. Peers complete it at once, so idle or half-open connections of others cannot lock them
- * out.
+ * Limits inbound connections. At the limit, a new connection evicts the oldest one that has not
+ * completed its handshake. Peers complete the handshake promptly, so idle or half-open connections
+ * cannot lock them out.
  */
 export class ConnectionLimit {
   readonly #options: Pick<ResolvedNetworkOptions<object>, 'maxConnections' | 'trace'>
-  /** Connections before their handshake, by remote address, oldest first. */
+  /** Connections with a pending handshake, by remote address, oldest first. */
   readonly #unidentified = new Map<string, InboundSocket>()
   readonly #identified = new Set<string>()
   #localCallers = 0
@@ -56,7 +53,7 @@ export class ConnectionLimit {
     return true
   }
 
-  /** The connection has completed its handshake and is no longer replaced. */
+  /** Marks a connection's handshake as complete, which exempts it from eviction. */
   markIdentified(socket: Pick<InboundSocket, 'remoteAddress' | 'remotePort'>): void {
     const address = addressOf(socket)
     if (this.#unidentified.delete(address)) this.#identified.add(address)

@@ -1,6 +1,6 @@
 import type { NodeId } from '../types.ts'
 
-/** Events for a log. A persistent failure is reported once, not at every attempt. */
+/** Transport events for logging. A persistent failure is reported once, not on every attempt. */
 export type TransportEvent =
   | { readonly type: 'peer-connected'; readonly peer: NodeId; readonly address: string }
   | {

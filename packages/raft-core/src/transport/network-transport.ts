@@ -8,9 +8,9 @@ export interface NetworkTransport<Tls extends object> extends Transport {
    */
   address(): string
   /**
-   * Replaces the certificate and the trusted CAs for new connections; open ones continue. Throws a
-   * TypeError if the transport was created without TLS, and Node's error, changing nothing, if a
-   * key or certificate is invalid.
+   * Replaces the certificate and trusted CAs for new connections. Existing connections are
+   * unaffected. Throws a TypeError if the transport was created without TLS. If a key or
+   * certificate is invalid, throws Node's error and keeps the current settings.
    */
   renewTls(tls: Tls): void
 }

@@ -4,24 +4,25 @@ import type { NodeId } from '../types.ts'
 import type { TransportEvent } from './event.ts'
 import { type Listening, type ListeningPlace, placesToListen } from './places.ts'
 
-/** `Tls` is the type of the TLS options: a certificate, its key and the trusted CAs. */
+/**
+ * Options common to network transports. `Tls` is the type of the TLS options (certificate, key and
+ * trusted CAs).
+ */
 export interface NetworkTransportOptions<Tls extends object> {
   readonly id: NodeId
-  /**
-   * The name of the cluster: connections of other clusters are rejected. At most 255 bytes of
-   * UTF-8.
-   */
+  /** The cluster name, up to 255 bytes of UTF-8. Connections from other clusters are rejected. */
   readonly cluster: string
   /**
-   * One endpoint or several. A Unix socket file must not exist yet, and is removed when the
-   * transport is disposed.
+   * One or more endpoints to listen on. A Unix socket file must not already exist, and is removed
+   * on disposal.
    */
   readonly listen: Listening | readonly Listening[]
   /** Use TLS for inbound and outbound connections. Default: plain TCP. */
   readonly tls?: Tls
   /**
-   * For the migration of a cluster to TLS, or back: outbound connections use TLS if the peer's
-   * address requires it, and inbound connections as set here. Default: `tls` applies to all.
+   * Allows both plaintext and TLS, for migrating a cluster to or from TLS. Outbound connections use
+   * TLS if the peer's address requires it, and inbound connections follow `listen`. By default,
+   * `tls` applies to all connections.
    */
   readonly mixed?: { readonly listen: 'plain' | 'tls' }
   /** Called synchronously with every event; must not throw. */
@@ -32,8 +33,8 @@ export interface NetworkTransportOptions<Tls extends object> {
    */
   readonly maxMessageBytes?: number
   /**
-   * The maximum size of the send queue of one connection, in bytes; further messages are dropped.
-   * One message always fits. Default 64 MiB.
+   * Maximum send queue size per connection, in bytes. Further messages are dropped, but a single
+   * message may exceed the limit. Default 64 MiB.
    */
   readonly maxQueuedBytes?: number
   /**
@@ -44,8 +45,8 @@ export interface NetworkTransportOptions<Tls extends object> {
   /** The timeout for connecting and the handshake. Default 5000. */
   readonly handshakeTimeoutMs?: number
   /**
-   * The keepalive interval. A connection without an answer for several intervals is closed. Default
-   * 1000.
+   * The keepalive interval. A connection that is unresponsive for several intervals is closed.
+   * Default 1000.
    */
   readonly keepaliveMs?: number
   /** The initial reconnect backoff; it doubles up to `maxReconnectMs`. Default 50. */
@@ -73,7 +74,7 @@ const NUMBERS = {
   maxReconnectMs: 1_000,
 }
 
-/** The limit of timers in milliseconds and of lengths in 32 bits. */
+/** The maximum signed 32-bit integer, which bounds timer delays and lengths. */
 const MOST = 0x7f_ff_ff_ff
 
 /** Adds the defaults. Throws a TypeError or RangeError that names the invalid option. */
@@ -86,7 +87,7 @@ export function resolveNetworkOptions<Tls extends object>(
   const { id, cluster, tls = null, mixed = null } = options
   const trace = options.trace ?? ((): void => {})
   if (tls !== null) checkObject('tls', tls)
-  // Anything else would listen without TLS.
+  // An unrecognized value would silently disable TLS on the listener.
   if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')
     throw new TypeError("mixed must be { listen: 'plain' } or { listen: 'tls' }")
   const listen = placesToListen(options.listen, { tls, mixed })

@@ -1,13 +1,13 @@
-/** A TLS option that Node's servers overlook. */
+/** Workaround for a TLS option that Node ignores on servers. */
 
 interface TlsServer {
   readonly _sharedCreds?: { readonly context: { setAllowPartialTrustChain?(): void } }
 }
 
 /**
- * Applies `allowPartialTrustChain` to a server of `node:tls`, after its creation and after each
- * `setSecureContext`. Node ignores the option there, and has no public name for the server's context.
- * A Node without this private one goes on demanding a root.
+ * Applies `allowPartialTrustChain` to a `node:tls` server, where Node ignores the option. Call this
+ * after creating the server and after each `setSecureContext`. It relies on a private property, so
+ * Node versions without that property still require a root certificate.
  *
  * @internal
  */

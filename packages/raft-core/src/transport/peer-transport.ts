@@ -1,4 +1,4 @@
-/** What all transports over a network do, whichever protocol carries their messages. */
+/** Protocol-independent logic shared by all network transports. */
 import { checkMethods, checkObject } from '../checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { OpenSnapshot, TransportHandlers } from '../contracts/transport.ts'
@@ -9,7 +9,10 @@ import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
 
-/** Control messages, bulk messages and a snapshot. A lower limit leaves no capacity for the second. */
+/**
+ * One connection each for control messages, bulk messages and snapshots. With a lower limit, the
+ * bulk connection is disabled.
+ */
 const CONNECTIONS_PER_PEER = 3
 
 /**
@@ -19,9 +22,9 @@ const CONNECTIONS_PER_PEER = 3
  */
 export interface Wire<Tls extends object> {
   /**
-   * `onChange` is called when a connection from a peer has begun or ended. `onGreeting` is called
-   * before one for messages begins, if the peer names its incarnation. `offersBulk` returns whether
-   * a peer should open a second connection, for bulk messages.
+   * Creates the inbound side. `onChange` is called when a peer's connection opens or closes.
+   * `onGreeting` is called before a message connection opens, if the handshake includes an
+   * incarnation id. `offersBulk` returns whether peers should open a separate bulk connection.
    */
   createInbound(
     handlers: TransportHandlers,
@@ -37,7 +40,7 @@ export interface Wire<Tls extends object> {
 }
 
 /**
- * The endpoints of a node, and the connections that peers have made to them.
+ * A node's listeners and inbound peer connections.
  *
  * @internal
  */
@@ -45,7 +48,7 @@ export interface WireInbound<Tls extends object> {
   listen(): Promise<void>
   address(): string
   setSecureContext(tls: Tls): void
-  /** Whether the peer has a connection for messages to this node. */
+  /** Whether the peer has an inbound message connection to this node. */
   isHeard(peer: NodeId): boolean
   /** May be called during `listen`, and again after it. */
   close(why: Error): Promise<void>
@@ -58,7 +61,9 @@ export interface WireInbound<Tls extends object> {
  */
 export interface WireLink {
   readonly reconnector: Reconnector
-  /** Whether the peer has accepted a bulk connection, for a wire whose snapshots depend on that. */
+  /**
+   * Whether the peer accepted a bulk connection. Only needed if snapshot transfers depend on it.
+   */
   readonly hasBulk?: boolean
   send(message: Message): void
   close(why: Error): void
@@ -67,7 +72,7 @@ export interface WireLink {
 /** @internal */
 export interface SnapshotTransfer {
   readonly message: InstallSnapshot
-  /** Those of the receiver, in the order in which they are tried. */
+  /** The receiver's addresses, in the order to try them. */
   readonly addresses: readonly string[]
   /** See {@link WireLink.hasBulk}. */
   readonly hasBulk?: boolean
@@ -76,8 +81,8 @@ export interface SnapshotTransfer {
 }
 
 /**
- * Creates a transport that keeps one link to each peer. `options` is the object that `wire` reads:
- * renewed certificates reach it there.
+ * Creates a transport with one link per peer. `options` must be the same object that `wire` uses,
+ * because certificate renewal updates it in place.
  *
  * @internal
  */
@@ -92,7 +97,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
   readonly #options: ResolvedNetworkOptions<Tls>
   readonly #wire: Wire<Tls>
   readonly #links = new Map<NodeId, WireLink>()
-  /** The peers to which a snapshot is on its way. */
+  /** Peers with a snapshot transfer in progress. */
   readonly #sending = new Set<NodeId>()
   readonly #stopped = new AbortController()
   #handlers: TransportHandlers | null = null
@@ -120,7 +125,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     this.#inbound = inbound
     this.#handlers = handlers
     await inbound.listen()
-    // A disposal during the wait could not close the endpoints that were opened after it.
+    // If the transport was disposed during `listen`, close any listeners that opened afterwards.
     if (signal.aborted) await inbound.close(signal.reason)
     signal.throwIfAborted()
     for (const link of this.#links.values()) link.reconnector.open()
@@ -135,7 +140,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
     checkObject('tls', tls)
-    // First of all, so that an invalid certificate changes nothing.
+    // Validate first, so that an invalid certificate has no effect.
     this.#wire.checkTls(tls)
     this.#inbound?.setSecureContext(tls)
     this.#options.tls = tls

@@ -1,10 +1,10 @@
-/** The endpoints where a node listens and those of its peers, with or without TLS. */
+/** Resolves listen and peer endpoints, and whether each uses TLS. */
 import { checkOptional, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. With port 0 the system chooses one: see `address()`. */
 export type Listening = Place & {
-  /** Whether to use TLS here, if the transport is `mixed`. Default: as set there. */
+  /** Whether this endpoint uses TLS in `mixed` mode. Defaults to the `mixed.listen` setting. */
   readonly secure?: boolean
 }
 
@@ -13,9 +13,9 @@ export type ListeningPlace = Place & { readonly secure: boolean }
 
 /** The TLS settings of a node. */
 export interface Security {
-  /** The TLS options of the transport. Null: no TLS. */
+  /** The transport's TLS options, or null if TLS is disabled. */
   readonly tls: object | null
-  /** Null: `tls` applies to all connections. */
+  /** Mixed-mode settings, or null if `tls` applies to all connections. */
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
 }
 
@@ -31,7 +31,7 @@ export function placesToListen(
   return places
 }
 
-/** Node takes a port in a string too, as environment variables have it. */
+/** Like Node, accepts the port as a string, since it often comes from an environment variable. */
 function checkPlace(place: Listening): void {
   const { host, port, path } = Object(place) as Record<string, unknown>
   if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')

@@ -9,23 +9,24 @@ import type { TransportEvent } from './event.ts'
 const LOST_EVERY_MS = 100
 
 /**
- * The attempts without backoff after a connection has ended. A dying process may close its connections
- * before its listener, which then accepts the first attempt and resets it. A proxy hangs up on all.
+ * Number of immediate reconnect attempts after a disconnect. An exiting process may close its
+ * connections before its listener, so the first attempt is accepted and then reset. A proxy accepts
+ * and closes every attempt.
  */
 const PROBES = 3
 
-/** What a {@link Reconnector} tells its transport of a peer, and asks it. */
+/** Callbacks that a {@link Reconnector} uses to report and query a peer's status. */
 export interface PeerReports {
   /** Called when messages to the peer were lost. */
   readonly onLost: (peer: NodeId) => void
   /**
-   * Called when the peer has no connection to this node, and all its addresses have refused one or keep
-   * hanging up, or it turns out to have restarted.
+   * Called when the peer is down: it has no inbound connection, and all of its addresses refuse or
+   * repeatedly close connections. Also called when a peer restart is detected.
    */
   readonly onDown?: (peer: NodeId) => void
   /** Called when a connection to the peer is established. */
   readonly onUp?: (peer: NodeId) => void
-  /** Whether the peer has a connection for messages to this node. Default: never. */
+  /** Whether the peer has an inbound message connection to this node. Assumed false if omitted. */
   readonly isHeard?: (peer: NodeId) => boolean
 }
 
@@ -97,8 +98,8 @@ export class Reconnector {
   }
 
   /**
-   * Ends the backoff and connects at once: the peer's connection to this node has just begun, so it
-   * is running, or ended, so it may be down.
+   * Skips the backoff and connects immediately. Call this when the peer's inbound connection opens
+   * (the peer is up) or closes (it may be down).
    */
   hurry(): void {
     if (this.#stopWaiting === null) return
@@ -107,7 +108,7 @@ export class Reconnector {
     this.open()
   }
 
-  /** The attempt has succeeded. */
+  /** Reports a successful connection attempt. */
   connected(): void {
     this.#backoff.reset()
     this.#absence.reset()
@@ -118,19 +119,21 @@ export class Reconnector {
     onUp?.(peer)
   }
 
-  /** The attempt has failed. Tries the next address at once, or waits if all have failed. */
+  /**
+   * Reports a failed attempt. Tries the next address immediately, or backs off if all have failed.
+   */
   failed(reason: unknown): void {
     this.#fail(reason, isRefusal(reason) ? 'refused' : 'other')
   }
 
-  /** As {@link failed}, if the other end accepted the connection and closed it without sending a byte. */
+  /** Like {@link failed}, for a connection that was accepted and then closed without any data. */
   hungUp(reason: unknown): void {
     this.#fail(reason, 'hung up')
   }
 
   /**
-   * The peer is opening its connection for messages, and is not heard on it yet. Its `incarnation`
-   * differs at each of its starts, so a new one shows that the process which this node knew has ended.
+   * Reports an inbound handshake, before the connection delivers messages. `incarnation` changes
+   * each time the peer starts, so a new value means that its previous process exited.
    */
   greeted(incarnation: string): void {
     const hasRestarted = this.#incarnation !== null && this.#incarnation !== incarnation
@@ -139,8 +142,8 @@ export class Reconnector {
   }
 
   /**
-   * An established connection has ended. Reconnects at once, to learn whether the peer is down; but
-   * after a backoff if that has just been done, or a peer that hangs up would be called in a loop.
+   * Reports that an established connection closed. Reconnects immediately to check whether the peer
+   * is down. Repeated disconnects back off, to avoid a tight reconnect loop.
    */
   ended(why: string): void {
     this.lost()
@@ -161,9 +164,7 @@ export class Reconnector {
     this.lost()
   }
 
-  /**
-   * Reports lost messages, rate-limited, and never synchronously within the call that lost them.
-   */
+  /** Reports message loss. Notifications are rate-limited and always asynchronous. */
   lost(): void {
     const now = this.#environment.now()
     if (now - this.#lostAt < LOST_EVERY_MS) return
@@ -184,7 +185,10 @@ export class Reconnector {
     if (isAbsent) this.#reportDown()
   }
 
-  /** A peer that is still heard runs: a proxy has failed, a firewall rejects, or a copy has its id. */
+  /**
+   * Reports the peer as down, unless it still has an inbound connection. In that case, the cause is
+   * a proxy, a firewall or a duplicate node id.
+   */
   #reportDown(): void {
     const { peer, onDown, isHeard } = this.#parts
     if (isHeard?.(peer) !== true) onDown?.(peer)

@@ -5,16 +5,16 @@ import type { Lifetime } from '../lifetime.ts'
 import { ResumableChunks } from './resumable-chunks.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
-/** The log grows by this many bytes for each byte of a snapshot. */
+/** Log bytes to apply before the next snapshot, per byte written by the previous snapshot. */
 const LOG_PER_SNAPSHOT = 2
 
-/** A received snapshot that the state machine has not stored completely. */
+/** An incoming snapshot that the state machine is still writing. */
 interface Receiving {
   readonly chunks: ResumableChunks
   readonly stored: Promise<void>
 }
 
-/** The snapshots of a durable state machine, which keeps them itself. */
+/** Snapshot handling for a durable state machine, which stores its own snapshots. */
 export class DurableState implements StateSnapshots {
   readonly isReadingState = false
   readonly #machine: DurableStateMachine
@@ -44,7 +44,7 @@ export class DurableState implements StateSnapshots {
     const { chunks: all, stored } = this.#receiving
     await Promise.race([stored, all.continueWith(chunks)])
     this.#receiving = null
-    // The first own snapshot will tell what one costs.
+    // The snapshot cost is unknown until this node takes one itself.
     return 0
   }
 

@@ -4,7 +4,7 @@ import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId } from '../../types.ts'
 import type { Writes } from '../writes.ts'
 
-/** During one round, the log may grow by this many times the size of the snapshot. */
+/** Maximum log growth per catch-up round, as a multiple of the snapshot size. */
 const GROWTH_PER_ROUND = 2
 
 interface Round {
@@ -29,13 +29,15 @@ interface Parts {
 }
 
 /**
- * Log compaction (§7), and the entries that it spares for the receiver of a snapshot. Without them, a
- * follower under continuous writes would need the next snapshot as soon as it has installed one.
+ * Compacts the log (§7), but retains the entries that a follower needs after receiving a snapshot.
+ * Under sustained writes, the follower would otherwise need another snapshot as soon as it
+ * installed the first.
  *
- * The follower catches up in rounds (thesis 4.2.1): first the snapshot, then the log as of the start of
- * each round, until a round takes less than an election timeout. If the log grows by much more than
- * the snapshot within one round, the follower is slower than the writes, and a newer snapshot is
- * cheaper than the log. Its entries are then compacted, so it cannot fill the leader's disk.
+ * The follower catches up in rounds (thesis 4.2.1). The first round sends the snapshot, and each
+ * later round sends the entries that existed when it began. Retention stops once a round takes less
+ * than an election timeout. It also stops if the log grows by much more than the snapshot size in
+ * one round: the follower cannot keep up, a new snapshot is cheaper, and the log could fill the
+ * leader's disk.
  */
 export class LogRetention {
   readonly #parts: Parts
@@ -55,7 +57,7 @@ export class LogRetention {
     this.#followers.delete(id)
   }
 
-  /** Compacts up to `index`: now, or when no follower needs the entries any more. */
+  /** Compacts the log up to `index`, deferring any entries that a follower still needs. */
   compactUpTo(index: LogIndex): void {
     this.#compactableIndex = index
     this.#compact()

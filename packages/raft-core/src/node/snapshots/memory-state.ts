@@ -8,8 +8,8 @@ import { measured, started, untilAborted } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
- * The snapshots of a state machine in memory. Each contains the whole state, and the next one waits
- * until the log has grown by as much: so snapshots write no more than the log.
+ * Snapshot handling for an in-memory state machine. Each snapshot contains the full state. To bound
+ * write amplification, the next snapshot is deferred until the log has grown by the same size.
  */
 export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
@@ -50,7 +50,7 @@ export class MemoryState implements StateSnapshots {
     )
   }
 
-  /** Commands wait for the last chunk, not for the storage's fsync. */
+  /** Resumes applying commands after the last chunk is read, without waiting for fsync. */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks
     this.#resume()

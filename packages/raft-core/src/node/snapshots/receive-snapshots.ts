@@ -15,17 +15,17 @@ import {
   watchFailure,
 } from './snapshot-stream.ts'
 
-/** Transfers queue behind a write that hangs, and the leader keeps retrying. */
+/** Limits queued transfers, which pile up if a write hangs and the leader keeps retrying. */
 const MAX_PENDING_TRANSFERS = 4
 
-/** The error of the incoming stream, which is not an error of this node. */
+/** An error from the incoming stream. It is not fatal to this node. */
 export interface StreamFailure {
   readonly failure: unknown
 }
 
-/** The part of the node that restores the state machine from a received snapshot. */
+/** Restores the state machine from a received snapshot. */
 export interface Restorer {
-  /** A stored snapshot is not yet restored. */
+  /** True while a snapshot restore is pending or in progress. */
   readonly isRestoring: boolean
   restoreUpTo(index: LogIndex): void
 }
@@ -39,10 +39,10 @@ export class SnapshotReceiver {
   readonly #turns: Turns
   readonly #ticking: Ticking
   readonly #signal: AbortSignal
-  /** The number of streams that are being received or wait. */
+  /** The number of active and queued transfers. */
   #count = 0
   #last: Promise<unknown> = Promise.resolve()
-  /** The newest stream that was opened. */
+  /** The most recently opened stream. */
   #stream: { readonly from: NodeId; readonly end: AbortController } | null = null
 
   constructor(parts: {
@@ -65,14 +65,14 @@ export class SnapshotReceiver {
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
 
-  /** Meanwhile this node takes no snapshot itself. */
+  /** True while a transfer is active or queued. Local snapshots are suspended during that time. */
   get isReceiving(): boolean {
     return this.#count > 0
   }
 
   /**
-   * Once per tick: drops the kept part of an interrupted transfer when it is too old or no longer
-   * needed.
+   * Discards a partially received snapshot once it expires or is no longer needed. Called on every
+   * tick.
    */
   tick(): Promise<void> | null {
     this.#endStreamOfFormerLeader()
@@ -82,7 +82,10 @@ export class SnapshotReceiver {
     return isNeeded && this.#ticking.now < unfinished.keptUntil ? null : this.#store.drop()
   }
 
-  /** The stream of a stalled process never ends, and the snapshot of its successor waits behind it. */
+  /**
+   * Aborts a transfer from a former leader. If that process hangs, its stream would block the new
+   * leader's snapshot indefinitely.
+   */
   #endStreamOfFormerLeader(): void {
     const { leader } = this.#raft
     if (this.#stream === null || leader === null || leader === this.#stream.from) return
@@ -91,9 +94,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Stores and installs a snapshot, unless the log has caught up with it meanwhile, or the sender
-   * is no longer leader. Returns the error of the stream, if there was one: only an error of the
-   * storage is fatal.
+   * Stores and installs a snapshot, unless the log has caught up or the sender is no longer leader.
+   * Stream errors are returned rather than thrown, because only storage errors are fatal.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     if (this.#count >= MAX_PENDING_TRANSFERS)
@@ -103,7 +105,8 @@ export class SnapshotReceiver {
       this.#stream.end.abort(new Error('the sender has restarted the snapshot transfer'))
     this.#count += 1
     try {
-      // A leader may start a new transfer before this node has noticed the end of the last one.
+      // Serialize transfers, because the leader may retry before this node detects that the
+      // previous transfer failed.
       const receiving = this.#last.then(() => this.#receiveNext(message, open))
       this.#last = Promise.allSettled([receiving])
       return await receiving
@@ -114,9 +117,8 @@ export class SnapshotReceiver {
 
   async #receiveNext(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     await this.#store.idle()
-    // No other snapshot may replace the stored one until the state machine has restored it: it
-    // would restore the newer one in place of the first, and then apply the entries between the two
-    // again.
+    // Wait for any pending restore before replacing the stored snapshot. Otherwise the state
+    // machine would restore the newer snapshot, and then reapply entries that it already includes.
     const { isWanted } = await this.#turns.eventually(() =>
       this.#restorer.isRestoring ? null : { isWanted: this.#raft.wantsSnapshot(message) },
     )
@@ -130,7 +132,9 @@ export class SnapshotReceiver {
     return null
   }
 
-  /** Stores the stream, after the part of the same snapshot that is kept here. */
+  /**
+   * Writes the incoming stream, resuming from a partial copy of the same snapshot if there is one.
+   */
   async #write(
     { from, meta, incremental }: InstallSnapshot,
     open: OpenSnapshot,
@@ -150,7 +154,8 @@ export class SnapshotReceiver {
         ),
       }
     const counter: Counter = offset === 0 ? { ...NOTHING_HELD } : { ...held }
-    // It ends before the counter: what is counted must reach the store, or it could not resume.
+    // Abort upstream of the byte counter. Every counted byte must reach the store, or the resume
+    // offset would be wrong.
     const { chunks } = watchFailure(rest.chunks, end.signal)
     const stream = watchFailure(verified(chunks, counter), this.#signal)
     try {

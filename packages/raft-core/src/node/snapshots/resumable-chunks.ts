@@ -4,8 +4,8 @@ interface Source {
 }
 
 /**
- * One stream from several sources. When a source fails, the reader waits for the next one, which
- * continues at the same byte.
+ * Combines successive sources into one stream. If a source fails, the reader waits for the next
+ * source, which resumes at the same offset.
  */
 export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #next: Source | null = null

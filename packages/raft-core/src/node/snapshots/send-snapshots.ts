@@ -26,9 +26,9 @@ import { TransferBackoff } from './transfer-backoff.ts'
 interface Sending extends Counter {
   readonly position: Position
   totalBytes: number
-  /** The stored snapshot, after the follower has accepted the transfer. */
+  /** The snapshot reader, opened once the follower accepts the transfer. */
   source: Pick<WatchedStream, 'hasFailed' | 'close'>
-  /** The transfer has ended. */
+  /** True once the transfer has completed or failed. */
   isOver: boolean
   /** When `bytes` last changed. */
   progress: { readonly bytes: number; readonly tick: number }
@@ -36,7 +36,7 @@ interface Sending extends Counter {
   readonly backoff: TransferBackoff
 }
 
-/** The election timeouts that a follower gets to accept an offer, including a new connection. */
+/** Time allowed for a follower to connect and accept a snapshot, in election timeouts. */
 const OFFER_TIMEOUTS = 2
 
 const REPLACED = 'the announced snapshot was replaced by a newer one'
@@ -63,10 +63,10 @@ interface Parts {
  */
 export class SnapshotSender {
   readonly #parts: Parts
-  /** The followers that wait for their backoff, or for the end of an earlier transfer. */
+  /** Followers waiting for a backoff to expire or an earlier transfer to finish. */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
-  /** From a failed transfer until the follower replicates again. */
+  /** Backoff state per follower, kept from a failed transfer until replication resumes. */
   readonly #backoffs = new Map<NodeId, TransferBackoff>()
   #resumableUntil = 0
 
@@ -83,7 +83,10 @@ export class SnapshotSender {
     return this.#sending.size > 0 || this.#parts.ticking.now < this.#resumableUntil
   }
 
-  /** A follower has yet to accept a recent offer, which a newer snapshot would invalidate. */
+  /**
+   * True while a follower has not yet accepted a recently offered snapshot. Taking a new snapshot
+   * would invalidate the offer.
+   */
   get isOffering(): boolean {
     const { ticking, options } = this.#parts
     for (const { source, progress } of this.#sending.values())
@@ -152,7 +155,7 @@ export class SnapshotSender {
       this.#sending.delete(to)
       this.#resumableUntil = ticking.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
-      // Otherwise the protocol already waits for the next transfer.
+      // Skip the report if the protocol has already requested another transfer.
       if (!this.#requested.has(to)) raft.snapshotSent(to, failure === null)
     })
   }
@@ -190,7 +193,8 @@ export class SnapshotSender {
   }
 
   /**
-   * The part that the receiver lacks; the whole snapshot if the receiver has part of another one.
+   * Opens the snapshot at the receiver's resume offset, or at the start if its partial data does
+   * not match.
    */
   async #open(sending: Sending, { base, ...held }: HeldSnapshot): Promise<SnapshotRest> {
     if (held.bytes > 0) {

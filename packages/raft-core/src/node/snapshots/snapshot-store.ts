@@ -2,14 +2,14 @@ import type { LogIndex, Position, SnapshotMeta } from '../../types.ts'
 import type { Counter } from './snapshot-stream.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
-/** The received part of an interrupted snapshot transfer, kept so that the leader can resume. */
+/** A partially received snapshot, kept so that the leader can resume the transfer. */
 export interface Unfinished extends Readonly<Counter> {
   readonly position: Position
-  /** The tick at which it is dropped. */
+  /** The tick at which the partial snapshot expires. */
   readonly keptUntil: number
 }
 
-/** Access to the snapshots of one node, one write at a time (§7). */
+/** Manages a node's snapshots (§7). Only one write runs at a time. */
 export class SnapshotStore {
   readonly #snapshots: StateSnapshots
   #newest: SnapshotMeta | null
@@ -37,12 +37,14 @@ export class SnapshotStore {
     return this.#newest?.position.index ?? 0
   }
 
-  /** The interval after the newest snapshot; 0 if there is none, or its cost is not known. */
+  /**
+   * Bytes to apply before the next snapshot, or 0 if there is no snapshot or its cost is unknown.
+   */
   get interval(): SnapshotInterval {
     return this.#interval
   }
 
-  /** What the sender of an incremental snapshot may omit; null if snapshots are always whole. */
+  /** The base for an incremental snapshot, or null if only full snapshots are supported. */
   get base(): Uint8Array | null {
     return this.#snapshots.base()
   }
@@ -60,14 +62,14 @@ export class SnapshotStore {
     await this.#writing
   }
 
-  /** Takes a snapshot of the current state. Another one must not be unfinished. */
+  /** Takes a snapshot of the current state. Any partial snapshot must be discarded first. */
   take(meta: SnapshotMeta): Promise<void> {
     return this.#replace(meta, this.#snapshots.take(meta))
   }
 
   /**
-   * Stores a received snapshot, resuming after its first `after` bytes. Discards any other
-   * unfinished one.
+   * Stores a received snapshot, resuming at byte offset `after`. Discards any other partial
+   * snapshot.
    */
   write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, after: number): Promise<void> {
     this.#unfinished = null
@@ -84,7 +86,7 @@ export class SnapshotStore {
     this.#unfinished = unfinished
   }
 
-  /** Discards them. */
+  /** Discards the partial snapshot. */
   drop(): Promise<void> {
     this.#unfinished = null
     return this.#exclusively(this.#snapshots.dropUnfinished())

@@ -1,7 +1,7 @@
 /**
- * The stream format of a snapshot: its bytes, then the CRC-32 of the whole snapshot, including the
- * part from earlier, interrupted transfers. So the checksum is verified end to end, from disk to
- * disk.
+ * A snapshot stream consists of the data followed by a CRC-32. The checksum covers the entire
+ * snapshot, including bytes from earlier interrupted transfers, so integrity is verified end to
+ * end.
  */
 import { checkBytes } from '../../checks.ts'
 import { crc32 } from '../../codec/crc32.ts'
@@ -10,18 +10,18 @@ import type { HeldSnapshot } from '../../contracts/transport.ts'
 import type { Position } from '../../types.ts'
 
 const CHECKSUM_BYTES = 4
-/** The sender sees progress once per chunk, so large chunks are split. */
+/** Large chunks are split, because the sender measures progress per chunk. */
 const MAX_CHUNK_BYTES = 256 << 10
 
 export const NOTHING_HELD: HeldSnapshot = Object.freeze({ bytes: 0, checksum: 0 })
 
-/** The progress of a stream. */
+/** The running byte count and checksum of a stream. */
 export interface Counter {
   bytes: number
   checksum: number
 }
 
-/** Adds a chunk to the counter, and returns it. */
+/** Updates the byte count and checksum, and returns the chunk. */
 function count(counter: Counter, chunk: Uint8Array): Uint8Array {
   counter.checksum = crc32(chunk, counter.checksum)
   counter.bytes += chunk.length
@@ -64,11 +64,11 @@ async function* continued(
   }
 }
 
-/** The same chunks, of which the first is requested now: a generator runs only from then on. */
+/** Prefetches the first chunk, because a generator does not start until it is first read. */
 export function started(chunks: AsyncIterable<Uint8Array>): AsyncIterableIterator<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]()
   const first = Promise.resolve(source.next())
-  // The reader gets the rejection, but may come later.
+  // Prevent an unhandled rejection. The consumer receives the error when it reads.
   first.catch(() => {})
   const requested = [first]
   return {
@@ -80,7 +80,7 @@ export function started(chunks: AsyncIterable<Uint8Array>): AsyncIterableIterato
   }
 }
 
-/** Passes the chunks on and adds their length to `size`. */
+/** Yields the chunks unchanged, and adds their lengths to `size`. */
 export async function* measured(
   chunks: AsyncIterable<Uint8Array>,
   size: { bytes: number },
@@ -139,8 +139,8 @@ export interface WatchedStream {
 }
 
 /**
- * Distinguishes a failure of the source from one of its consumer. A source that hangs fails when
- * the signal aborts.
+ * Wraps a stream so that source errors can be distinguished from consumer errors. Aborting the
+ * signal interrupts a blocked read.
  */
 export function watchFailure(
   source: AsyncIterable<Uint8Array>,
@@ -177,14 +177,14 @@ export function watchFailure(
   }
 }
 
-/** Not awaited, since the source may hang. */
+/** Closes the iterator without waiting, because the source may hang. */
 function release(iterator: AsyncIterator<Uint8Array>): void {
   iterator.return?.().catch(() => {})
 }
 
 /**
- * The same chunks, but fails when the signal aborts, so that a graceful shutdown need not wait for
- * the end of a large snapshot.
+ * Yields the chunks until the signal aborts, then throws, so that a large snapshot does not delay
+ * shutdown.
  */
 export async function* untilAborted(
   chunks: AsyncIterable<Uint8Array>,
@@ -197,8 +197,8 @@ export async function* untilAborted(
 }
 
 /**
- * Rejects when the signal aborts. A race against one promise for the whole stream would keep every
- * chunk in memory until that promise settles.
+ * Rejects if the signal aborts first. Avoids `Promise.race` with a long-lived promise, which would
+ * retain every chunk in memory.
  */
 export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {

@@ -24,8 +24,8 @@ import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
 
 /**
- * The snapshots of one node (§7): takes one when the log has grown enough, sends the stored one to
- * followers that need compacted entries, and receives those of a leader. Only one is written at a
+ * Coordinates a node's snapshots (§7): takes them as the log grows, sends them to followers that
+ * need compacted entries, and receives them from the leader. Only one snapshot is written at a
  * time.
  */
 export class Snapshots {
@@ -50,7 +50,7 @@ export class Snapshots {
     readonly lifetime: Lifetime
     readonly writes: Writes
     readonly applier: Restorer & AppliedState
-    /** The newest snapshot, and the interval after it; 0 if it is not known. */
+    /** The latest snapshot, and the bytes to apply before the next one (0 if unknown). */
     readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   }) {
     this.#raft = parts.raft
@@ -86,7 +86,7 @@ export class Snapshots {
     if (dropping !== null) this.#lifetime.spawn(dropping)
   }
 
-  /** Returns whether a snapshot has begun. */
+  /** Starts a snapshot if one is due, and returns true if it did. */
   takeIfDue(): boolean {
     return this.#taker.takeIfDue()
   }
@@ -115,7 +115,7 @@ export class Snapshots {
   }
 }
 
-/** The snapshots of either kind of state machine. */
+/** Creates the snapshot adapter for a durable or in-memory state machine. */
 export function stateSnapshotsOf(parts: {
   readonly storage: Storage
   readonly stateMachine: StateMachine | DurableStateMachine

@@ -2,30 +2,33 @@ import type { StoredSnapshot } from '../../contracts/storage.ts'
 import type { SnapshotMeta } from '../../types.ts'
 
 /**
- * How many bytes must be applied after a snapshot before the next one is worth its cost: this bounds
- * what snapshots write, however large the state is.
+ * Minimum number of bytes to apply between snapshots. Bounds write amplification regardless of the
+ * state size.
  */
 export type SnapshotInterval = number
 
 /**
- * The snapshots of a state machine (§7), in the storage or in the state machine itself. One of
- * `take` and `write` runs at a time.
+ * Common interface to snapshots (§7), whether the storage or the state machine holds them. `take`
+ * and `write` never run concurrently.
  */
 export interface StateSnapshots {
-  /** `prepare` or `take` is reading the current state, which must not change meanwhile. */
+  /**
+   * True while `prepare` or `take` is reading the live state. Commands must not be applied during
+   * that time.
+   */
   readonly isReadingState: boolean
-  /** Begins the work that precedes `take`; undefined if none is left. */
+  /** Starts any preparation required before `take`. Returns undefined if there is none. */
   prepare?(): Promise<void> | undefined
-  /** Whether `take` is possible now. Default: always. */
+  /** Whether a snapshot can be taken now. Assumed true if omitted. */
   canTake?(): boolean
   /**
-   * Makes the current state the newest snapshot. Called between two calls of the state machine;
-   * later commands are applied meanwhile, unless `isReadingState`.
+   * Takes a snapshot of the current state. Called while the state machine is idle. Later commands
+   * are applied concurrently unless `isReadingState` is true.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**
-   * Stores a received snapshot as the newest one, after the first `after` bytes, which were kept
-   * when the chunks of an earlier call failed.
+   * Stores a received snapshot as the latest. `after` is the byte offset at which to resume an
+   * interrupted write.
    */
   write(
     meta: SnapshotMeta,
@@ -34,10 +37,10 @@ export interface StateSnapshots {
   ): Promise<SnapshotInterval>
   /** Discards the bytes kept from a failed `write`. */
   dropUnfinished(): Promise<void>
-  /** What the sender of an incremental snapshot may omit; null if snapshots are always whole. */
+  /** The base for an incremental snapshot, or null if only full snapshots are supported. */
   base(): Uint8Array | null
-  /** The newest snapshot, for a node with this base. */
+  /** Reads the latest snapshot, incrementally if the receiver's `base` is given. */
   read(base?: Uint8Array): Promise<StoredSnapshot | null>
-  /** Replaces the state by the newest snapshot. */
+  /** Restores the state from the latest snapshot. */
   restore(): Promise<void>
 }

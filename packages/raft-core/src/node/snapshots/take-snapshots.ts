@@ -16,7 +16,7 @@ import type { StateSnapshots } from './state-snapshots.ts'
 
 /** The progress of the state machine. */
 export interface AppliedState {
-  /** No call of the state machine is in progress, and no snapshot waits to be restored. */
+  /** True if no state machine call is in progress and no snapshot restore is pending. */
   readonly isIdle: boolean
   /** The size of all commands applied since the node started. */
   readonly bytesApplied: number
@@ -38,7 +38,7 @@ export class SnapshotTaker {
   readonly #trace: Trace | null
   #bytesAppliedAtLast = 0
   #takenAtMs: number
-  /** A caller has asked for a snapshot up to here. */
+  /** The index that a manually requested snapshot must cover. */
   #requestedIndex: LogIndex = 0
   readonly #sizes: AppliedSizes
   readonly #lastIndexAtStart: LogIndex
@@ -74,15 +74,18 @@ export class SnapshotTaker {
     this.#lastIndexAtStart = parts.raft.lastIndex
   }
 
-  /** Called in every turn. Returns whether a snapshot has begun. */
+  /**
+   * Starts a snapshot if one is due, and returns true if it did. Called in every run loop
+   * iteration.
+   */
   takeIfDue(): boolean {
     this.#sizes.note(this.#applied, this.#options.keepBytes)
     return this.#isDue() && this.#begin()
   }
 
   /**
-   * Resolves with the newest snapshot when it covers everything that is applied now. Takes one if
-   * necessary, after other operations on the state or on snapshots have ended.
+   * Resolves with a snapshot that covers the current applied index. If a new snapshot is needed,
+   * waits for running state machine and snapshot operations first.
    */
   async takeSoon({ signal }: Waiting): Promise<SnapshotMeta> {
     const { appliedIndex } = this.#raft
@@ -97,21 +100,24 @@ export class SnapshotTaker {
     }, signal)
   }
 
-  /** The applied index and the total size up to it. */
+  /** The applied index and the total bytes applied. */
   get #applied(): { readonly index: LogIndex; readonly bytes: number } {
     return { index: this.#raft.appliedIndex, bytes: this.#applier.bytesApplied }
   }
 
-  /** Clients wait until the log of the start is applied, and a snapshot would slow that down. */
+  /**
+   * True during log replay at startup. Snapshots are deferred, because they would keep clients
+   * waiting longer.
+   */
   get #isReplaying(): boolean {
     return this.#raft.appliedIndex < Math.min(this.#lastIndexAtStart, this.#raft.commitIndex)
   }
 
-  /** Takes a snapshot in the background, or returns false if it has to wait for a later turn. */
+  /** Starts a snapshot in the background. Returns false if it must be deferred. */
   #begin(): boolean {
     if (!this.#applier.isIdle || this.#store.isWriting || this.#receiver.isReceiving) return false
     if (this.#store.unfinished !== null) {
-      // Only one snapshot is written at a time, so the received part of another one goes first.
+      // Discard the partially received snapshot first, because only one can be written at a time.
       this.#lifetime.spawn(this.#store.drop().then(() => this.#turns.request()))
       return false
     }
@@ -130,9 +136,9 @@ export class SnapshotTaker {
   }
 
   /**
-   * Whether one is requested, or enough was applied since the last, in entries, bytes or time. During a
-   * transfer to a follower, and shortly after an interrupted one, the limits are doubled: a new
-   * snapshot would make the part that the follower already has useless.
+   * Whether a snapshot was requested, or the entry, byte or age threshold is reached. Thresholds
+   * are doubled during a transfer and shortly after an interrupted one, because a new snapshot
+   * would invalidate the follower's partial copy.
    */
   #isDue(): boolean {
     if (this.#requestedIndex > this.#store.index) return true
@@ -150,9 +156,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * Takes a snapshot of the current state; called in a turn of the run loop, between two calls of
-   * the state machine. Resolves when the snapshot is stored and the log is compacted, except for
-   * the last entries, which are kept for followers that lag a little.
+   * Takes a snapshot and compacts the log, keeping trailing entries for slow followers. Must be
+   * called from the run loop while the state machine is idle.
    */
   async #take(): Promise<void> {
     const { keepEntries, keepBytes } = this.#options

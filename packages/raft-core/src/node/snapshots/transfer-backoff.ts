@@ -6,7 +6,7 @@ const MAX_STALL_DOUBLINGS = 5
 /** The longest delay before a retry, in election timeouts. */
 const MAX_DELAY_TIMEOUTS = 16
 
-/** The timeouts of consecutive failed snapshot transfers to one follower. */
+/** Computes stall timeouts and retry delays for snapshot transfers to one follower. */
 export class TransferBackoff {
   retryAtTick = 0
   readonly #options: Pick<NodeOptions, 'electionTicks'>
@@ -19,21 +19,24 @@ export class TransferBackoff {
   }
 
   /**
-   * The sender cannot see the progress of socket buffers or of the receiver's fsync. So the timeout
-   * doubles with every stall, and a transfer that only appears to stall completes in a later attempt.
+   * The stall timeout, which doubles after each stall. The sender cannot observe socket buffers or
+   * the receiver's fsync, so a slow transfer can look stalled and may need more time.
    */
   get stallTicks(): number {
     const factor = 2 ** Math.min(this.#stalls, MAX_STALL_DOUBLINGS)
     return factor * STALL_TIMEOUTS * this.#options.electionTicks
   }
 
-  /** A transfer that resumes further than the previous one is making progress. */
+  /** Resets the failure count if the resume offset advanced since the previous attempt. */
   noteResumed(bytes: number): void {
     if (bytes > this.#resumedAtBytes) this.#failures = 0
     this.#resumedAtBytes = bytes
   }
 
-  /** A single lost connection is retried immediately, while the transfer can still resume. */
+  /**
+   * Schedules the next attempt. The first connection failure is retried immediately, while the
+   * transfer can still be resumed.
+   */
   noteFailure(now: number, { isStall }: { readonly isStall: boolean }): void {
     const { electionTicks } = this.#options
     const delay = isStall ? electionTicks * 2 ** this.#stalls : 2 ** this.#failures - 1
