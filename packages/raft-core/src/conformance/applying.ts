@@ -91,13 +91,13 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     }
   })
 
-  test('a call without commands has no results and changes nothing', async () => {
+  test('applying an empty batch is a no-op', async () => {
     const machine = await bench.after(bench.half)
     checkEqual(await machine.apply([]), [], 'the results')
     await bench.checkAlike(machine, await bench.after(bench.half), bench.half)
   })
 
-  test('the same commands in the same order give the same state and the same results on every node', async () => {
+  test('applying the same commands produces the same state and results on every node', async () => {
     const a = await bench.after(0)
     const b = await bench.after(0)
     checkEqual(await applyEach(a, commands), await applyEach(b, commands), 'the results')

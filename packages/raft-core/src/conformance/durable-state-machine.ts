@@ -150,7 +150,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(0), 0)
   })
 
-  test('after persist has resolved, the state opens at that snapshot, also after a crash', async () => {
+  test('a persisted snapshot survives a restart or crash', async () => {
     const node = bench.create()
     await node.open()
     for (const [at, command] of commands.entries()) {
@@ -163,7 +163,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(commands.length), commands.length)
   })
 
-  test('the state opens without the commands after the newest snapshot, which are applied again', async () => {
+  test('commands after the latest snapshot are discarded on restart and can be replayed', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -175,7 +175,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(half), half)
   })
 
-  test('commands applied during persist do not belong to the snapshot', async () => {
+  test('a snapshot excludes commands applied during persist', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -186,7 +186,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(half), half)
   })
 
-  test('a crash during persist leaves the old snapshot or the new one, complete', async () => {
+  test('a crash during persist leaves either the old or the new snapshot intact', async () => {
     const node = bench.create()
     await node.open()
     let old = 0
@@ -218,7 +218,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
 function readTests(test: TestFunction, bench: Bench): void {
   const { commands, half, after, checkAlike } = bench
 
-  test('readSnapshot returns the newest snapshot, and not the commands after it', async () => {
+  test('readSnapshot returns the latest snapshot without later commands', async () => {
     const node = bench.create()
     await node.open()
     for (const count of [1, half]) {
@@ -230,7 +230,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     await checkAlike(copy.machine, await after(half), half)
   })
 
-  test('the chunks can be read to the end even if there are newer snapshots meanwhile', async () => {
+  test('an open snapshot stays readable after newer snapshots are taken', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -258,7 +258,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     await checkAlike(copy.machine, await after(half), half)
   })
 
-  test('the chunks need not be read, or not to the end', async () => {
+  test('a snapshot may be left unread or partially read', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -296,7 +296,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     return node
   }
 
-  test('adopt replaces the whole state by the received snapshot', async () => {
+  test('adopt replaces the entire state with the received snapshot', async () => {
     const bytes = await snapshotOf(half)
     for (const count of [0, 1, half - 1]) {
       const node = bench.create()
@@ -307,7 +307,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('an adopted state can be persisted, read and received', async () => {
+  test('an adopted snapshot can be persisted and sent to another node', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))
@@ -319,7 +319,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkAlike(copy.machine, await after(all), all)
   })
 
-  test('the chunks for the base of a node give it the whole state, also after a crash', async () => {
+  test('an incremental snapshot restores the full state and survives a crash', async () => {
     const leader = await after(half)
     await leader.persist(metaAt(half), { signal })
     for (const count of [0, 1, half - 1]) {
@@ -337,7 +337,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('chunk boundaries may differ, and chunks may be empty', async () => {
+  test('writeSnapshot accepts different chunk boundaries and empty chunks', async () => {
     const bytes = await snapshotOf(half)
     for (const size of [1, 7, 64, bytes.byteLength]) {
       const node = await behind()
@@ -353,7 +353,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('the current state stays in use until adopt', async () => {
+  test('the current state stays in use until adopt is called', async () => {
     const node = await behind()
     const bytes = await snapshotOf(all)
     let at = 2
@@ -368,7 +368,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(half), half)
   })
 
-  test('without adopt, the current state stays in use for good, and can be persisted', async () => {
+  test('the current state can still be used and persisted if adopt is never called', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     await applyEach(node.machine, commands.slice(2))
@@ -377,14 +377,14 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkAlike(node.machine, await after(all), all)
   })
 
-  test('after writeSnapshot has resolved, a crash keeps the received snapshot', async () => {
+  test('a received snapshot survives a crash once writeSnapshot resolves', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     checkEqual(await node.crash(), metaAt(half), 'the snapshot')
     await checkAlike(node.machine, await after(half), half)
   })
 
-  test('a crash during writeSnapshot leaves the old snapshot or the new one, complete', async () => {
+  test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
     const bytes = await snapshotOf(half)
     for (let moment = 0; moment < 16; moment++) {
       const node = await behind()
@@ -396,7 +396,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('if the chunks fail, the promise rejects with that error and the old snapshot stays', async () => {
+  test('writeSnapshot propagates a stream error and keeps the old snapshot', async () => {
     const bytes = await snapshotOf(half)
     const failure = new Error('the stream broke')
     for (const length of [0, 1, bytes.byteLength - 1, bytes.byteLength]) {
@@ -422,7 +422,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
   const { commands, after, checkAlike } = bench
 
   for (const seed of [1, 2, 3, 4])
-    test(`any history gives the state of its commands, history ${seed}`, async () => {
+    test(`a random operation sequence produces the expected state (seed ${seed})`, async () => {
       const random = seededRandom(seed)
       const node = bench.create()
       await node.open()

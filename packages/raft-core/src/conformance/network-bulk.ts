@@ -48,36 +48,44 @@ export function bulkTests(
 }
 
 function deliveryTests(test: PairTest): void {
-  test('blocked bulk messages delay no other message', NO_KEEPALIVE, async ({ a, b, newest }) => {
-    const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
-    const bulk = messages.filter(({ type }) => type === 'append-entries' || type === 'propose')
-    const control = messages.filter((message) => !bulk.includes(message))
-    newest().toServer.bytesPerMs = 0
-    for (const message of messages) a.transport.send(message)
-    await a.reaches(b)
-    checkEqual(b.received.splice(0), control, 'the control messages')
-    newest().toServer.bytesPerMs = Infinity
-    await eventually('the bulk messages have arrived', () => b.received.length >= bulk.length)
-    checkEqual(b.received, bulk, 'the bulk messages')
-  })
+  test(
+    'blocked bulk messages do not delay control messages',
+    NO_KEEPALIVE,
+    async ({ a, b, newest }) => {
+      const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
+      const bulk = messages.filter(({ type }) => type === 'append-entries' || type === 'propose')
+      const control = messages.filter((message) => !bulk.includes(message))
+      newest().toServer.bytesPerMs = 0
+      for (const message of messages) a.transport.send(message)
+      await a.reaches(b)
+      checkEqual(b.received.splice(0), control, 'the control messages')
+      newest().toServer.bytesPerMs = Infinity
+      await eventually('the bulk messages have arrived', () => b.received.length >= bulk.length)
+      checkEqual(b.received, bulk, 'the bulk messages')
+    },
+  )
 
-  test('a full bulk queue drops no heartbeat', { maxQueuedBytes: 65_536 }, async (pair) => {
-    const { a, b } = pair
-    // Empties the queues, so that the large message is accepted.
-    await deliver(pair, 1)
-    a.transport.send(proposal(1 << 20))
-    a.count('b', 1, 1)
-    await a.reaches(b)
-    checkEqual(b.rounds('a'), [1], 'the heartbeats')
-  })
+  test(
+    'heartbeats are not dropped when the bulk queue is full',
+    { maxQueuedBytes: 65_536 },
+    async (pair) => {
+      const { a, b } = pair
+      // Empties the queues, so that the large message is accepted.
+      await deliver(pair, 1)
+      a.transport.send(proposal(1 << 20))
+      a.count('b', 1, 1)
+      await a.reaches(b)
+      checkEqual(b.rounds('a'), [1], 'the heartbeats')
+    },
+  )
 
-  test('a message of 2 MiB needs no round trip', NO_KEEPALIVE, async (pair) => {
+  test('a 2 MiB message is delivered without a round trip', NO_KEEPALIVE, async (pair) => {
     await deliver(pair, 1)
     pair.newest().toClient.bytesPerMs = 0
     await deliver(pair, 2 << 20)
   })
 
-  test('a slow message or snapshot outlasts the keepalive timeout', {}, async (pair) => {
+  test('a slow message or snapshot does not trigger the keepalive timeout', {}, async (pair) => {
     const { a, b, newest, connections } = pair
     const [bytes, bytesPerMs] = [550_000, 100]
     newest().toServer.bytesPerMs = bytesPerMs
@@ -93,7 +101,7 @@ function deliveryTests(test: PairTest): void {
   })
 
   test(
-    'a low connection limit keeps capacity for a snapshot',
+    'a snapshot can still be sent when the connection limit is low',
     { maxConnections: 2 },
     async (pair) => {
       await deliver(pair, 1)

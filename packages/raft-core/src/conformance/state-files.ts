@@ -53,7 +53,7 @@ function writeTests(test: Test): void {
     })
   })
 
-  test('a file may be empty, and chunks may be', async (bench) => {
+  test('accepts empty files and empty chunks', async (bench) => {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield new Uint8Array()
       yield Uint8Array.of(1, 2)
@@ -69,7 +69,7 @@ function writeTests(test: Test): void {
     })
   })
 
-  test('if the chunks fail, the promise rejects with that error, and there is no file', async (bench) => {
+  test('write propagates a stream error and creates no file', async (bench) => {
     const failure = new Error('the stream broke')
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield* chunksOf(BYTES, 9_999)
@@ -83,7 +83,7 @@ function writeTests(test: Test): void {
     })
   })
 
-  test('a file never changes: another one of its name is a RangeError', async (bench) => {
+  test('overwriting a file fails with a RangeError', async (bench) => {
     await bench.session((files) => files.write('a', chunksOf(BYTES, 50_000)))
     await bench.session(async (files) => {
       await checkRejects(files.write('a', chunksOf(MORE, 50_000)), RangeError, 'a second file')
@@ -91,7 +91,7 @@ function writeTests(test: Test): void {
     })
   })
 
-  test('an invalid name is a RangeError', async (bench) => {
+  test('rejects an invalid name with a RangeError', async (bench) => {
     await bench.session(async (files) => {
       for (const name of ['', 'A', '1', '-a', 'a/b', '..', 'a.b', 'a b', 'é', 'a'.repeat(65)])
         await checkRejects(files.write(name, chunksOf(MORE, 50_000)), RangeError, `"${name}"`)
@@ -100,7 +100,7 @@ function writeTests(test: Test): void {
     })
   })
 
-  test('several calls may be in progress', async (bench) => {
+  test('supports concurrent calls', async (bench) => {
     const names = Array.from({ length: 20 }, (_, i) => `file-${i}`)
     await bench.session(async (files) => {
       await files.write('first', chunksOf(BYTES, 50_000))
@@ -117,7 +117,7 @@ function writeTests(test: Test): void {
 }
 
 function readTests(test: Test): void {
-  test('returns the bytes from an offset on, or as many as the file has', async (bench) => {
+  test('reads a byte range, truncated at the end of the file', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       const end = BYTES.byteLength
@@ -145,7 +145,7 @@ function readTests(test: Test): void {
     })
   })
 
-  test('more files can be read than a process may open', async (bench) => {
+  test('can read more files than the file descriptor limit', async (bench) => {
     await bench.session(async (files) => {
       const names = Array.from({ length: 300 }, (_, i) => `file-${i}`)
       for (const name of names) await files.write(name, chunksOf(new TextEncoder().encode(name), 9))
@@ -157,7 +157,7 @@ function readTests(test: Test): void {
 }
 
 function removeTests(test: Test): void {
-  test('a removed file is gone, and its name can be used again', async (bench) => {
+  test('remove deletes a file and frees its name', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       await files.write('b', chunksOf(BYTES, 50_000))
@@ -177,7 +177,7 @@ function removeTests(test: Test): void {
 }
 
 function crashTests(test: Test): void {
-  test('after write has resolved, a crash keeps the file', async (bench) => {
+  test('a file survives a crash once write resolves', async (bench) => {
     for (let crashes = 0; crashes < 5; crashes++) {
       const files = await bench.open()
       await files.write(`file-${crashes}`, chunksOf(seededBytes(50_000, crashes), 9_999))
@@ -189,7 +189,7 @@ function crashTests(test: Test): void {
     })
   })
 
-  test('a crash during write leaves all of the file or nothing, whatever became of later ones', async (bench) => {
+  test('a write is atomic across a crash, regardless of later writes', async (bench) => {
     for (let moment = 0; moment < 24; moment++) {
       const files = await bench.open()
       for (const name of ['early', 'late']) abandon(files.write(name, chunksOf(BYTES, 99_999)))
@@ -207,7 +207,7 @@ function crashTests(test: Test): void {
     }
   })
 
-  test('a crash may bring a removed file back, but not part of it', async (bench) => {
+  test('a removed file is either absent or intact after a crash', async (bench) => {
     const files = await bench.open()
     for (const name of ['a', 'b']) await files.write(name, chunksOf(BYTES, 50_000))
     await files.remove('a')

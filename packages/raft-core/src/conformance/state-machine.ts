@@ -46,7 +46,7 @@ export interface StateMachineConformance<Result> {
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {
   const { test, create, reopen } = suite
   const bench = applyBench(suite)
-  test('the durable index of a machine that nothing was applied to is 0', async () => {
+  test('durableIndex is 0 for a new state machine', async () => {
     checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
   })
   applyTests(test, bench)
@@ -109,7 +109,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await bench.checkAlike(machine, await bench.after(half), half)
   })
 
-  test('reading may stop early', async () => {
+  test('a snapshot may be partially read', async () => {
     const machine = await bench.after(half)
     for await (const chunk of await snapshotOf(machine)) {
       check(chunk instanceof Uint8Array, 'a chunk is bytes')
@@ -148,7 +148,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await bench.checkAlike(machine, await bench.after(0), 0)
   })
 
-  test('chunk boundaries may differ', async () => {
+  test('restore accepts different chunk boundaries', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const size of [1, 2, 3, 7, 64, snapshot.byteLength]) {
       const machine = await restored(bench, stream(cut(snapshot, size)))
@@ -156,7 +156,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('chunks may be empty', async () => {
+  test('restore accepts empty chunks', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     const chunks = cut(snapshot, 5).flatMap((chunk) => [new Uint8Array(0), chunk])
     const machine = await restored(bench, stream([...chunks, new Uint8Array(0)]))

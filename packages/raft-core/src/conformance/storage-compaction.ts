@@ -30,7 +30,7 @@ export function compactionTests(test: BenchTest): void {
     }
   })
 
-  test('compacting compacted entries changes nothing', async (bench) => {
+  test('compact is idempotent', async (bench) => {
     const model = new StorageModel()
     await bench.session(async (storage) => {
       model.append(batchOf({ entries: ENTRIES }))
@@ -48,7 +48,7 @@ export function compactionTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('the compacted position is kept when all entries are compacted, and the log continues', async (bench) => {
+  test('a fully compacted log keeps its position and accepts new entries', async (bench) => {
     const model = new StorageModel()
     model.append(batchOf({ entries: ENTRIES }))
     model.compact({ index: 10, term: 4 })
@@ -67,7 +67,7 @@ export function compactionTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('a position after the last entry is a RangeError', async (bench) => {
+  test('compacting past the last entry fails with a RangeError', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: ENTRIES }))
       await checkRejects(storage.compact({ index: 11, term: 4 }), RangeError, 'compacting')
@@ -75,7 +75,7 @@ export function compactionTests(test: BenchTest): void {
     })
   })
 
-  test('entries during compact returns correct entries or COMPACTED', async (bench) => {
+  test('a read during compaction returns correct entries or fails with COMPACTED', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 1_001, 1) }))
       for (let index = 50; index <= 1_000; index += 50) {

@@ -31,7 +31,7 @@ async function loaded(bench: Bench): Promise<Storage> {
 }
 
 function appendTests(test: BenchTest): void {
-  test('after append has resolved, a crash keeps the whole batch', async (bench) => {
+  test('a batch survives a crash once append resolves', async (bench) => {
     const random = seededRandom(6)
     const model = new StorageModel()
     for (let crashes = 0; crashes < 12; crashes++) {
@@ -47,7 +47,7 @@ function appendTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('a crash during append leaves all of the batch or none of it', async (bench) => {
+  test('append is atomic across a crash', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
     for (let moment = 0; moment < 16; moment++) {
@@ -135,7 +135,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function compactionTests(test: BenchTest): void {
-  test('a crash after compact may restore entries, without a gap', async (bench) => {
+  test('a crash after compaction may restore entries but leaves no gap', async (bench) => {
     const entries = [...entriesOf(1, 40, 1), ...entriesOf(40, 101, 3)]
     const compaction = { index: 60, term: 3 }
     for (const resolved of [true, false]) {
@@ -160,7 +160,7 @@ function compactionTests(test: BenchTest): void {
 }
 
 function snapshotTests(test: BenchTest): void {
-  test('after writeSnapshot has resolved, a crash keeps the snapshot', async (bench) => {
+  test('a snapshot survives a crash once writeSnapshot resolves', async (bench) => {
     const storage = await loaded(bench)
     await storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000))
     await storage.writeSnapshot(metaAt(2), chunksOf(NEW, 9_000))
@@ -168,7 +168,7 @@ function snapshotTests(test: BenchTest): void {
     await bench.session((reopened) => checkSnapshot(reopened, 2, NEW))
   })
 
-  test('a crash between two chunks leaves the complete old snapshot', async (bench) => {
+  test('a crash between chunks leaves the old snapshot intact', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
     for (const chunksBefore of [0, 1, 5]) {
       const storage = await loaded(bench)

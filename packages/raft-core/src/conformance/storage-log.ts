@@ -16,7 +16,7 @@ export function logTests(test: BenchTest): void {
 }
 
 function startTests(test: BenchTest): void {
-  test('a second load is a TypeError', async (bench) => {
+  test('loading twice fails with a TypeError', async (bench) => {
     await bench.session(async (storage) => {
       await checkRejects(storage.load(), TypeError, 'a second load')
       await storage.append(batchOf({ entries: entriesOf(1, 3, 1) }))
@@ -45,7 +45,7 @@ function startTests(test: BenchTest): void {
     })
   })
 
-  test('a storage that supports owners returns the last one', async (bench) => {
+  test('load returns the most recently written owner, if owners are supported', async (bench) => {
     const unnamed = await bench.session(async (storage, { owner }) => {
       await storage.append(batchOf({ owner: { node: 'a', cluster: null } }))
       await storage.append(batchOf({ owner: { node: 'a', cluster: 2 ** 53 - 1 } }))
@@ -101,7 +101,7 @@ function appendTests(test: BenchTest): void {
       entries: [entryOf(1, 1, 'no-op'), entryOf(2, 1, 'command'), entryOf(3, 2, 'membership')],
     }))
 
-  test('entries at and above the first new one are replaced', (bench) =>
+  test('append overwrites existing entries from its first index onwards', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1) },
@@ -110,7 +110,7 @@ function appendTests(test: BenchTest): void {
       { entries: entriesOf(1, 3, 3) },
     ))
 
-  test('the last of the replacing entries becomes the last entry', async (bench) => {
+  test('an overwriting append truncates the rest of the log', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 10, 1) }))
       await storage.append(batchOf({ entries: entriesOf(4, 5, 2) }))
@@ -120,13 +120,13 @@ function appendTests(test: BenchTest): void {
     })
   })
 
-  test('a hard state alone does not change the log', (bench) =>
+  test('writing only the hard state leaves the log unchanged', (bench) =>
     history(bench, { entries: entriesOf(1, 4, 1) }, { hardState: HARD_STATE }))
 
-  test('entries alone do not change the hard state', (bench) =>
+  test('writing only entries leaves the hard state unchanged', (bench) =>
     history(bench, { hardState: HARD_STATE }, { entries: entriesOf(1, 4, 7) }))
 
-  test('a hard state is replaced as a whole', (bench) =>
+  test('writing the hard state replaces all of its fields', (bench) =>
     history(
       bench,
       { hardState: HARD_STATE },
@@ -138,7 +138,7 @@ function appendTests(test: BenchTest): void {
   test('an empty batch changes nothing', (bench) =>
     history(bench, {}, { entries: entriesOf(1, 3, 1), hardState: HARD_STATE }, {}))
 
-  test('a reset discards the whole log, which then starts after its position', (bench) =>
+  test('a reset discards the log and restarts it after the given position', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1) },
@@ -148,7 +148,7 @@ function appendTests(test: BenchTest): void {
       { entries: entriesOf(6, 8, 4) },
     ))
 
-  test('the parts of a batch are applied in the order reset, entries, hard state', (bench) =>
+  test('a batch applies the reset first, then the entries, then the hard state', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1), hardState: HARD_STATE },
@@ -168,7 +168,7 @@ function appendTests(test: BenchTest): void {
     })
   })
 
-  test('term runs contain exactly the changes of term', async (bench) => {
+  test('termRuns has exactly one run per term', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 4, 1) }))
       await storage.append(batchOf({ entries: entriesOf(4, 6, 1) }))
@@ -193,7 +193,7 @@ function appendTests(test: BenchTest): void {
     })
   })
 
-  test('memberships are listed in ascending order, without those that were replaced', (bench) =>
+  test('memberships are listed in log order, excluding overwritten entries', (bench) =>
     history(
       bench,
       {
@@ -209,7 +209,7 @@ function appendTests(test: BenchTest): void {
       { reset: { index: 3, term: 3 } },
     ))
 
-  test('entries that leave a gap are a RangeError, and change nothing', async (bench) => {
+  test('an append that would leave a gap fails with a RangeError and has no effect', async (bench) => {
     const model = new StorageModel()
     await bench.session(async (storage) => {
       const good = batchOf({ reset: { index: 4, term: 1 }, entries: entriesOf(5, 8, 1) })
@@ -234,7 +234,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function rangeTests(test: BenchTest): void {
-  test('entries returns those in [from, to)', async (bench) => {
+  test('entries() returns the range [from, to)', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 10, 1) }))
       for (let from = 1; from < 10; from++)
@@ -350,7 +350,7 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  test('entries may run during append', async (bench) => {
+  test('entries can be read during an append', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 101, 1) }))
       for (let round = 0; round < 20; round++) {
@@ -390,7 +390,7 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  test('entries during an append that replaces them returns the old or the new ones, or a RangeError', async (bench) => {
+  test('a read during an overwrite returns the old entries, the new entries or a RangeError', async (bench) => {
     await bench.session(async (storage) => {
       for (let term = 1; term <= 20; term++) {
         await storage.append(batchOf({ entries: entriesOf(1, 50, 2 * term) }))

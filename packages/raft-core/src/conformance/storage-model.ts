@@ -144,7 +144,7 @@ async function checkReads(model: StorageModel, storage: Storage): Promise<void> 
 /** Model-based tests with random histories, reproducible by their seed. */
 export function historyTests(test: BenchTest): void {
   for (const seed of [1, 2, 3, 4])
-    test(`any history gives the same answers as the model, history ${seed}`, async (bench) => {
+    test(`a random operation sequence matches the reference model (seed ${seed})`, async (bench) => {
       const model = new StorageModel()
       await randomHistory(seededRandom(seed), model, bench)
       check(model.lastIndex > 0, 'the history should have come to something')

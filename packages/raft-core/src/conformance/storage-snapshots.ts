@@ -53,7 +53,7 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('a snapshot of 8 MiB in one chunk and an empty one are stored unchanged', async (bench) => {
+  test('stores an empty snapshot and a single-chunk 8 MiB snapshot unchanged', async (bench) => {
     const large = seededBytes(8 << 20, 2)
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(large, large.byteLength))
@@ -87,7 +87,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 1, new Uint8Array([1, 2, 3])))
   })
 
-  test('a snapshot replaces the previous one, longer or shorter', async (bench) => {
+  test('a new snapshot replaces the previous one, regardless of size', async (bench) => {
     for (const [index, length] of [
       [1, 100_000],
       [2, 10],
@@ -101,7 +101,7 @@ function writeTests(test: BenchTest): void {
     }
   })
 
-  test('if the chunks fail, the promise rejects with that error and the old snapshot stays', async (bench) => {
+  test('writeSnapshot propagates a stream error and keeps the old snapshot', async (bench) => {
     const failure = new Error('the stream broke')
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield* chunksOf(BYTES, 9_999)
@@ -141,7 +141,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 200_004, BYTES))
   })
 
-  test('resuming at another offset is a RangeError, and changes nothing', async (bench) => {
+  test('resuming at the wrong offset fails with a RangeError and has no effect', async (bench) => {
     await bench.session(async (storage) => {
       const none = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 1 })
       await checkRejects(none, RangeError, 'going on from nothing')
@@ -231,7 +231,7 @@ async function* brokenAt(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 }
 
 function besideTests(test: BenchTest): void {
-  test('the chunks can be read to the end even when newer snapshots are stored meanwhile', async (bench) => {
+  test('an open snapshot stays readable after newer snapshots are stored', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
       const unread = await storage.readSnapshot()
@@ -252,7 +252,7 @@ function besideTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array([3])))
   })
 
-  test('chunks need not be read to the end', async (bench) => {
+  test('a snapshot may be partially read', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
       await storage.readSnapshot()
