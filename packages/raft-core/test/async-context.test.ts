@@ -1,4 +1,4 @@
-/** A node runs in the `AsyncLocalStorage` context of its start, whichever caller wakes it. */
+/** A node always runs in the `AsyncLocalStorage` context in which it was started. */
 import { expect, test } from 'vitest'
 import { builtinModule } from '../src/builtin.ts'
 import { type Environment, startNode, systemEnvironment } from '../src/index.ts'
@@ -6,7 +6,7 @@ import { Disk } from './support/disk.ts'
 import { text, voters } from './support/messages.ts'
 import { ListMachine, TestStorage, World } from './support/world.ts'
 
-/** This package has no types of Node. */
+/** This package does not depend on Node's type definitions. */
 const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
   AsyncLocalStorage: new () => {
     run<Result>(store: string, action: () => Result): Result
@@ -16,7 +16,7 @@ const { AsyncLocalStorage } = builtinModule('node:async_hooks') as {
 const USERS = ['ada', 'bob', 'eve']
 const user = new AsyncLocalStorage()
 
-/** Adds the context of each call of a method to `seen`. */
+/** Records the async context of every method call in `seen`. */
 function spied<Part extends object>(part: Part, seen: Set<unknown>): Part {
   return new Proxy(part, {
     get(_, name) {

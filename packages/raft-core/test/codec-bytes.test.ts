@@ -95,7 +95,7 @@ describe('bytes', () => {
   })
 })
 
-/** The definition, one bit at a time. */
+/** Bitwise reference implementation of CRC-32. */
 function crcByBits(bytes: Uint8Array): number {
   let crc = 0xff_ff_ff_ff
   for (const byte of bytes)

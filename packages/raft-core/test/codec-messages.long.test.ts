@@ -16,7 +16,7 @@ const bytes = fc.uint8Array({ maxLength: 300 })
 const id = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
 const position = fc.record({ term: integer, index: integer })
 
-/** With the cluster of the sender, or without, if that is not known. */
+/** Generates the fields with or without the sender's cluster id. */
 function perhapsNamed<Fields extends object>(
   fields: fc.Arbitrary<Fields>,
 ): fc.Arbitrary<Fields | (Fields & { clusterId: number })> {
@@ -138,7 +138,7 @@ function messageOf(type: MessageType): fc.Arbitrary<Message> {
 const anyMessage = fc.constantFrom(...types).chain(messageOf)
 const ENDS = { from: 'a', to: 'b' }
 
-/** Decodes, or answers null if the bytes were refused in the only way they may be. */
+/** Decodes the input, or returns null on a CodecError. Any other error fails the test. */
 function tryDecode(input: Uint8Array): Message | null {
   try {
     return decodeMessage(input, ENDS)
@@ -273,7 +273,7 @@ describe('invalid bytes', () => {
 
 describe('a message of an earlier version', () => {
   const CLUSTER_ID_BYTES = 8
-  /** What leaders and candidates say of themselves. */
+  /** Message types that carry the sender's cluster id. */
   const NAMED: readonly MessageType[] = [
     'pre-vote',
     'request-vote',
@@ -452,7 +452,9 @@ function append(entries: readonly Entry[]): Message {
   return { type: 'append-entries', ...ENDS, term: 9, prevLog, entries, commitIndex: 0, round: 0 }
 }
 
-/** Entries as no honest node sends them: encoded in order, then given other indexes and terms. */
+/**
+ * Builds an invalid message by encoding valid entries, then overwriting their indexes and terms.
+ */
 function forged(entries: readonly Entry[]): Uint8Array {
   const encoded = encodeMessage(append(entries.map((_, at) => entry(5 + at, 2))))
   const view = new DataView(encoded.buffer)

@@ -87,7 +87,7 @@ interface Kind {
   readonly values: fc.Arbitrary<unknown>
   readonly encode: (value: unknown) => Uint8Array
   readonly decode: (bytes: Uint8Array) => unknown
-  /** An older node may meet it. */
+  /** Whether the record is sent between nodes, so that an older node may receive it. */
   readonly travels: boolean
 }
 
@@ -111,7 +111,7 @@ const KINDS: readonly Kind[] = [
   kindOf('a list of term runs', termRuns, encodeTermRuns, decodeTermRuns),
 ]
 
-/** Decodes or throws a CodecError; a decoded value has an encoding, for it is one that could be written. */
+/** Asserts that decoding either throws a CodecError or returns a value that can be re-encoded. */
 function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
   let value: unknown
   try {
@@ -120,7 +120,7 @@ function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
     expect(error).toBeInstanceOf(CodecError)
     return
   }
-  // A later version may have added something that is passed over.
+  // Only version 1 round-trips exactly, because unknown fields from newer versions are dropped.
   if (bytes[0] === 1) expect(encode(value)).toEqual(bytes)
 }
 

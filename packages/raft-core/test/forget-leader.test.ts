@@ -3,7 +3,7 @@ import { Cluster } from './support/cluster.ts'
 import { heartbeat, preVote, requestVote } from './support/messages.ts'
 import { server } from './support/server.ts'
 
-/** Heard from b, the leader of term 2, a moment ago. */
+/** Creates a follower that just received a message from b, the leader of term 2. */
 function follower() {
   const a = server({ term: 2 })
   a.receive(heartbeat({ from: 'b', term: 2 }))

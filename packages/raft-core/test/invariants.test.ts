@@ -13,7 +13,7 @@ import { server } from './support/server.ts'
 
 type Damage = (raft: RaftState) => void
 
-/** Makes a log say something else of itself than it would by its own rules. */
+/** Overrides log properties to simulate an invalid state. */
 function pretend(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
   for (const [name, value] of Object.entries(says)) Object.defineProperty(raft.log, name, { value })
 }
@@ -21,7 +21,7 @@ function pretend(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): vo
 const BEFORE_ALL = { term: 0, index: -1 }
 const BEYOND_THE_LOG = { matchIndex: 9, nextIndex: 10 }
 
-/** Of another leader, as it should be. */
+/** Converts the state into a valid follower of b. */
 function follower(raft: RaftState): RaftState {
   return Object.assign(raft, { role: 'follower', leader: 'b', peers: [] })
 }
@@ -211,7 +211,7 @@ describe('CheckedRaft', () => {
   test('checks the invariants after every input', () => {
     const inputs = methodsOf(Raft)
     expect(inputs).toContain('step')
-    // It only tells what is there.
+    // These methods do not modify state.
     const outputs = ['constructor', 'committedEntries', 'termAt', 'hasCaughtUp', 'awaitsFetch']
     expect(methodsOf(CheckedRaft)).toEqual(
       inputs.filter((name) => name === 'constructor' || !outputs.includes(name)),
@@ -228,7 +228,7 @@ describe('CheckedRaft', () => {
   })
 })
 
-/** By name, in order. */
+/** Returns the sorted method names of a class. */
 function methodsOf({ prototype }: { readonly prototype: object }): readonly string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(prototype))
     .flatMap(([name, { value }]) => (typeof value === 'function' ? [name] : []))

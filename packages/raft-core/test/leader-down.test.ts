@@ -19,7 +19,7 @@ function report(cluster: Cluster, ...ids: readonly NodeId[]): void {
   cluster.collect()
 }
 
-/** The leaders after a, with their terms. */
+/** Lists the leaders elected after node a, with their terms. */
 function successors({ servers }: Cluster): string[] {
   return [...servers.values()]
     .filter(({ id, raft }) => id !== 'a' && raft.role === 'leader')
@@ -126,7 +126,7 @@ describe('a false report', () => {
   })
 })
 
-/** Follows b in term 2. */
+/** Creates a follower of b in term 2. */
 function follower(options: ServerOptions = {}) {
   const a = server({ term: 2 }, options)
   a.receive(heartbeat({ from: 'b', term: 2 }))

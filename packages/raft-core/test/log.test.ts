@@ -4,7 +4,7 @@ import { Log } from '../src/protocol/log.ts'
 import { type Entry, INITIAL_HARD_STATE, ORIGIN, type Position } from '../src/types.ts'
 import { share } from './support/share.ts'
 
-/** What an entry counts for beside its data. */
+/** Per-entry memory overhead, in bytes. */
 const OVERHEAD = 160
 
 const empty = (): Log =>
@@ -17,7 +17,7 @@ const empty = (): Log =>
     memberships: [],
   })
 
-/** The same log as nothing but an array and four numbers. */
+/** A simple array-based reference model of the log. */
 class SlowLog {
   compacted: Position = ORIGIN
   entries: Entry[] = []
@@ -45,7 +45,7 @@ class SlowLog {
   }
 }
 
-/** `at` is a place between the least and the most that the operation allows. */
+/** `at` is a fraction that selects an index within the operation's valid range. */
 type Operation =
   | { readonly type: 'append'; readonly rise: number; readonly size: number }
   | { readonly type: 'take' }
@@ -81,7 +81,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   },
 )
 
-/** A whole number in [least, most]. */
+/** Maps a fraction to an integer in [least, most]. */
 const place = (least: number, most: number, at: number): number =>
   least + Math.min(most - least, Math.floor(at * (most - least + 1)))
 
@@ -168,7 +168,7 @@ function expectSameSlices(real: Log, slow: SlowLog): void {
     }
 }
 
-/** As many as fit, but at least one. */
+/** Limits the entries to `maxBytes`, keeping at least one. */
 function cut(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   let bytes = 0
   const end = entries.findIndex(({ data }, at) => {

@@ -58,7 +58,10 @@ const modelOf = (membership: Membership): Model => ({
   address: new Map([...membership.removed, ...membership.peers].map((of) => [of.id, of.address])),
 })
 
-/** One change after the other, on a map of who is what; null if any of them makes no sense. */
+/**
+ * Reference model that applies the changes sequentially to a role map. Returns null if any change
+ * is invalid.
+ */
 function slowly(membership: Membership, asked: readonly MembershipChange[]): Model | null {
   const { standing, address } = modelOf(membership)
   const names = asked.map((one) => ('peer' in one ? one.peer.id : one.id))
@@ -85,7 +88,7 @@ function slowly(membership: Membership, asked: readonly MembershipChange[]): Mod
 
 const caughtUp = (): boolean => true
 
-/** All sets of nodes that together can elect and commit. */
+/** Returns every quorum of the membership. */
 function deciding(membership: Membership): readonly (readonly NodeId[])[] {
   const subsets = ids.reduce<NodeId[][]>(
     (before, name) => [...before, ...before.map((subset) => [...subset, name])],
@@ -139,7 +142,7 @@ describe('a change of membership (§6)', () => {
         fc.pre(typeof next !== 'string')
         expect(sharesDecisions(before, next)).toBe(true)
         expect(sharesDecisions(next, leaveJoint(next))).toBe(true)
-        // A later leader may decide again by the same rules.
+        // Quorums within the new membership must also overlap.
         expect(sharesDecisions(next, next)).toBe(true)
       }),
       { numRuns: 100 },
@@ -208,7 +211,7 @@ describe('the memberships of a log (§6)', () => {
         const named = (index: number): Membership => voters(`at-${index}`)
         const history = new MembershipHistory(0, named(0))
         let model = [0]
-        /** Nothing up to here is truncated any more. */
+        /** Entries up to this index are never truncated. */
         let committed = 0
         for (const one of taken) {
           const last = model.at(-1) as number

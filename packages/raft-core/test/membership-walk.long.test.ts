@@ -5,7 +5,7 @@ import { Cluster } from './support/cluster.ts'
 import { Server, type ServerOptions } from './support/server.ts'
 
 const founders = ['a', 'b', 'c'] as const
-/** Those who leave never come back, so there are several to take their places. */
+/** Spare nodes. Several are needed, because removed nodes cannot rejoin. */
 const strangers = ['d', 'e', 'f', 'g'] as const
 const everybody = [...founders, ...strangers] as const
 const id = fc.constantFrom(...everybody)
@@ -22,7 +22,7 @@ function peerOf(of: fc.Arbitrary<NodeId>): fc.Arbitrary<{ id: NodeId; address: s
   return of.map((name) => ({ id: name, address: name }))
 }
 
-/** Each is possible at any moment; what it does depends on how things stand. */
+/** Random actions, each of which is valid in any cluster state. */
 const action = fc.oneof(
   { weight: 14, arbitrary: fc.record({ do: fc.constant('deliver-all' as const) }) },
   { weight: 10, arbitrary: fc.record({ do: fc.constant('deliver' as const), at: fc.nat(20) }) },
@@ -111,7 +111,7 @@ function walk(steps: readonly Action[], options: ServerOptions): Cluster {
   return cluster
 }
 
-/** When all goes well again, those who take part serve, and have the same history. */
+/** Heals all faults, then checks that the members serve requests and have identical histories. */
 function recover(cluster: Cluster): void {
   cluster.heal()
   const servers = [...cluster.servers.values()]

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { stateFilesConformance } from '../src/conformance/index.ts'
 import { memoryStateDisk, type MemoryStateDisk } from '../src/index.ts'
 
-/** Several rounds of promise callbacks, so that crashes come before a file is durable, too. */
+/** Takes several microtasks, so that a crash can happen before the file is durable. */
 async function sync(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }

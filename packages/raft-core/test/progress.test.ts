@@ -69,7 +69,7 @@ describe('Progress', () => {
     become(peer)
     expect(peer).toMatchObject({ state, probing: false, fetching: 0, snapshotIndex: 0 })
     expect([peer.inflight.count, peer.inflight.bytes]).toEqual([0, 0])
-    // What was sent may be lost, so that it has to be said again.
+    // The commit index must be resent, because earlier messages may have been lost.
     expect(peer.sentCommit).toBe(4)
   })
 

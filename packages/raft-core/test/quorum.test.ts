@@ -14,7 +14,7 @@ const members = (voters: readonly NodeId[], outgoing: readonly NodeId[] = []): M
   removed: [],
 })
 
-/** All subsets of `of` that hold more than half of it. */
+/** Returns every majority subset of the given nodes. */
 function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   const subsets = of.reduce<NodeId[][]>(
     (before, id) => [...before, ...before.map((subset) => [...subset, id])],
@@ -23,7 +23,7 @@ function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => subset.length * 2 > of.length)
 }
 
-/** The best that any majority has reached as a whole. */
+/** Computes by brute force the highest value reached by every node in some majority. */
 function slowValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (of.length === 0) return Number.POSITIVE_INFINITY
   return Math.max(...majorities(of).map((majority) => Math.min(...majority.map(valueOf))))

@@ -5,7 +5,7 @@ import { Cluster } from './support/cluster.ts'
 const ids = ['a', 'b', 'c'] as const
 const id = fc.constantFrom(...ids)
 
-/** Each is possible at any moment; what it does depends on how things stand. */
+/** Random actions, each of which is valid in any cluster state. */
 const action = fc.oneof(
   { weight: 12, arbitrary: fc.record({ do: fc.constant('deliver' as const), at: fc.nat(20) }) },
   { weight: 6, arbitrary: fc.record({ do: fc.constant('deliver-all' as const) }) },
@@ -84,7 +84,7 @@ function persist(cluster: Cluster, id: string): void {
   cluster.network.push(...cluster.at(id).persist())
 }
 
-/** All faults end; whatever happened before, the cluster must come to serve again. */
+/** Heals all faults, and checks that the cluster serves requests again. */
 function recover(cluster: Cluster): void {
   for (const server of cluster.servers.values()) {
     server.slowDisk = false
@@ -92,7 +92,7 @@ function recover(cluster: Cluster): void {
   }
   const servers = [...cluster.servers.values()]
   const leading = () => servers.filter(({ raft }) => raft.role === 'leader')
-  // A leader of an earlier term may need an election timeout to learn that it is one.
+  // A stale leader may take an election timeout to step down.
   for (let i = 0; i < 300 && (i < 12 || leading().length !== 1); i++) cluster.tick(1)
   const leaders = leading()
   expect(leaders.map(({ id: leader }) => leader)).toHaveLength(1)

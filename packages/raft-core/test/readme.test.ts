@@ -4,7 +4,7 @@ import { textOf } from './support/files.ts'
 
 declare global {
   interface ImportMeta {
-    /** The bundler's: the files that fit, as keys. */
+    /** Provided by Vite. Returns an object keyed by the matching file paths. */
     glob(pattern: string): Record<string, unknown>
   }
 }
@@ -42,7 +42,7 @@ test('architecture.md lists every file of the protocol, node and transport folde
   }).map((path) => path.split('/').at(-1))
   expect(files.length).toBeGreaterThan(40)
   for (const file of files) expect(page).toContain(`\`${file}\``)
-  // Files of other packages are links, and the test of the manual's links follows those.
+  // Skip links to other packages' files, which the documentation link test covers.
   const unlinked = page.replaceAll(/\[`[^`]+`\]\([^)]+\)/g, '')
   const named = [...unlinked.matchAll(/`([a-z-]+\.ts)`/g)].map(([, file]) => file)
   expect(named.filter((file) => !files.includes(file))).toEqual([])

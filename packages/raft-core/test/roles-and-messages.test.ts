@@ -27,7 +27,7 @@ import { type Server, server } from './support/server.ts'
 
 type Type = ProtocolMessage['type']
 
-/** What becomes of a message of the node's own term, of an earlier and of a later one. */
+/** Expected outcomes for a message with the same, a lower or a higher term. */
 interface Expected {
   readonly same: string
   readonly stale: string
@@ -65,7 +65,7 @@ function inRole(role: Role): Server {
   return a
 }
 
-/** The outcome in words: what the node is now, whom it follows, what it said, what it ignored. */
+/** Summarizes the node's resulting role, leader, replies and ignored messages. */
 function outcome(role: Role, type: Type, term: Term): string {
   const a = inRole(role)
   const ignored = a.ignored.length
@@ -94,8 +94,8 @@ const OVER = 'ignored: its term is over'
 const noElection: Expected = { same: ELECTION, stale: OVER, newer: `follower of 6, ${ELECTION}` }
 const noAnswers: Expected = { same: ANSWERS, stale: OVER, newer: `follower of 6, ${ANSWERS}` }
 /**
- * Messages of a leader are accepted by all other roles; a leader of an earlier term learns the
- * newer one.
+ * All other roles accept a leader's messages. A stale leader gets a rejection with the current
+ * term.
  */
 const REFUSES = `refuses, ${OVER}`
 const appends: Expected = {
@@ -108,7 +108,7 @@ const beats: Expected = {
   stale: REFUSES,
   newer: 'follower of 6, follows b, heartbeat-reply',
 }
-/** What leaves an acknowledgement out is no question. */
+/** Leader messages that need no acknowledgement. */
 const tells: Expected = {
   same: 'follower of 5, follows b',
   stale: REFUSES,
@@ -137,7 +137,7 @@ const onlyFollowers: Expected = {
   stale: OVER,
   newer: TAKES_OVER,
 }
-/** In any term: a removal is permanent. */
+/** A removal is permanent, so it applies in any term. */
 const leaves: Expected = {
   same: 'follower of 5, is removed',
   stale: 'follower of 5, is removed',
@@ -149,7 +149,7 @@ const MOVES = 'ignored: only a leader changes the membership'
 const noMove: Expected = { same: MOVES, stale: OVER, newer: `follower of 6, ${MOVES}` }
 const ALIVE = 'ignored: the leader is alive'
 
-/** Complete by construction: a role or a message without a row does not compile. */
+/** The type makes this table exhaustive: a missing role or message type is a compile error. */
 const table: Record<Role, Record<Type, Expected>> = {
   follower: {
     'pre-vote': { same: 'yes', stale: 'no', newer: 'follower of 6, yes' },
@@ -190,7 +190,7 @@ const table: Record<Role, Record<Type, Expected>> = {
   candidate: {
     'pre-vote': { same: 'yes', stale: 'no', newer: 'follower of 6, yes' },
     'pre-vote-reply': noElection,
-    // Its own vote in this term is spent on itself.
+    // A candidate has already voted for itself in this term.
     'request-vote': { same: 'no', stale: 'no', newer: 'follower of 6, yes' },
     'request-vote-reply': { ...noElection, same: 'leader of 5, append-entries' },
     'append-entries': appends,
@@ -219,7 +219,7 @@ const table: Record<Role, Record<Type, Expected>> = {
     'heartbeat-reply': { ...noAnswers, same: 'nothing' },
     'install-snapshot': { ...announces, same: LEADS },
     'timeout-now': onlyFollowers,
-    // It is answered once a majority has confirmed it, whatever the term of the asker was.
+    // The reply waits for quorum confirmation, even if the requester's term is stale.
     'read-index': { same: 'nothing', stale: 'nothing', newer: 'follower of 6, read-index-reply' },
     'read-index-reply': told,
     removed: leaves,

@@ -4,7 +4,7 @@ import { TermRuns } from '../src/protocol/term-runs.ts'
 import type { Term } from '../src/types.ts'
 import { share } from './support/share.ts'
 
-/** One term per index, from the compacted one on. */
+/** Reference model that stores one term per index, starting at the compacted index. */
 interface Slow {
   first: number
   terms: Term[]
@@ -102,7 +102,7 @@ test('many terms need only a binary search', () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)
-  // Walking from the end, this would be ten thousand million steps.
+  // A linear scan would take ten billion steps.
   for (let index = 1; index <= count; index++) {
     if (terms.termAt(index) !== 2 * index - 1) throw new Error(`the term of ${index}`)
     if (terms.lastAtMost(count, 2 * index) !== index) throw new Error(`the last up to ${index}`)

@@ -6,7 +6,7 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 const d = { id: 'd', address: 'at-d' }
 
-/** a leads b and c. d has an empty storage, and is partitioned. */
+/** Starts a cluster of a (the leader), b and c, plus an empty, partitioned node d. */
 async function startWorld(): Promise<World> {
   const world = await World.of(ids)
   watchOutcome(world.at('a').node.propose(text('x')))

@@ -6,7 +6,7 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const alone = (id: string) => ({ membership: bootstrapMembership([{ id, address: `at-${id}` }]) })
 
-/** Each has founded a cluster of its own and taken writes; their logs have the same terms throughout. */
+/** Starts separate single-node clusters whose logs have identical terms but different commands. */
 async function strangers(): Promise<World> {
   const world = new World()
   for (const id of ['a', 'b']) {
@@ -106,7 +106,7 @@ describe('two clusters never become one', () => {
     await using world = await World.of(['a', 'b', 'c'])
     watchOutcome(world.at('a').node.propose(text('acknowledged')))
     await world.settle()
-    // Of a version that says nothing of its cluster.
+    // Simulates an older version that sends no cluster id.
     const append = appendEntries({
       from: 'c',
       to: 'b',

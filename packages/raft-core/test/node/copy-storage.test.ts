@@ -7,7 +7,7 @@ import { TestStorage, World } from '../support/world.ts'
 
 const NOTHING = { reset: null, entries: [], hardState: null }
 
-/** A snapshot at index 12, and `count` entries from index 11 on. */
+/** Creates a storage with a snapshot at index 12 and `count` entries starting at index 11. */
 function source(count = 5_000, data = text('x')): TestStorage {
   const disk = new Disk()
   const entry = (i: number): Entry => ({ index: 11 + i, term: 2, type: 'command', data })
@@ -79,7 +79,7 @@ test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', asyn
     () => copyStorage(from, partial),
   ])
     await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
-  // Earlier releases have only the checks of the protocol.
+  // The protocol's own startup check, which earlier releases rely on, also rejects the copy.
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 

@@ -79,7 +79,7 @@ describe('a durable state machine', () => {
     const { world, a } = await single({ snapshotEntries: 0 })
     await using _ = world
     await proposeAll(world, 'a', 20)
-    // This entry stores the commit index of the others.
+    // Appending one more entry persists the commit index of the earlier entries.
     await proposeAll(world, 'a', 1)
     const stateMachine = new DurableListMachine(a.machine.disk)
     const { events } = await world.restart('a', { ...OPTIONS, maxApplyBytes: 1, stateMachine })

@@ -7,7 +7,7 @@ const ids = ['a', 'b', 'c']
 const propose = (world: World, id: string, words: string) =>
   watchOutcome(world.at(id).node.propose(text(words)))
 
-/** The process of a ends, and its machine tells the others. */
+/** Kills leader a, and reports it as down to the other nodes. */
 async function killLeader(world: World): Promise<void> {
   world.isolate('a')
   for (const id of ['b', 'c']) world.receiver(id).onDown?.('a')
@@ -16,7 +16,7 @@ async function killLeader(world: World): Promise<void> {
 
 const fromLeaderToB = ({ from, to }: Message): boolean => from === 'a' && to === 'b'
 
-/** What the node receives from now on comes from a version without receipts. */
+/** Strips receipts from the node's incoming messages, to simulate older peers. */
 function dropReceipts(world: World, id: string): void {
   const handlers = world.receiver(id)
   const { onMessage } = handlers

@@ -101,7 +101,7 @@ describe('transferLeadership', () => {
   test('it does not resolve while no leader is known', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
-    // It hears that it leads no more, and not who does.
+    // Node a steps down, but never finds out which node was elected.
     world.loses = ({ to, type }) => to === 'a' && type !== 'request-vote'
     const transfer = watchOutcome(node.transferLeadership('c'))
     await world.settle()
@@ -113,7 +113,7 @@ describe('transferLeadership', () => {
     expect(transfer.state()).toBe('done')
   })
 
-  /** a leads two others, of whom it hears no more. It gives up before the transfer has had its time. */
+  /** Starts a transfer on a partitioned leader, which steps down before the transfer times out. */
   async function lostOnTheWay(): Promise<{
     readonly world: World
     readonly transfer: ReturnType<typeof watchOutcome>

@@ -17,7 +17,7 @@ const LIVE = {
   },
 }
 
-/** Applies x, and proposes y while a snapshot waits at the gate. Returns the state at that time. */
+/** Applies x, then proposes y while a snapshot is blocked. Returns the state at that point. */
 async function proposeDuringSnapshot(world: World): Promise<readonly string[]> {
   const { node, machine } = world.at('a')
   await Promise.all([node.propose(text('x')), world.settle()])

@@ -220,7 +220,7 @@ describe('every queue is bounded', () => {
     await world.settle()
     expect([large.state(), refused.state()]).toEqual(['waiting', 'failed'])
     expect(refused.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    // Timed out, it makes room.
+    // The timeout frees queue capacity.
     await world.tick(70, ['b'])
     expect(large.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
     const [first, second, third] = [propose(60), propose(40), propose(1)]

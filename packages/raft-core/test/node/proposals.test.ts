@@ -102,7 +102,7 @@ describe('propose: it did not happen', () => {
     const refused = propose(world, 'a', '4')
     await world.settle()
     expect(refused.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    // Another leads, and what stood in the old leader's log is overwritten.
+    // The new leader overwrites the old leader's uncommitted entries.
     await world.elect('b')
     const kept = [1, 2, 3, 4].map((n) => propose(world, 'b', `kept ${n}`))
     await world.settle()

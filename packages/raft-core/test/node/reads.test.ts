@@ -293,7 +293,7 @@ describe('read { maxLagMs }', () => {
     await world.settle()
     expect(written.state()).toBe('done')
     await world.tick(3)
-    // What was asked 500 ms ago says nothing of the write 300 ms ago.
+    // A read index from 500 ms ago does not cover a write from 300 ms ago.
     const outcome = readingAs(world, 'b', { maxLagMs: 299 })
     await world.settle()
     expect(outcome.state()).toBe('waiting')
@@ -373,7 +373,7 @@ describe('reads under a lease', () => {
     const led = ['b', 'c'].find((id) => world.at(id).node.status().role === 'leader')!
     watchOutcome(world.at(led).node.propose(text('newer')))
     await world.settle()
-    // All that time a did nothing at all; the first thing it does is to read.
+    // Node a was paused throughout, and this read is its first action on resuming.
     const outcome = reading(world, 'a')
     await world.settle()
     expect(world.at('a').node.status().role).toBe('leader')

@@ -3,7 +3,7 @@ import type { AppendEntries, Receipt } from '../../src/messages.ts'
 import { ReceiptBook } from '../../src/node/receipts.ts'
 import { text } from '../support/messages.ts'
 
-/** A log with entries of these terms from index 1 on, and its receipts. */
+/** Creates a fake log and its receipt tracker. */
 function open() {
   const terms: number[] = []
   const log = {
@@ -26,7 +26,7 @@ function open() {
     commitIndex: 0,
     round: 0,
   })
-  /** The leader of `term` appends a batch at `index`, in place of whatever is there. */
+  /** Appends a batch at `index` as the leader of `term`, overwriting any existing entries. */
   const append = (term: number, index: number, accepted: number): Receipt => {
     terms.splice(index - 1, Infinity, ...Array<number>(accepted).fill(term))
     const receipt = { node: 'c', id: term * 100_000 + index, accepted, first: { term, index } }

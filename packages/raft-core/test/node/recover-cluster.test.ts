@@ -7,7 +7,7 @@ import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `at-${id}` })
 
-/** The disk of a after b and c were lost: five entries, of which three are known to be committed. */
+/** Node a's disk after losing b and c. It has five entries, three of them known to be committed. */
 function survivor(): Disk {
   const disk = diskWith({ term: 4, terms: [2, 2, 3, 4] })
   disk.append({

@@ -1,6 +1,7 @@
 /**
- * A storage and a state machine written for the first release: without owners, with a promise for each
- * append, and with a state that survives a restart up to `durableIndex`.
+ * Backward compatibility with components written for the first release. The storage has no owner
+ * support and always appends asynchronously. The state machine persists its state up to
+ * `durableIndex`.
  */
 import { expect, test } from 'vitest'
 import { startNode } from '../../src/node/node.ts'
@@ -65,7 +66,7 @@ class ReleasedStorage {
   async [Symbol.asyncDispose](): Promise<void> {}
 }
 
-/** What survives a restart of the machine. */
+/** The state machine's persistent state. */
 interface ReleasedState {
   index: number
   words: readonly string[]

@@ -5,7 +5,7 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
 
-/** a leads b and c, and c is removed: it hears of it, or is cut off. */
+/** Starts a three-node cluster and removes follower c, which is partitioned if `isAway` is set. */
 async function removedC({ isAway }: { readonly isAway: boolean }): Promise<World> {
   const world = await World.of(ids)
   if (isAway) world.isolate('c')

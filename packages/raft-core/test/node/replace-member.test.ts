@@ -5,7 +5,7 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 const d = { id: 'd', address: 'at-d' }
 
-/** a leads b and c, and c is lost; d has an empty storage. */
+/** Starts a cluster with leader a, follower b and failed member c, plus an empty node d. */
 async function missingC(): Promise<World> {
   const world = await World.of(ids)
   for (let i = 0; i < 5; i++) watchOutcome(world.at('a').node.propose(text(`${i}`)))

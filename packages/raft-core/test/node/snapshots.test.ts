@@ -9,7 +9,7 @@ async function proposeAll(world: World, id: string, count: number): Promise<void
   await world.settle()
 }
 
-/** A machine whose snapshot never ends, as one of many gigabytes seems to. */
+/** A state machine whose snapshot never completes, to simulate a very large state. */
 class EndlessMachine extends ListMachine {
   chunksRead = 0
   override async *snapshot(): AsyncGenerator<Uint8Array> {
@@ -65,7 +65,7 @@ describe('taking snapshots', () => {
       await world.settle()
     }
     const { snapshotIndex, firstIndex } = world.at('a').node.status()
-    // Two of the large ones, and the empty one behind them.
+    // The log retains two large entries and the trailing empty entry.
     expect([snapshotIndex, firstIndex]).toEqual([10, 8])
   })
 
@@ -240,7 +240,7 @@ describe('sending and installing snapshots', () => {
     await proposeAll(world, 'a', 12)
     const again = await world.start('c', { snapshotEntries: 5, keepEntries: 0 }, storage.disk)
     again.storage.reads.isShut = true
-    // The entries of its own log are asked for, and the snapshot arrives before they do.
+    // The snapshot arrives while the follower is still reading its own log.
     await world.tick(6)
     expect(world.streams.map(({ to }) => to)).toContain('c')
     again.storage.reads.open()
@@ -266,7 +266,7 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
     world.heal()
     await world.tick(12)
-    // Of the seven bytes of each, the last four may be the checksum.
+    // Each attempt delivers seven bytes, of which four are held back as a possible checksum.
     expect(world.offsets).toEqual([0, 3, 6, 9])
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
     expect(world.at('c').storage.unfinished).toEqual([])
@@ -311,7 +311,7 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => {
       attempts += 1
       if (attempts === 1) return new Error('cut')
-      // The same state, written another way, as if another leader had written it.
+      // Encode the same state differently, as another leader might.
       const { disk } = world.at('a').storage
       const { meta, bytes } = disk.snapshot!
       disk.snapshot = { meta, bytes: text(` ${read(bytes)}`) }

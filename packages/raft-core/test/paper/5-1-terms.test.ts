@@ -56,7 +56,8 @@ describe('§5.1 terms', () => {
     'a %s with an outdated term reverts to follower at once',
     (role) => {
       for (const message of newer) {
-        // Whoever asks around, or campaigns without being asked to, is not listened to (thesis 4.2.3).
+        // A leader ignores pre-votes, and vote requests outside a leadership transfer (thesis
+        // 4.2.3).
         if (role === 'leader' && message.type === 'pre-vote') continue
         const a = inRole(role)
         a.receive(message)

@@ -167,7 +167,7 @@ describe('§5.2 elections', () => {
     const asked = only(a.tick(1), 'request-vote')
     expect(a.raft.term).toBe(3)
     expect(asked).toHaveLength(2)
-    // A vote of the election that was given up counts for nothing.
+    // A vote from the previous election is ignored.
     a.receive(vote({ from: 'b', term: 2 }))
     expect(a.raft.role).toBe('candidate')
   })

@@ -85,7 +85,10 @@ describe('§5.4.2 committing entries from previous terms', () => {
 describe('Figure 8', () => {
   const ids = ['s1', 's2', 's3', 's4', 's5']
 
-  /** (a) to (c): an entry of term 2 comes to be on s1, s2 and s3 while s1 leads term 4. */
+  /**
+   * Runs steps (a) to (c), in which s1, as leader of term 4, replicates a term 2 entry to s2 and
+   * s3.
+   */
   function untilC(): Cluster {
     const cluster = new Cluster(ids, () => ({
       ...plain,
@@ -109,7 +112,7 @@ describe('Figure 8', () => {
     return cluster
   }
 
-  /** Gathers votes, and delivers nothing else. */
+  /** Wins an election by delivering only vote messages. */
   function win(cluster: Cluster, id: string, electors: readonly string[]): void {
     while (cluster.at(id).raft.role !== 'leader') {
       cluster.campaign(id)

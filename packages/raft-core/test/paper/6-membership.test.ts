@@ -22,7 +22,7 @@ const addVoter = (id: NodeId): MembershipChange => ({
 })
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 
-/** {b, c} give way to {d, e}: any two of the old three and any two of the new three may not overlap. */
+/** Replaces {b, c} with {d, e}, so that old and new majorities can be disjoint. */
 const replaceTwo = [remove('b'), remove('c'), addVoter('d'), addVoter('e')]
 
 const joint = (incoming: readonly NodeId[], outgoing: readonly NodeId[]): Membership => ({
@@ -36,7 +36,7 @@ const halves = ({ voters: incoming, outgoing }: Membership): readonly string[] =
   outgoing.join(''),
 ]
 
-/** A founder of {a, b, c} that leads term 2 and has committed in it, with strangers d and e around. */
+/** Creates cluster {a, b, c} with an established leader in term 2, plus non-members d and e. */
 function led(options: ServerOptions = {}): Cluster {
   const cluster = new Cluster(['a', 'b', 'c'], options)
   for (const [at, id] of (['d', 'e'] as const).entries())
@@ -51,7 +51,7 @@ function change(cluster: Cluster, id: NodeId, changes: readonly MembershipChange
   cluster.collect()
 }
 
-/** a leads term 2 alone in the joint membership of {a, d, e} and {a, b, c}, at index 3. */
+/** Creates leader a in term 2, with the joint membership of {a, b, c} and {a, d, e} at index 3. */
 function inJoint(options: Parameters<typeof server>[1] = {}): Server {
   const a = server({}, options)
   a.lead()

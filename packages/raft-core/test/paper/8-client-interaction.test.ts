@@ -19,7 +19,7 @@ describe('§8 client interaction', () => {
     expect(a.raft.commitIndex).toBe(1)
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(3)
-    // The blank entry is nothing to the state machine.
+    // The no-op is not passed to the state machine.
     expect(a.state).toEqual(['1/2'])
   })
 

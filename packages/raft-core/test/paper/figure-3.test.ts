@@ -15,7 +15,7 @@ import { server } from '../support/server.ts'
 
 const ids = ['a', 'b', 'c', 'd', 'e'] as const
 
-/** Delivers one message after the other, in an order that `next` decides, until none is left. */
+/** Delivers all messages one at a time, in the order chosen by `next`. */
 function deliverInOrder(cluster: Cluster, next: () => number): void {
   for (let steps = 0; steps < 2000; steps++) {
     cluster.collect()
@@ -65,7 +65,7 @@ describe('Figure 3: properties that hold at all times', () => {
       for (const { entries } of only(messages, 'append-entries')) sent.push(...entries)
     }
     note(a.lead())
-    // b lacks everything and c has it: the same entries go out again and again.
+    // Node b keeps rejecting entries that c already has, so the leader resends them.
     note(a.receive(refused({ from: 'b', term: 2, index: 1, hint: [0, 0] })))
     note(a.receive(accepted({ from: 'c', term: 2, index: 2 })))
     a.propose('x', 'y')

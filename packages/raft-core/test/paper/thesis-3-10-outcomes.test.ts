@@ -47,7 +47,7 @@ describe('thesis 3.10 valid transferees', () => {
       a.receive(heartbeatReply({ from: 'c', term: 2 }))
       a.tick(1)
     }
-    // b has been silent for two election timeouts, although it has as much of the log.
+    // Node b is equally up to date, but has been unresponsive for two election timeouts.
     expect(a.input((raft) => raft.transferLeadership(null))).toBe('c')
   })
 
@@ -87,7 +87,7 @@ describe('thesis 3.10 the end of a transfer', () => {
     expect(cluster.at('a').raft.transferring).toBe(false)
     cluster.propose('a', 'x')
     cluster.stabilize()
-    // The order was not lost, only slow.
+    // The TimeoutNow message was delayed rather than lost.
     if (order !== undefined) cluster.network.push(order)
     cluster.stabilize()
     expect(cluster.at('b').raft.role).toBe('leader')

@@ -16,7 +16,7 @@ import {
 } from '../support/messages.ts'
 import { type Server, server } from '../support/server.ts'
 
-/** a, a follower of b, whose log says at index 2 that c is out: committed, or not yet. */
+/** Creates node a as a follower of b, with c's removal at index 2 and the given commit index. */
 function withoutC({ commit }: { readonly commit: number }): Server {
   const a = server()
   const entries = [membershipEntry(2, 1, without('c'))]

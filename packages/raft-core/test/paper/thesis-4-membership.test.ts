@@ -18,7 +18,9 @@ import {
 } from '../support/messages.ts'
 import { diskWith, Server, server, type ServerOptions } from '../support/server.ts'
 
-/** The server only asks whether it was removed, with a pre-vote that cannot be granted. */
+/**
+ * Asserts that the server sends only removal probes, which are pre-votes that cannot be granted.
+ */
 function expectNoCampaign(a: Server): void {
   for (const message of a.tick(100))
     expect(message).toMatchObject({ type: 'pre-vote', lastLog: { term: 0, index: 0 } })
@@ -38,7 +40,7 @@ const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 const ask = (on: Server, changes: readonly MembershipChange[], expected: number | null = null) =>
   on.input((raft) => raft.changeMembership(changes, expected))
 
-/** Leads term 2, and has committed its no-op at index 2. */
+/** Creates a leader in term 2 whose no-op at index 2 is committed. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
   a.lead()
@@ -254,7 +256,7 @@ describe('thesis 4.2.2 removing the leader', () => {
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
     const asked = only(a.tick(40), 'request-vote')
     expect(asked.map((message) => message.to)).toEqual(expect.arrayContaining(['b', 'c']))
-    // It has no vote in the membership that it campaigns by.
+    // The candidate's own vote does not count, because it is not in the new membership.
     a.receive(vote({ from: 'b', term: a.raft.term }))
     expect(a.raft.role).toBe('candidate')
     a.receive(vote({ from: 'c', term: a.raft.term }))
@@ -284,7 +286,7 @@ describe('thesis 4.2.2 removing the leader', () => {
 })
 
 describe('thesis 4.3 a new leader during a change', () => {
-  /** Leads term 3 with an inherited joint membership at index 2 that no other server may have. */
+  /** Creates a leader in term 3 that inherited an uncommitted joint membership at index 2. */
   function heir(): Server {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),
@@ -372,7 +374,7 @@ describe('a membership survives', () => {
     ask(a, [addLearner('e')])
     a.crash()
     expect(a.raft.membership.learners).toEqual(['d', 'e'])
-    // What is not committed can still be taken away again.
+    // The uncommitted membership can still be truncated.
     a.receive(appendEntries({ from: 'b', term: 9, prev: [2, 3], entries: commands(4, 9) }))
     expect(a.raft.membership.learners).toEqual(['d'])
   })

@@ -18,11 +18,12 @@ import {
 } from '../support/messages.ts'
 import { Server, server, type ServerOptions } from '../support/server.ts'
 
-/** An election timeout is 1000 ms, and a lease 800. */
+/** The election timeout is 1000 ms, and the lease lasts 800 ms. */
 const LEASES = { reads: 'lease', electionTicks: 10, tickMs: 100, maxClockDrift: 0.2 } as const
 
 /**
- * Leads term 2 since 1000, and has granted no lease. Its no-op, at index 2, is not committed yet.
+ * Creates a leader elected in term 2 at 1000 ms, with no lease granted and an uncommitted no-op at
+ * index 2.
  */
 function elected(options: ServerOptions = {}, stored = {}): Server {
   const a = server(stored, { ...LEASES, ...options })
@@ -31,7 +32,7 @@ function elected(options: ServerOptions = {}, stored = {}): Server {
   return a
 }
 
-/** The same, and b has answered the no-op and the round of the election. */
+/** Creates a leader whose no-op and first heartbeat were acknowledged by b. */
 function leader(options: ServerOptions = {}): Server {
   const a = elected(options)
   a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
@@ -211,7 +212,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
 })
 
 describe('thesis 6.4.1 leases: the follower', () => {
-  /** Heard from b, leader of term 2, at 5000. */
+  /** Creates a follower whose last contact with b, the leader of term 2, was at 5000 ms. */
   function follower(options: ServerOptions = {}): Server {
     const a = server({ term: 2 }, { ...LEASES, ...options })
     a.clock(5000)

@@ -58,7 +58,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
   })
 
   test('a server that heard from a leader within the minimum election timeout refuses pre-votes', () => {
-    // Its own timeout is longer than the shortest one.
+    // This server's randomized timeout is longer than the minimum.
     const a = server({ term: 2 }, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)
@@ -190,7 +190,7 @@ describe('thesis 6.2 leaders without a majority', () => {
   test('a leader without replies from a majority for an election timeout steps down', () => {
     const a = server()
     a.lead()
-    // A new leader has the benefit of the doubt for one timeout.
+    // A new leader gets a grace period of one election timeout.
     a.tick(19)
     expect(a.raft.role).toBe('leader')
     a.tick(1)

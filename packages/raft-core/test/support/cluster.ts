@@ -11,16 +11,16 @@ interface Stream {
 
 type Which = (message: Message) => boolean
 
-/** Several servers and the messages between them, moved by hand. */
+/** A test cluster with manual message delivery. */
 export class Cluster {
   readonly servers: Map<NodeId, Server> = new Map()
-  /** On the way, oldest first. */
+  /** In-flight messages, oldest first. */
   network: Message[] = []
   streams: Stream[] = []
   readonly #cut = new Set<string>()
   readonly #down = new Set<NodeId>()
   readonly #leaders = new Map<Term, NodeId>()
-  /** The term of each entry that is known to be committed, and in which term that was noticed. */
+  /** Each committed entry's term, and the term in which the commit was observed. */
   readonly #committed = new Map<LogIndex, { readonly term: Term; readonly noticedIn: Term }>()
 
   constructor(
@@ -39,7 +39,7 @@ export class Cluster {
     return found
   }
 
-  /** Takes in what has left the servers, and checks that the whole is right. */
+  /** Collects outgoing messages from all servers, and checks the cluster invariants. */
   collect(): void {
     for (const server of this.servers.values()) {
       const left = server.takeLeft()
@@ -60,7 +60,7 @@ export class Cluster {
     else this.streams.push({ message, bytes: snapshot.bytes })
   }
 
-  /** Delivers the messages that are on the way now and fit, in order. Answers with how many. */
+  /** Delivers the matching in-flight messages in order, and returns the count. */
   deliver(which: Which = () => true): number {
     this.collect()
     const due = this.network.filter(which)
@@ -83,7 +83,7 @@ export class Cluster {
     return before - this.network.length
   }
 
-  /** Delivers snapshots on the way to `to`, or loses them. */
+  /** Delivers pending snapshots, or drops them if `received` is false. */
   deliverSnapshots(received = true): void {
     this.collect()
     for (const { message, bytes } of this.streams.splice(0)) {
@@ -95,7 +95,7 @@ export class Cluster {
     this.collect()
   }
 
-  /** Delivers everything, and what follows from it, until nothing moves any more. */
+  /** Delivers messages until the cluster is idle. */
   stabilize(): void {
     for (let i = 0; i < 1000; i++) {
       this.collect()
@@ -106,7 +106,7 @@ export class Cluster {
     throw new Error('the servers talk for ever')
   }
 
-  /** Time passes everywhere, with all messages delivered after each tick. */
+  /** Ticks the servers, delivering all messages after each tick. */
   tick(times = 1, ids: readonly NodeId[] = [...this.servers.keys()]): void {
     for (let i = 0; i < times; i++) {
       for (const id of ids) if (!this.#down.has(id)) this.at(id).input((raft) => raft.tick())
@@ -132,7 +132,7 @@ export class Cluster {
     this.collect()
   }
 
-  /** Nothing goes from one to the other, nor back, and what is on the way is lost. */
+  /** Partitions each pair of nodes in both directions, and drops their in-flight messages. */
   cut(...pairs: readonly (readonly [NodeId, NodeId])[]): void {
     for (const [from, to] of pairs) {
       this.cutOneWay(from, to)
@@ -189,7 +189,7 @@ export class Cluster {
       }
   }
 
-  /** What is committed from now on, leaders of later terms must have. */
+  /** Records committed entries, which leaders of all later terms must have. */
   #notice({ raft }: Server, leaders: readonly Server[]): void {
     for (let index = raft.commitIndex; index >= raft.firstIndex; index--) {
       if (this.#committed.has(index)) return
@@ -206,7 +206,10 @@ export class Cluster {
   }
 }
 
-/** Different for every server, and the same in every run: with equal dice no election ever ends. */
+/**
+ * A deterministic random number generator. Each server needs its own seed, or votes would always
+ * split.
+ */
 function dice(seed: number): () => number {
   let state = seed * 7919 + 1
   return () => {
@@ -215,7 +218,7 @@ function dice(seed: number): () => number {
   }
 }
 
-/** What one has applied, the other has applied as well, or will (State Machine Safety). */
+/** Checks that one server's applied commands are a prefix of the other's (State Machine Safety). */
 function checkSameHistory(a: Server, b: Server): void {
   const both = Math.min(a.state.length, b.state.length)
   for (let at = 0; at < both; at++)

@@ -15,7 +15,7 @@ export interface DiskSnapshot {
   readonly bytes: Uint8Array
 }
 
-/** What survives a crash of one node: the simplest thing that keeps the contract of a storage. */
+/** A minimal model of a node's durable storage, which survives crashes. */
 export class Disk {
   hardState: HardState = INITIAL_HARD_STATE
   owner: Owner | null = null
@@ -56,7 +56,7 @@ export class Disk {
     this.#entries = this.#entries.filter((entry) => entry.index > position.index)
   }
 
-  /** Entries in [from, to), cut at `maxBytes` of data but never to nothing. */
+  /** Reads the entries in [from, to), limited to `maxBytes` but always at least one entry. */
   read(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     this.#outline.checkRange(from, to)
     const taken: Entry[] = []

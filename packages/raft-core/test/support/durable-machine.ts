@@ -5,20 +5,20 @@ import type { DiskSnapshot } from './disk.ts'
 import { read, text } from './messages.ts'
 import { Gate, ListMachine } from './world.ts'
 
-/** What survives a crash of a {@link DurableListMachine}. */
+/** The persistent state of a {@link DurableListMachine}. */
 export interface StateDisk {
   snapshot: DiskSnapshot | null
 }
 
 type Stopping = Parameters<DurableStateMachine['persist']>[1]
 
-/** A list of commands that keeps its snapshots itself. */
+/** A durable state machine that stores a list of commands. */
 export class DurableListMachine extends ListMachine implements DurableStateMachine<string> {
   readonly disk: StateDisk
   readonly persists: Gate = new Gate()
-  /** The calls of `writeSnapshot`, by their outcome. */
+  /** The outcome of each `writeSnapshot` call. */
   readonly received: ('storing' | 'stored' | Error)[] = []
-  /** Snapshots that are being written: more than one breaks the contract. */
+  /** Number of concurrent snapshot writes. The contract allows at most one. */
   #writing = 0
 
   constructor(disk: StateDisk = { snapshot: null }) {

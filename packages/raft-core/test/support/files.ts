@@ -1,6 +1,6 @@
 /**
- * A file of this package as text, by its path from the package's folder: through the bundler, for this
- * package has no platform to read files with.
+ * Reads a text file relative to the package root. Uses the bundler, because this package cannot use
+ * Node APIs.
  */
 export async function textOf(path: string): Promise<string> {
   const file = new URL(`../../${path}`, import.meta.url).pathname

@@ -30,7 +30,7 @@ import {
   type Term,
 } from '../../src/types.ts'
 
-/** [term, index], as the paper's figures say it: term first. */
+/** A log position, written as [term, index]. */
 export type At = readonly [term: Term, index: LogIndex]
 
 interface Way {
@@ -58,14 +58,14 @@ export const command = (index: LogIndex, term: Term, words = `${term}/${index}`)
   data: text(words),
 })
 
-/** Commands at consecutive indexes from `from` on, one for each term. */
+/** Creates one command entry per term, at consecutive indexes starting at `from`. */
 export const commands = (from: LogIndex, ...terms: readonly Term[]): readonly Entry[] =>
   terms.map((term, at) => command(from + at, term))
 
 export const voters = (...ids: readonly NodeId[]): Membership =>
   bootstrapMembership(ids.map((id) => ({ id, address: `at-${id}` })))
 
-/** What is left of {a, b, c} when this one is removed. */
+/** The membership {a, b, c} after removing the given node. */
 export const without = (gone: NodeId): Membership => ({
   ...voters(...['a', 'b', 'c'].filter((id) => id !== gone)),
   removed: [{ id: gone, address: `at-${gone}` }],
@@ -200,7 +200,7 @@ export const installSnapshot = (
   },
 })
 
-/** Only the messages of one kind, with its type. */
+/** Filters messages by type, and narrows the result type. */
 export function only<Type extends MessageType>(
   messages: readonly Message[],
   type: Type,

@@ -31,9 +31,9 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
   readonly id?: NodeId
   readonly membership?: Membership
   readonly disk?: Disk
-  /** What its clock says at the start. */
+  /** The initial clock value. */
   readonly now?: number
-  /** Constant 0 unless given: every election timeout is then exactly `electionTicks`. */
+  /** Defaults to a constant 0, which makes every election timeout exactly `electionTicks`. */
   readonly random?: () => number
   /** Writes wait for `persist`. */
   readonly slowDisk?: boolean
@@ -44,8 +44,8 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
 }
 
 /**
- * One protocol and what it needs of the world, driven by hand. Every input is followed by taking
- * the effects. The protocol checks itself: whatever a test does, the rules of one node hold.
+ * A manually driven protocol instance with a fake disk and state machine. Effects are executed and
+ * invariants are checked after every input.
  */
 export class Server {
   readonly id: NodeId
@@ -57,18 +57,18 @@ export class Server {
   slowMachine: boolean
   slowReads: boolean
 
-  /** The write that was asked for and is not durable yet. */
+  /** The pending write, which is not yet durable. */
   writing: AppendBatch | null = null
   fetches: FetchWork[] = []
-  /** Followers that are to get a snapshot. */
+  /** Followers that need a snapshot. */
   snapshotsDue: NodeId[] = []
-  /** What the state machine was fed, in order; a snapshot restores it. */
+  /** The applied commands, in order. Replaced when a snapshot is restored. */
   state: string[] = []
   readonly reads: ReadOutcome[] = []
-  /** Who must be reachable, as it was said last. */
+  /** The latest peer list emitted by the protocol. */
   peers: readonly Peer[] | null = null
   readonly events: RaftEvent[] = []
-  /** Everything that has left since the test last looked. */
+  /** Outgoing messages that the test has not collected yet. */
   #left: Message[] = []
 
   constructor(options: ServerOptions = {}) {
@@ -101,7 +101,7 @@ export class Server {
     return raft
   }
 
-  /** Loses everything that was not durable, and takes up from what was. */
+  /** Simulates a crash, and restarts from durable state. */
   crash(): void {
     this.writing = null
     this.fetches = []
@@ -110,7 +110,7 @@ export class Server {
     this.#start()
   }
 
-  /** Runs an input and everything that follows from it at once. Answers with what left. */
+  /** Runs an input, executes its effects, and returns its result. */
   input<Value>(run: (raft: Raft) => Value): Value {
     const value = run(this.raft)
     this.#carryOut()
@@ -157,7 +157,7 @@ export class Server {
     this.input((raft) => raft.entriesFetched(fetch.id, found))
   }
 
-  /** Applies everything that may be applied. */
+  /** Applies all entries that are committed and durable. */
   apply(): void {
     while (this.raft.appliedIndex < this.raft.applicableIndex) {
       const from = this.raft.appliedIndex + 1
@@ -176,7 +176,7 @@ export class Server {
     return this.takeLeft()
   }
 
-  /** The clock says `now`. Answers with what left because of it. */
+  /** Sets the clock, and returns the resulting messages. */
   clock(now: number): readonly Message[] {
     this.#left = []
     this.now = now
@@ -198,7 +198,7 @@ export class Server {
     this.input((raft) => raft.readIndex(id))
   }
 
-  /** Stores a snapshot of what is applied, and forgets the log up to `keep` entries before it. */
+  /** Snapshots the applied state and compacts the log, retaining `keep` trailing entries. */
   takeSnapshot(keep = 0): SnapshotMeta {
     const meta = this.raft.snapshotMeta
     this.disk.snapshot = { meta, bytes: text(JSON.stringify(this.state)) }
@@ -207,7 +207,7 @@ export class Server {
     return meta
   }
 
-  /** Receives a snapshot's stream to its end. Answers whether it was wanted. */
+  /** Receives a complete snapshot, and returns whether it was needed. */
   receiveSnapshot(message: InstallSnapshot, bytes: Uint8Array): boolean {
     const wanted = this.input((raft) => {
       raft.step(message)
@@ -230,7 +230,7 @@ export class Server {
     return left
   }
 
-  /** Becomes leader of the next term with the votes of the others. Answers with what left last. */
+  /** Wins the next term's election, and returns the last messages sent. */
   lead(): readonly Message[] {
     this.input((raft) => raft.campaign())
     const { term } = this.raft
@@ -282,7 +282,9 @@ export class Server {
   }
 }
 
-/** A disk with a log of one command per term given, after a first entry that names the voters. */
+/**
+ * Creates a disk whose log has an initial membership entry, followed by one command per given term.
+ */
 export function diskWith({
   term,
   votedFor = null,
@@ -293,7 +295,7 @@ export function diskWith({
   readonly term?: Term
   readonly votedFor?: NodeId | null
   readonly commit?: LogIndex
-  /** Of the entries from index 2 on. */
+  /** Entry terms, starting at index 2. */
   readonly terms?: readonly Term[]
   readonly members?: Membership
 }): Disk {
@@ -312,7 +314,7 @@ export function diskWith({
   return disk
 }
 
-/** A member of {a, b, c} whose disk holds what {@link diskWith} says. */
+/** Creates a member of {a, b, c} with a disk built by {@link diskWith}. */
 export function server(
   stored: Parameters<typeof diskWith>[0] = {},
   options: ServerOptions = {},

@@ -11,7 +11,7 @@ import type { Entry, LogIndex, NodeId, Peer, Position, SnapshotMeta } from '../.
 import { Disk } from './disk.ts'
 import { read, text, timeoutNow, voters } from './messages.ts'
 
-/** Promises that wait until `open` is called. */
+/** Blocks callers until `open` is called. */
 export class Gate {
   isShut = false
   failure: Error | null = null
@@ -35,18 +35,18 @@ export class Gate {
   }
 }
 
-/** A storage in memory, as small as can be, whose calls can be held back or made to fail. */
+/** A minimal in-memory storage whose calls can be blocked or made to fail. */
 export class TestStorage implements Storage {
   readonly disk: Disk
   readonly appends: Gate = new Gate()
   readonly reads: Gate = new Gate()
   readonly snapshotWrites: Gate = new Gate()
   readonly snapshotReads: Gate = new Gate()
-  /** Snapshots being written now; more than one breaks the contract. */
+  /** Number of concurrent snapshot writes. The contract allows at most one. */
   writing = 0
-  /** Snapshots whose reader has neither finished nor returned. */
+  /** Number of open snapshot readers. */
   reading = 0
-  /** What a snapshot gave before its chunks failed. */
+  /** Partial data from an interrupted snapshot write. */
   unfinished: number[] = []
 
   constructor(disk: Disk) {
@@ -108,7 +108,7 @@ export class TestStorage implements Storage {
     return { meta, bytes: bytes.length, chunks: this.#chunksOf(bytes) }
   }
 
-  /** A reader counts before its first chunk, as one that pins files does. */
+  /** Counts the reader as open before its first read, like a storage that pins files. */
   #chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
     const chunks = [bytes.slice(0, 3), bytes.slice(3)]
     let isOpen = true
@@ -128,7 +128,7 @@ export class TestStorage implements Storage {
   async [Symbol.asyncDispose](): Promise<void> {}
 }
 
-/** Remembers its commands in order, and answers each with how many there are. */
+/** Records commands in order. Each result includes the number of commands so far. */
 export class ListMachine implements StateMachine<string> {
   durableIndex: LogIndex = 0
   state: string[] = []
@@ -175,35 +175,35 @@ type Options = Partial<StartOptions<string>>
 /** Nodes with a simulated clock and network, which the test advances explicitly. */
 export class World implements AsyncDisposable {
   readonly members: Map<NodeId, Member> = new Map()
-  /** Messages for which this answers true are lost. */
+  /** Drops messages that match this predicate. */
   loses: (message: Message) => boolean = () => false
   /** If this returns an error for a snapshot stream, the stream fails after its first chunk. */
   breaks: (message: InstallSnapshot) => Error | null = () => null
-  /** Snapshot streams for which this answers true carry something else than was sent. */
+  /** Corrupts snapshot streams that match this predicate. */
   alters: (message: InstallSnapshot) => boolean = () => false
-  /** Whether a stream neither delivers a chunk nor ends. */
+  /** Stalls snapshot streams that match this predicate. */
   stalls: (message: InstallSnapshot) => boolean = () => false
-  /** The stream breaks before anything is sent: while the leader opens the snapshot, or after it has. */
+  /** Fails a transfer before any data is sent, either during or after opening the snapshot. */
   abandons: (message: InstallSnapshot) => 'opening' | 'opened' | null = () => null
   readonly sent: Message[] = []
   readonly streams: InstallSnapshot[] = []
-  /** Where each stream that was opened began. */
+  /** The start offset of each opened snapshot stream. */
   readonly offsets: number[] = []
-  /** Whom each node can reach, as it last told its transport. */
+  /** The peer list that each node last passed to its transport. */
   readonly peers: Map<NodeId, readonly Peer[]> = new Map()
   readonly #handlers = new Map<NodeId, TransportHandlers>()
   #turns: (() => void)[] = []
   readonly #beats = new Map<NodeId, Map<() => void, number>>()
   #inFlight: Message[] = []
   #seed = 0
-  /** What all clocks say, in milliseconds. */
+  /** The simulated time, in milliseconds. */
   timeMs = 0
-  /** How much time a tick takes. Nothing here takes any unless a test says so. */
+  /** Simulated milliseconds per tick. By default, time does not advance. */
   tickMs = 0
-  /** How fast the clock of a node runs; 1 unless it is here. */
+  /** Per-node clock rates. Default 1. */
   readonly clockRates: Map<NodeId, number> = new Map()
 
-  /** Starts a cluster of founders, one of which leads when this resolves: the first. */
+  /** Bootstraps a cluster, and elects the first node as leader. */
   static async of(ids: readonly NodeId[], options: Options = {}): Promise<World> {
     const world = new World()
     for (const id of ids) await world.start(id, { membership: voters(...ids), ...options })
@@ -253,7 +253,7 @@ export class World implements AsyncDisposable {
     expect(this.at(id).node.status().role).toBe('leader')
   }
 
-  /** Nothing reaches these nodes, nor leaves them. */
+  /** Partitions these nodes from all others. */
   isolate(...ids: readonly NodeId[]): void {
     this.loses = ({ from, to }) => ids.includes(from) || ids.includes(to)
   }
@@ -262,7 +262,7 @@ export class World implements AsyncDisposable {
     this.loses = () => false
   }
 
-  /** One tick of time for each of these nodes, and everything that follows from it. */
+  /** Ticks the given nodes, then runs the cluster until it is idle. */
   async tick(times = 1, ids: readonly NodeId[] = [...this.members.keys()]): Promise<void> {
     for (let i = 0; i < times; i++) {
       this.timeMs += this.tickMs
@@ -271,7 +271,7 @@ export class World implements AsyncDisposable {
     }
   }
 
-  /** Runs turns and delivers messages until nothing moves any more. */
+  /** Runs scheduled tasks and delivers messages until the cluster is idle. */
   async settle(): Promise<void> {
     for (let i = 0; i < 2000; i++) {
       await macrotask()
@@ -287,18 +287,18 @@ export class World implements AsyncDisposable {
     throw new Error('the nodes never come to rest')
   }
 
-  /** Brings a message to a node as if its sender had sent it. */
+  /** Injects a message directly into its recipient. */
   async deliver(message: Message): Promise<void> {
     this.#handlers.get(message.to)?.onMessage(message)
     await this.settle()
   }
 
-  /** Timer events without turns in between, as after a pause of the process. */
+  /** Fires the timer repeatedly without running the loop, to simulate a process pause. */
   beat(id: NodeId, times: number): void {
     for (let i = 0; i < times; i++) for (const beat of this.#beats.get(id)?.keys() ?? []) beat()
   }
 
-  /** The length of every interval that a node has a timer for. */
+  /** The intervals of a node's active timers. */
   timers(id: NodeId): readonly number[] {
     return [...(this.#beats.get(id)?.values() ?? [])]
   }
@@ -365,7 +365,7 @@ export class World implements AsyncDisposable {
       machine.applies.open()
       const closing = watchOutcome(node.close())
       await macrotask()
-      // A hand-over takes time.
+      // The leadership transfer on shutdown needs ticks to complete.
       while (closing.state() === 'waiting') await this.tick()
     }
   }
@@ -379,7 +379,7 @@ async function* altered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   for await (const chunk of chunks) yield chunk.map((byte) => byte ^ 1)
 }
 
-/** The first seven bytes, and then the failure. */
+/** Yields the first seven bytes, then throws. */
 async function* broken(
   chunks: AsyncIterable<Uint8Array>,
   failure: Error,
@@ -393,7 +393,7 @@ async function* broken(
   throw failure
 }
 
-/** Lets every promise that can settle do so: no time passes. */
+/** Flushes pending microtasks without advancing simulated time. */
 function macrotask(): Promise<void> {
   const { setImmediate } = globalThis as unknown as { setImmediate: (run: () => void) => void }
   return new Promise((resolve) => {
@@ -401,7 +401,7 @@ function macrotask(): Promise<void> {
   })
 }
 
-/** What became of a promise, without waiting for it. */
+/** Tracks a promise, so that its state can be inspected synchronously. */
 export function watchOutcome<Value>(promise: Promise<Value>): {
   readonly state: () => 'waiting' | 'done' | 'failed'
   readonly value: () => Value | undefined

@@ -3,7 +3,7 @@ import { ConnectionLimit, type InboundSocket } from '../../src/transport/connect
 
 interface Crowd {
   readonly limit: ConnectionLimit
-  /** Ports of those that were turned away. */
+  /** Remote ports of rejected connections. */
   readonly refused: number[]
   come(remotePort: number, remoteAddress?: string): boolean
   leave(remotePort: number): void

@@ -8,13 +8,13 @@ const TO_PLAIN: Security = { tls: {}, mixed: { listen: 'tls' } }
 
 const PORT = { host: 'b', port: 1 }
 
-/** Whether TLS is spoken where nothing is said, where it is asked for, and where it is not wanted. */
+/** Whether a listener uses TLS when `secure` is unset, true and false. */
 function listens(security: Security): boolean[] {
   const listen = [PORT, { ...PORT, secure: true }, { ...PORT, secure: false }]
   return placesToListen(listen, security).map(({ secure }) => secure)
 }
 
-/** The same of the peers that are called. */
+/** Whether outbound connections use TLS, for each address scheme. */
 function calls(security: Security): boolean[] {
   return ['b:1', 'https://b:1', 'http://b:1'].map((each) => placeToCall(each, security).secure)
 }

@@ -133,7 +133,7 @@ test('a peer is reported as up when a connection is established', () => {
 describe('a peer is reported as down', () => {
   const refused = new Error('connect ECONNREFUSED 127.0.0.1:1')
 
-  /** The connection has just ended. */
+  /** Creates a reconnector whose connection just closed. */
   function ended(address: string, isHeard = () => false) {
     const down: string[] = []
     const started = start(address, () => {}, { onDown: (peer) => down.push(peer), isHeard })

@@ -56,7 +56,8 @@ describe('committing (§5.3, §5.4.2)', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(3)
-    // The log conflicts with the snapshot at its last entry, and goes with all that it was to hold.
+    // The log conflicts with the snapshot's last entry, so it is discarded, including unwritten
+    // entries.
     a.receiveSnapshot(installSnapshot({ from: 'c', term: 3, at: [3, 3] }), text('[]'))
     const next = appendEntries({ from: 'c', term: 3, prev: [3, 3], entries: commands(4, 3) })
     a.receive(next)
@@ -220,7 +221,7 @@ describe('appending (§5.3)', () => {
     a.receive(accepted({ from: 'b', term: 2, index: 5 }))
     a.takeSnapshot()
     a.takeLeft()
-    // c was never heard of: its probe starts before what the log still knows.
+    // Node c never replied, so its next index is in the compacted range.
     expect(only(a.tick(), 'append-entries').filter(({ to }) => to === 'c')).toEqual([])
     a.receive(refused({ from: 'c', term: 2, index: 4, hint: [1, 1] }))
     expect(a.snapshotsDue).toEqual(['c'])

@@ -88,7 +88,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
   test('a leader with a minority steps down, and the majority elects a new one through the bridge', () => {
     const cluster = new Cluster(['l', 'b', 'c', 'd', 'e'])
     cluster.elect('l')
-    // l and b hear each other; b, c, d and e do too; l and the rest do not.
+    // Leader l can reach only b, while b, c, d and e are fully connected.
     cluster.cut(['l', 'c'], ['l', 'd'], ['l', 'e'])
     cluster.tick(60)
     const leaders = [...cluster.servers.values()].filter(({ raft }) => raft.role === 'leader')

@@ -4,7 +4,7 @@ import { Cluster, ofType, to } from '../support/cluster.ts'
 import { accepted, heartbeat, heartbeatReply, only, refused, text } from '../support/messages.ts'
 import { type Server, server, type ServerOptions } from '../support/server.ts'
 
-/** A leader of term 2 that replicates to b and has not heard from c. */
+/** Creates a leader in term 2 that is replicating to b and has no reply from c. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, { minBatchBytes: 0, ...options })
   a.lead()
@@ -109,7 +109,7 @@ describe('flow control (thesis 10.2.1)', () => {
   test('batching: few large messages while others are in flight', () => {
     const a = leader({ minBatchBytes: 2000 })
     for (let i = 0; i < 9; i++) a.propose(`${i}`)
-    // An entry counts for 161 bytes here: the more messages are on the way, the more go into the next.
+    // Each entry counts as 161 bytes. Batches grow with the number of in-flight messages.
     const sizes = toB(a).map(({ entries }) => entries.length)
     expect(sizes).toEqual([1, 1, 4])
     a.receive(accepted({ from: 'b', term: 2, index: 4 }))
@@ -163,7 +163,8 @@ describe('flow control (thesis 10.2.1)', () => {
     a.takeSnapshot()
     expect(a.raft.firstIndex).toBe(6)
     expect(a.snapshotsDue).toEqual([])
-    // In one turn it is heard again and looked after: what to send it next is forgotten by now.
+    // The reply and the tick arrive in the same iteration, after the follower's next entry was
+    // compacted.
     a.input((raft) => {
       raft.step(heartbeatReply({ from: 'c', term: 2 }))
       raft.tick()
@@ -268,7 +269,7 @@ describe('quotas (§8)', () => {
 })
 
 describe('heartbeats', () => {
-  /** A tick in which b is sent an append and answers it. */
+  /** Runs one tick in which b receives and acknowledges an append. */
   function flow(a: Server): readonly string[] {
     a.propose('x')
     a.receive(accepted({ from: 'b', term: 2, index: a.raft.lastIndex }))

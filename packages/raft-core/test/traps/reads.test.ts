@@ -25,7 +25,8 @@ describe('reads (thesis 6.4)', () => {
     cluster.propose('b', 'x=2')
     cluster.stabilize()
     cluster.at('a').readIndex(1)
-    // The first question was confirmed in its time; the second came after b had taken over.
+    // The delayed replies may confirm the first read, but not the second, which started after b was
+    // elected.
     cluster.at('a').receive(...late)
     expect(cluster.at('a').reads).toHaveLength(1)
     cluster.heal()
@@ -133,7 +134,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads).toHaveLength(4)
     for (let id = 5; id <= 7; id++) a.readIndex(id)
     expect(a.reads).toHaveLength(4)
-    // Lost with leadership, they leave room for those of the next term.
+    // Losing leadership fails the pending reads, which frees capacity for the next term.
     a.receive(heartbeat({ from: 'c', term: 3 }))
     a.lead()
     a.receive(accepted({ from: 'b', term: 4, index: 3 }))

@@ -13,7 +13,7 @@ import {
 } from '../support/messages.ts'
 import { type Server, server, type ServerOptions } from '../support/server.ts'
 
-/** Leads term 2, and b has acknowledged its no-op. */
+/** Creates a leader in term 2 whose no-op was acknowledged by b. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
   a.lead()
@@ -22,7 +22,7 @@ function leader(options: ServerOptions = {}): Server {
   return a
 }
 
-/** A tick at which both others are heard. */
+/** Runs one tick in which both followers reply. */
 function tick(a: Server): readonly { readonly type: string }[] {
   const left = a.tick()
   for (const from of ['b', 'c']) a.receive(heartbeatReply({ from, term: a.raft.term }))
@@ -216,7 +216,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
 })
 
 describe('a leader whose process was paused (hashi#503)', () => {
-  /** Was away for an election timeout, and is back. */
+  /** Creates a leader that just resumed after pausing for an election timeout. */
   function paused(options: ServerOptions = {}): Server {
     const a = leader({ electionTicks: 10, tickMs: 100, ...options })
     a.clock(500)
