@@ -1,4 +1,6 @@
-/** Checks for callers in plain JavaScript: a malformed history must not pass as linearizable. */
+/**
+ * Validates arguments at runtime, so that a malformed history is never reported as linearizable.
+ */
 import type { Model } from './model.ts'
 import type { Operation } from './operation.ts'
 
@@ -10,7 +12,8 @@ export function checkModel<State, Input, Output>(model: Model<State, Input, Outp
 export function checkHistory(history: readonly Operation<unknown, unknown>[]): void {
   if (!Array.isArray(history)) throw new TypeError('history must be an array of operations')
   history.forEach(checkOperation)
-  // JSON drops an unknown output. But if all are missing, the field is misspelt and anything passes.
+  // Some outputs may be missing, because JSON omits undefined. If all are missing, the field name
+  // is probably misspelt, and any history would pass.
   const returned = history.filter(({ returnedAt }) => returnedAt < Infinity)
   if (returned.length > 0 && !history.some((operation) => 'output' in operation))
     throw new TypeError('no operation has an output: set it to undefined where it is unknown')
@@ -26,7 +29,7 @@ function checkOperation(operation: Operation<unknown, unknown>, at: number): voi
     throw new RangeError(`an operation cannot be called at ${calledAt} and return at ${returnedAt}`)
 }
 
-/** Checks that an input has one of a model's types, and the fields of that type. */
+/** Checks that an input has a supported type and all the fields required for that type. */
 export function checkInput<Type extends string>(
   input: { readonly type: Type },
   fieldsByType: Readonly<Record<Type, readonly string[]>>,

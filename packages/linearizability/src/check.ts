@@ -7,9 +7,9 @@ import { search } from './search.ts'
 
 export interface CheckOptions {
   /**
-   * How many steps the search may take, per object, before it gives up. The decision is NP-complete: most
-   * histories take little more steps than they have operations, a few take exponentially many. Default
-   * 1 million.
+   * Maximum search steps per object before the result is reported as unknown. Linearizability
+   * checking is NP-complete: most histories need about one step per operation, but some need
+   * exponentially many. Default 1 million.
    */
   readonly maxSteps?: number
 }
@@ -18,20 +18,20 @@ export type Verdict<Input, Output> =
   | { readonly linearizable: true }
   | {
       readonly linearizable: false
-      /** The name of the object with the violation, from the model. */
+      /** The object that violates linearizability, as named by the model's `objectOf`. */
       readonly object: string
       /**
-       * A small counterexample, in the order of calls. Operations before and after it, and those that do
-       * not contribute to the violation, are omitted.
+       * A reduced counterexample, in call order. Operations that do not contribute to the violation
+       * are omitted.
        */
       readonly operations: readonly Operation<Input, Output>[]
-      /** The counterexample as text, in a few lines. */
+      /** A short, human-readable description of the counterexample. */
       readonly explanation: string
       /** @deprecated Renamed to `explanation`. */
       readonly account: string
     }
   | {
-      /** The search gave up. */
+      /** The search exceeded `maxSteps` without reaching a result. */
       readonly linearizable: 'unknown'
       readonly object: string
     }
@@ -39,15 +39,16 @@ export type Verdict<Input, Output> =
 const DEFAULT_MAX_STEPS = 1_000_000
 
 /**
- * The linearizability checker: is there an order of all operations, each between its call and its return,
- * in which the model gives the recorded results (Herlihy and Wing, 1990)?
+ * Checks whether a history is linearizable (Herlihy and Wing, 1990). Searches for a sequential
+ * order in which each operation takes effect between its call and return, and the model produces
+ * the recorded results.
  *
  * @example
- * const verdict = checkLinearizability(register(), [
+ * const result = checkLinearizability(register(), [
  *   { input: { type: 'write', value: 'a' }, output: null, calledAt: 0, returnedAt: 1 },
  *   { input: { type: 'read' }, output: null, calledAt: 2, returnedAt: 3 },
  * ])
- * if (verdict.linearizable === false) console.log(verdict.explanation)
+ * if (result.linearizable === false) console.log(result.explanation)
  */
 export function checkLinearizability<State, Input, Output>(
   model: Model<State, Input, Output>,

@@ -4,15 +4,15 @@ import type { Operation } from './operation.ts'
 import { endStates, search } from './search.ts'
 
 export interface Counterexample<State, Input, Output> {
-  /** The operations of the counterexample, in the order of calls. */
+  /** The counterexample's operations, in call order. */
   readonly operations: readonly Operation<Input, Output>[]
-  /** The possible states of the object before them. */
+  /** The object's possible states at the start of the counterexample. */
   readonly initial: readonly State[]
-  /** Whether earlier operations led to these states. */
+  /** True if a linearizable prefix of the history was omitted. */
   readonly hasPrefix: boolean
 }
 
-/** The limit for each attempt to omit an operation, which stays if the search gives up. */
+/** Step limit for each shrinking attempt. If the limit is reached, the operation is kept. */
 const MAX_STEPS = 20_000
 
 /** Skips the linearizable prefix, truncates the rest, then shrinks it. */
@@ -28,8 +28,8 @@ export function findCounterexample<State, Input, Output>(
 }
 
 /**
- * At a quiescent point, when no operation is open, only the possible states matter for what follows. So the
- * history is split there, and the first section that is not linearizable is checked alone.
+ * Splits the history at quiescent points, where no operation is in flight, and skips the leading
+ * sections that are linearizable. Only their possible end states affect the rest of the history.
  */
 function skipPrefix<State, Input, Output>(
   model: Model<State, Input, Output>,
@@ -45,7 +45,7 @@ function skipPrefix<State, Input, Output>(
   for (;;) {
     const section = left.slice(0, lengthOfSection(left))
     const ends = endStates(model, section, { initial, maxSteps: MAX_STEPS })
-    // Unknown, or no possible state: the violation begins here.
+    // Stop if this section is inconclusive, is not linearizable, or is the last section.
     if (ends === null || ends.length === 0 || section.length === left.length)
       return { part: left, initial, hasPrefix }
     initial = ends
@@ -83,7 +83,7 @@ function truncate<Input, Output>(
   return historyUntil(operations, ends[low] as number)
 }
 
-/** The history as it was at `end`: without later calls and later returns. */
+/** Returns the history as of time `end`, excluding later calls and returns. */
 function historyUntil<Input, Output>(
   operations: readonly Operation<Input, Output>[],
   end: number,
@@ -94,8 +94,8 @@ function historyUntil<Input, Output>(
 }
 
 /**
- * Shrinking: removes one return after the other, while the rest is still not linearizable. An operation
- * without a return may have happened or not, so its removal cannot introduce a violation.
+ * Removes return events one at a time, as long as the history stays non-linearizable. An operation
+ * without a return has an unknown outcome, so this cannot introduce a new violation.
  */
 function shrink<Input, Output>(
   operations: readonly Operation<Input, Output>[],

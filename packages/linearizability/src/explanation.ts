@@ -2,7 +2,7 @@ import type { Counterexample } from './counterexample.ts'
 import type { Model } from './model.ts'
 import type { Operation } from './operation.ts'
 
-/** Formats a counterexample: why the history is not linearizable, in a few lines. */
+/** Formats a counterexample as a short, human-readable explanation. */
 export function explain<State, Input, Output>(
   model: Model<State, Input, Output>,
   object: string,

@@ -3,17 +3,19 @@ export interface Model<State, Input, Output> {
   /** The state before the first operation. States are immutable: `step` returns a new one. */
   readonly initial: State
   /**
-   * The state after the operation, as the only property of an object; or null if the object cannot give
-   * this output in this state. An `output` of undefined is unknown, and matches any.
+   * Applies an operation. Returns `{ state }` with the new state, or null if the output is
+   * impossible in the given state. An undefined `output` is unknown and matches any result.
    */
   step(state: State, input: Input, output: Output | undefined): { readonly state: State } | null
-  /** Equal strings for equal states, and only for them. */
+  /**
+   * Returns a key for the state. Two states must have the same key if and only if they are equal.
+   */
   identify(state: State): string
   /**
-   * The independent object that an operation is about. A history is linearizable if that of each object is
-   * (locality). Default: one object.
+   * Returns the partition key of an operation. Each object is checked independently, because
+   * linearizability is a local property. By default, all operations apply to a single object.
    */
   objectOf?(input: Input): string
-  /** Formats an operation. Default: as JSON. */
+  /** Formats an operation for display. Defaults to JSON. */
   describe?(input: Input, output: Output | undefined): string
 }

@@ -1,21 +1,21 @@
 /**
- * One operation of a recorded history, as its client observed it.
+ * An operation in a recorded history, as observed by its client.
  *
- * Times may have any unit, but need one monotonic clock. Two operations that meet at the same time count as
- * concurrent, since their order is unknown.
+ * Timestamps can use any unit, but must come from the same monotonic clock. If one operation
+ * returns at the instant another is called, they are treated as concurrent.
  */
 export interface Operation<Input, Output> {
   readonly input: Input
-  /** When the client sent the request: the operation took effect later. */
+  /** The time at which the client sent the request, before the operation took effect. */
   readonly calledAt: number
   /**
-   * When the client received the result: the operation took effect earlier. `Infinity` if the outcome is
-   * unknown: it may have taken effect at any time after the call, may still do so, or never. Operations that
-   * certainly did not happen must be omitted.
+   * The time at which the client received the result. Use `Infinity` if the outcome is unknown,
+   * meaning that the operation may take effect at any time after the call, or never. Omit
+   * operations that definitely failed from the history.
    */
   readonly returnedAt: number
   /** The result, or undefined if it is unknown. */
   readonly output: Output | undefined
-  /** The client, for the text of a counterexample. */
+  /** A client label to show in counterexamples. */
   readonly client?: string | number
 }

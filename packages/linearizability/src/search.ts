@@ -1,21 +1,22 @@
 /**
- * The search for a linearization: the algorithm of Wing and Gong (1993) with the cache of Lowe (2017).
+ * Searches for a linearization using the Wing and Gong algorithm (1993) with Lowe's memoization
+ * (2017).
  *
- * Calls and returns are in a list, ordered by time. Any operation that is called before the first return may
- * take effect next: the search lifts it out of the list, with its return. When it reaches a return, that
- * operation should have taken effect already, so the search backtracks. The cache holds each combination of
- * linearized operations and resulting state, which is explored only once.
+ * Call and return events are kept in a list, ordered by time. Any operation called before the first
+ * remaining return can be linearized next, which removes both of its events from the list. On
+ * reaching a return event, the search backtracks, because that operation should already have taken
+ * effect. Each combination of linearized operations and resulting state is explored only once.
  */
 import type { Model } from './model.ts'
 import type { Operation } from './operation.ts'
 
-/** `none` is certain; `gave up` leaves it open. */
+/** `none` means that no linearization exists. `gave up` means that the search was inconclusive. */
 export type Outcome = 'found' | 'none' | 'gave up'
 
 export interface SearchOptions<State> {
-  /** The possible states of the object at first. */
+  /** The object's possible initial states. */
   readonly initial: readonly State[]
-  /** The limit on the number of operations tried. */
+  /** The maximum number of search steps. */
   readonly maxSteps: number
 }
 
@@ -32,7 +33,7 @@ export function search<State, Input, Output>(
   return 'none'
 }
 
-/** All possible states after the operations; null if the search gives up. */
+/** Returns all possible final states, or null if the step limit is reached. */
 export function endStates<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -48,7 +49,7 @@ export function endStates<State, Input, Output>(
   return [...ends.values()]
 }
 
-/** Enumerates linearizations until `isEnough` accepts the state after one. */
+/** Enumerates linearizations until `isEnough` returns true for a final state. */
 function explore<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -83,7 +84,7 @@ function explore<State, Input, Output>(
     if (next !== null && !('state' in Object(next)))
       throw new TypeError('the step of a model must return { state } or null')
     const nextId = next === null ? stateId : model.identify(next.state)
-    // An operation of unknown outcome that changes nothing need not be linearized.
+    // Skip operations that have an unknown outcome and do not change the state.
     const isRedundant = event.return === null && nextId === stateId
     if (next !== null && !isRedundant && cache.add(event.operation, nextId)) {
       chosen.push({ event, before: state, beforeId: stateId })
@@ -95,12 +96,12 @@ function explore<State, Input, Output>(
   }
 }
 
-/** The call or the return of an operation. */
+/** A call or return event. */
 interface Event {
   readonly operation: number
   readonly isReturn: boolean
   readonly time: number
-  /** The return that belongs to a call; null if the outcome is unknown. */
+  /** The matching return event, or null if the outcome is unknown. */
   return: Event | null
   previous: Event | null
   next: Event | null
@@ -108,7 +109,7 @@ interface Event {
 
 class EventList {
   #first: Event | null = null
-  /** Operations with a return that are not linearized yet. */
+  /** The number of completed operations that are not linearized yet. */
   returnsLeft = 0
 
   constructor(operations: readonly Operation<unknown, unknown>[]) {
@@ -119,7 +120,7 @@ class EventList {
       call.return = createEvent(operation, true, returnedAt)
       return [call, call.return]
     })
-    // Calls sort before returns of the same time, which makes the operations concurrent.
+    // On equal timestamps, sort calls before returns, so that the operations count as concurrent.
     list.sort((a, b) => a.time - b.time || Number(a.isReturn) - Number(b.isReturn))
     let previous: Event | null = null
     for (const event of list) {
@@ -141,7 +142,7 @@ class EventList {
     this.returnsLeft -= 1
   }
 
-  /** Undoes the last `lift`, so the neighbours are the same as then. */
+  /** Reinserts the events removed by the most recent `lift`. Their links are still valid. */
   unlift(call: Event): void {
     if (call.return !== null) {
       this.#link(call.return)
@@ -167,7 +168,10 @@ function createEvent(operation: number, isReturn: boolean, time: number): Event 
   return { operation, isReturn, time, return: null, previous: null, next: null }
 }
 
-/** Lowe's cache: the linearized operations, and every combination of such a set and a state so far. */
+/**
+ * Lowe's memoization cache. Tracks the set of linearized operations, and every (set, state) pair
+ * visited so far.
+ */
 class Cache {
   readonly #done: Uint32Array
   #hash = 0
@@ -177,7 +181,10 @@ class Cache {
     this.#done = new Uint32Array(Math.ceil(operations / 32))
   }
 
-  /** Linearizes an operation, unless the resulting combination is in the cache. */
+  /**
+   * Marks an operation as linearized. Returns false instead if the resulting (set, state) pair was
+   * already visited.
+   */
   add(operation: number, state: string): boolean {
     this.#flip(operation)
     const alike = this.#seen.get(this.#hash)
@@ -197,7 +204,10 @@ class Cache {
     return other.every((word, at) => word === this.#done[at])
   }
 
-  /** The hash is the exclusive or of one number per operation, which makes an update cheap. */
+  /**
+   * Toggles an operation in the set. The set's hash is an XOR of per-operation hashes, so it can be
+   * updated incrementally.
+   */
   #flip(operation: number): void {
     const word = operation >>> 5
     this.#done[word] = (this.#done[word] as number) ^ (1 << (operation & 31))
@@ -205,7 +215,7 @@ class Cache {
   }
 }
 
-/** Spreads small numbers over 32 bits (the finalizer of MurmurHash3). */
+/** Hashes an integer to 32 bits using the MurmurHash3 finalizer. */
 function scramble(number: number): number {
   let hash = Math.imul(number ^ (number >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)

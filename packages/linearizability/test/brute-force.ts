@@ -1,6 +1,9 @@
 import type { Model, Operation } from '../src/index.ts'
 
-/** Tries every order of every subset of the operations with an unknown outcome. */
+/**
+ * Brute-force reference checker. Tries every ordering, with and without each operation whose
+ * outcome is unknown.
+ */
 export function isLinearizable<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],

@@ -26,8 +26,8 @@ const FIELDS = {
 }
 
 /**
- * A key-value store, of which each key is an independent object. Every operation returns the previous value;
- * record the output as undefined if the store under test does not return it.
+ * Models a key-value store in which each key is checked independently. Every operation returns the
+ * previous value. Record the output as undefined if the store under test does not return it.
  */
 export function keyValue(): Model<string | null, KeyValueInput, KeyValueOutput> {
   return {

@@ -1,13 +1,16 @@
 import { checkInput } from '../arguments.ts'
 import type { Model } from '../model.ts'
 
-/** A request to a register, which holds one value; `null` is a value, too. */
+/** An operation on a register, which holds a single value that may be `null`. */
 export type RegisterInput =
   | { readonly type: 'read' }
   | { readonly type: 'write'; readonly value: string | null }
   | { readonly type: 'compare-and-set'; readonly from: string | null; readonly to: string | null }
 
-/** The value for a read; null for a write; for a compare-and-set, whether it succeeded. */
+/**
+ * The result of a register operation. A read returns the value, a write returns null, and a
+ * compare-and-set returns whether it succeeded.
+ */
 export type RegisterOutput = string | null | boolean
 
 const FIELDS = { read: [], write: ['value'], 'compare-and-set': ['from', 'to'] }
