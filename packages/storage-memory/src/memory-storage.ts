@@ -17,41 +17,41 @@ import {
 import { checkBytes, checkObject, checkOptional } from '@coracle/raft-core/checks'
 
 /**
- * A simulated disk in memory. Its content survives the storages that are opened on it, one at a
- * time.
+ * A simulated in-memory disk. Its data persists across storage instances, only one of which can be
+ * open at a time.
  */
 export interface MemoryDisk {
   /**
-   * Opens a storage with the content of the disk. Throws if the last one was neither disposed nor
-   * crashed.
+   * Opens a storage on this disk. Throws if the previous storage is still open, so dispose it or
+   * call `crash` first.
    */
   open(): AsyncStorage
   /**
-   * Simulates a power loss: unsynced writes are lost, and the open storage cannot be used any more.
-   * Its pending calls never settle.
+   * Simulates a power loss. Unsynced writes are lost, the open storage becomes unusable, and its
+   * pending calls never settle.
    */
   crash(): void
 }
 
-/** A {@link MemoryDisk} whose storages have `close`. */
+/** A {@link MemoryDisk} whose storage instances also have a `close` method. */
 export interface ClosableMemoryDisk extends MemoryDisk {
   open(): AsyncStorage & Closable
 }
 
 export interface MemoryDiskOptions {
   /**
-   * Simulates fsync: awaited before a write takes effect. A crash meanwhile loses the write; a
-   * rejection fails it. Default: resolves at once.
+   * Simulates fsync. A write becomes durable when the promise resolves, and is lost if a crash
+   * comes first. A rejection fails the write. By default, resolves immediately.
    */
   readonly sync?: () => Promise<void>
 }
 
-/** A storage for a node that may lose all data when it is disposed. */
+/** Creates an in-memory storage. All data is lost when it is disposed. */
 export function memoryStorage(): AsyncStorage & Closable {
   return memoryDisk().open()
 }
 
-/** A disk in memory, for tests that reopen a storage or crash it. */
+/** Creates an in-memory disk for testing restarts and crashes. */
 export function memoryDisk(options: MemoryDiskOptions = {}): ClosableMemoryDisk {
   checkObject('options', options)
   checkOptional(options, { sync: 'function' })
@@ -69,13 +69,13 @@ export function memoryDisk(options: MemoryDiskOptions = {}): ClosableMemoryDisk 
   }
 }
 
-/** The durable content of the disk. It does not contain writes that are not durable yet. */
+/** The disk's durable state, excluding unsynced writes. */
 class Content {
   hardState: HardState = INITIAL_HARD_STATE
   owner: Owner | null = null
   readonly outline: LogOutline = new LogOutline()
   snapshot: { readonly meta: SnapshotMeta; readonly chunks: readonly Uint8Array[] } | null = null
-  /** The entries of the log, preceded by compacted ones that are not removed yet. */
+  /** Log entries, including a compacted prefix that is removed lazily. */
   readonly #entries: Entry[] = []
   /** The index of the first element of `#entries`. */
   #base: LogIndex = 1
@@ -107,8 +107,8 @@ class Content {
   }
 
   /**
-   * Removing the first elements of an array moves all others. So compacted entries are removed only
-   * when they are at least half of the array, which makes the amortized cost constant per entry.
+   * Compacts the log. Removing an array prefix is O(n), so compacted entries are only removed once
+   * they make up half of the array. This gives an amortized O(1) cost per entry.
    */
   compact(position: Position): void {
     this.outline.compact(position)
@@ -124,9 +124,12 @@ class MemoryStorage implements AsyncStorage {
   readonly #content: Content
   readonly #sync: (() => Promise<void>) | null
   #isLoaded = false
-  /** The received part of an interrupted snapshot. */
+  /** Chunks received before a snapshot write was interrupted. */
   #unfinished: Uint8Array[] = []
-  /** A compaction becomes durable with the next append, so that a crash before that undoes it. */
+  /**
+   * The pending compaction. It becomes durable with the next append, and is lost if a crash comes
+   * first.
+   */
   #compaction: Position | null = null
 
   constructor(content: Content, sync: (() => Promise<void>) | null) {
@@ -215,7 +218,7 @@ class MemoryStorage implements AsyncStorage {
     if (this.state === 'open') this.state = 'crashed'
   }
 
-  /** Resolves when the next write may take effect; never, if a crash comes first. */
+  /** Waits for the simulated fsync. Never resolves if the disk crashes first. */
   async #synced(): Promise<void> {
     if (this.#sync !== null) await this.#sync()
     if (this.state === 'crashed') await new Promise<never>(() => {})

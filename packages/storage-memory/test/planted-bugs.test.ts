@@ -8,7 +8,7 @@ import { storageConformance } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
 import { memoryDisk } from '../src/index.ts'
 
-/** Returns the methods that replace those of a correct storage. */
+/** Returns method overrides that inject a bug into a working storage. */
 type Overrides = (storage: Storage) => Partial<Storage>
 
 const EMPTY: AppendBatch = { reset: null, entries: [], hardState: null }
