@@ -1,4 +1,4 @@
-/** Opening a gRPC channel to a peer. */
+/** Opens gRPC channels to peers. */
 import { formatAddress, placeToCall } from '@coracle/raft-core/transport'
 import { type ChannelOptions, Client, credentials, type ChannelCredentials } from '@grpc/grpc-js'
 import { isIP } from 'node:net'
@@ -6,22 +6,28 @@ import { checkServerIdentity, createSecureContext } from 'node:tls'
 import type { Resolved, TlsMaterial } from './options.ts'
 
 /**
- * grpc-js always sends a server name, and TLS allows no IP address as one (RFC 6066, section 3). This is
- * sent instead, and the certificate is still checked against the address.
+ * Placeholder SNI name for peers addressed by IP. grpc-js always sends SNI, which must not be an IP
+ * address (RFC 6066, section 3). The certificate is still verified against the real address.
  */
 const NO_SERVER_NAME = 'address.invalid'
 
-/** grpc-js tells only in words that the other end closed a connection before it had answered. */
+/**
+ * Matches a connection that closed before any response. grpc-js reports this only in the error
+ * message.
+ */
 const HANG_UP = /Last error: (Failed to connect|.*\b(ECONNRESET|EPIPE)\b)/
-/** After the TLS handshake, those words may also mean that the peer has rejected a certificate. */
+/**
+ * A stricter pattern for TLS, because a close after the handshake may mean that the peer rejected
+ * the certificate.
+ */
 const HANG_UP_BEFORE_TLS = /disconnected before secure TLS|\bconnect ECONNRESET\b/
 
-/** Whether a call to this address failed because the other end hung up without a byte. */
+/** Whether the call failed because the peer closed the connection without sending any data. */
 export function isHangUp(options: Resolved, address: string, why: string): boolean {
   return (placeToCall(address, options).secure ? HANG_UP_BEFORE_TLS : HANG_UP).test(why)
 }
 
-/** Throws if the address is invalid. Each client has its own connection. */
+/** Creates a client with a dedicated connection. Throws if the address is invalid. */
 export function openClient(
   options: Resolved,
   address: string,
@@ -40,7 +46,7 @@ export function openClient(
   })
 }
 
-/** The options of both clients and servers. */
+/** Channel options shared by clients and servers. */
 export function sharedOptions(options: Resolved): ChannelOptions {
   return {
     'grpc.max_receive_message_length': options.maxMessageBytes,
@@ -49,7 +55,7 @@ export function sharedOptions(options: Resolved): ChannelOptions {
   }
 }
 
-/** Not for bulk calls: see keepalive.ts. */
+/** HTTP/2 keepalive ping options. Bulk calls use keepalive.ts instead. */
 function pingOptions({ keepaliveMs }: Resolved): ChannelOptions {
   return {
     'grpc.keepalive_time_ms': keepaliveMs,
@@ -63,9 +69,8 @@ function channelOptions(options: Resolved): ChannelOptions {
     ...sharedOptions(options),
     'grpc.initial_reconnect_backoff_ms': options.minReconnectMs,
     'grpc.max_reconnect_backoff_ms': options.maxReconnectMs,
-    // Without these, a snapshot would share the connection of the messages, a stream would keep a
-    // copy of sent data for retries, and an HTTP proxy from the environment would be used between
-    // nodes.
+    // Disable connection sharing (snapshots need their own connection), retry buffering, and HTTP
+    // proxies from the environment.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_retries': 0,
     'grpc.enable_http_proxy': 0,

@@ -1,19 +1,16 @@
-/** The message `Frame` of transport.proto, encoded and decoded without copying the payload. */
+/** Zero-copy codec for the `Frame` message in transport.proto. */
 import { CodecError } from '@coracle/raft-core/codec'
 
 /**
- * A tag and a length of always five bytes: protobuf allows this, and so the header has a fixed
- * size.
+ * A one-byte tag plus a varint length. The varint is padded to five bytes, which protobuf allows,
+ * so that the header size is fixed.
  */
 export const FRAME_HEADER_BYTES = 6
 
 const PAYLOAD_TAG = 0x0a
 const MAX_LENGTH_BYTES = 5
 
-/**
- * Writes the header into the first {@link FRAME_HEADER_BYTES} of `frame`, which are reserved for
- * it.
- */
+/** Writes the header into the reserved first {@link FRAME_HEADER_BYTES} bytes of `frame`. */
 export function seal(frame: Uint8Array): Uint8Array {
   let length = frame.byteLength - FRAME_HEADER_BYTES
   frame[0] = PAYLOAD_TAG
@@ -25,7 +22,7 @@ export function seal(frame: Uint8Array): Uint8Array {
   return frame
 }
 
-/** The payload, as a view. Throws a CodecError if the bytes are not exactly one frame. */
+/** Returns a view of the payload. Throws a CodecError unless the input is exactly one frame. */
 export function unseal(frame: Uint8Array): Uint8Array {
   if (frame[0] !== PAYLOAD_TAG) throw new CodecError('a frame has no payload')
   let length = 0

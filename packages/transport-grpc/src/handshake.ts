@@ -1,6 +1,6 @@
 /**
- * The handshake: the client identifies itself in the metadata of a call, the server in its initial
- * metadata.
+ * Peer handshake. The client identifies itself in the request metadata, and the server in its
+ * initial response metadata.
  */
 import type { NodeId } from '@coracle/raft-core'
 import { Metadata } from '@grpc/grpc-js'
@@ -24,16 +24,18 @@ const KEYS = {
   offersBulk: 'coracle-offers-bulk',
 } as const
 
-/** Marks a bulk call. */
+/** Metadata key that marks a call as carrying bulk data. */
 export const BULK_KEY = 'coracle-bulk-keepalive-ms'
-/** The limit of timers. */
+/** The maximum delay that timers support. */
 const MAX_INTERVAL_MS = 0x7f_ff_ff_ff
 
 export interface Hello {
   readonly cluster: string
   readonly from: NodeId
   readonly to: NodeId
-  /** Differs at each start of the sender. Missing in earlier releases, and for bulk data. */
+  /**
+   * An id that changes each time the sender starts. Omitted on bulk calls and by earlier releases.
+   */
   readonly incarnation?: string
   /** Makes this a bulk call, on which the server sends keepalive frames at this interval. */
   readonly bulkKeepaliveMs?: number
@@ -64,7 +66,9 @@ export function welcomeMetadata(
   return metadata
 }
 
-/** The id of the client, or the reason why this node rejects the call. */
+/**
+ * Validates the handshake. Returns the client's node id, or an Error if the call must be rejected.
+ */
 export function readHello(metadata: Metadata, cluster: string, id: NodeId): NodeId | Error {
   const version = text(metadata, KEYS.version)
   const from = text(metadata, KEYS.from)
@@ -99,7 +103,7 @@ export function offersBulk(welcome: Metadata): boolean {
   return text(welcome, KEYS.offersBulk) === '1'
 }
 
-/** Why the client rejects the server's reply, or null if it accepts it. */
+/** Validates the server's handshake reply. Returns the rejection reason, or null if it is valid. */
 export function replyRejection(metadata: Metadata, cluster: string, peer: NodeId): string | null {
   const version = text(metadata, KEYS.version)
   const id = text(metadata, KEYS.id)
@@ -113,19 +117,22 @@ export function replyRejection(metadata: Metadata, cluster: string, peer: NodeId
   return null
 }
 
-/** The highest common version of both nodes, if the handshake is valid. */
+/** Returns the highest protocol version that both nodes support. Requires a valid handshake. */
 export function agreedVersion(hello: Metadata): number {
   const range = rangeIn(text(hello, KEYS.version) ?? '')
   return range === null ? MIN_VERSION : Math.min(range[1], MAX_VERSION)
 }
 
-/** The lowest and the highest version in `1-2`, or in `1` for both; null for anything else. */
+/**
+ * Parses a version range such as `1-2`, or a single version such as `1`. Returns null if it is
+ * malformed.
+ */
 function rangeIn(words: string): readonly [least: number, most: number] | null {
   const [, least, most = least] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(words) ?? []
   return least === undefined ? null : [Number(least), Number(most)]
 }
 
-/** One value of 1 to 255 bytes, or null. */
+/** Reads a metadata value. Returns null unless there is exactly one value of 1 to 255 bytes. */
 function text(metadata: Metadata, key: string): string | null {
   const [value, ...others] = metadata.get(key)
   if (value === undefined || others.length > 0) return null

@@ -1,4 +1,4 @@
-/** The streams that peers have opened to this node, and what arrives on them. */
+/** Manages inbound peer streams and dispatches their messages. */
 import type { Message, NodeId, TransportHandlers } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import type { WireInbound } from '@coracle/raft-core/transport'
@@ -25,8 +25,8 @@ export class Inbound implements WireInbound<TlsMaterial> {
   readonly #onGreeting: Observers['onGreeting']
   readonly #listener: Listener
   /**
-   * The newest inbound stream of each peer, by purpose. An older one is closed, since its remaining
-   * messages would arrive out of order.
+   * Each peer's current inbound stream, by purpose. A new stream closes the previous stream, whose
+   * remaining messages would arrive out of order.
    */
   readonly #streams = new Map<string, MessagesCall>()
   readonly #receiving = new Set<SnapshotCall>()
@@ -62,15 +62,15 @@ export class Inbound implements WireInbound<TlsMaterial> {
 
   close(): Promise<void> {
     this.#isClosed = true
-    // End the streams explicitly, so that peers notice at once and not by their next keepalive
-    // ping.
+    // Close the streams explicitly, so that peers detect the shutdown without waiting for a
+    // keepalive ping.
     for (const call of this.#streams.values()) call.emit('error', STOPPING)
     this.#streams.clear()
     for (const call of this.#receiving) call.emit('error', STOPPING)
     return this.#listener.close()
   }
 
-  /** A peer has opened a stream and completed the handshake. */
+  /** Receives messages from a peer that completed the handshake. */
   #receiveMessages(from: NodeId, call: MessagesCall): void {
     const incarnation = readIncarnation(call.metadata)
     if (incarnation !== null) this.#onGreeting?.(from, incarnation)
@@ -100,7 +100,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
   ): void {
     if (this.#streams.get(key) !== call || this.#isClosed) return
     const message = decode(frame, ends)
-    // Null: a message type of a later version, which this one may ignore.
+    // Ignore unknown message types from newer versions.
     if (message === null) return
     if (!(message instanceof CodecError)) return this.#handlers.onMessage(message)
     this.#streams.delete(key)
@@ -110,7 +110,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
 
   #receiveSnapshot(from: NodeId, call: SnapshotCall): void {
     this.#receiving.add(call)
-    // Ending the stream tells the sender that the snapshot is stored; an error, that it is not.
+    // An OK status acknowledges that the snapshot is stored. An error status reports failure.
     receiveSnapshot(call, { from, to: this.#options.id }, this.#handlers)
       .then(
         () => call.end(),

@@ -1,6 +1,6 @@
 /**
- * Dead connection detection for bulk calls. The keepalive of grpc-js limits the round trip of a
- * ping, which queues behind the data, so it would close a slow connection that makes progress.
+ * Detects dead connections on bulk calls. The built-in grpc-js keepalive is unsuitable: its pings
+ * queue behind the data and time out, which would close a slow but healthy connection.
  */
 import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js'
 import type { Bytes } from './service.ts'
@@ -13,7 +13,10 @@ export function isKeepalive(frame: Bytes): boolean {
   return frame.byteLength === 0
 }
 
-/** Sends keepalive frames until the call ends. They travel against the direction of the data. */
+/**
+ * Sends keepalive frames until the call closes. They flow from server to client, so they never
+ * queue behind bulk data.
+ */
 export function sendKeepalives(call: ServerDuplexStream<Bytes, Bytes>, intervalMs: number): void {
   const timer = setInterval(() => {
     if (call.writable && call.writableLength === 0) call.write(KEEPALIVE)
@@ -21,7 +24,7 @@ export function sendKeepalives(call: ServerDuplexStream<Bytes, Bytes>, intervalM
   for (const event of ['finish', 'close']) call.once(event, () => clearInterval(timer))
 }
 
-/** Calls `onTimeout` if the server stops sending frames between the handshake and the status. */
+/** Calls `onTimeout` if the server stops sending frames while the call is established. */
 export function expectKeepalives(
   call: ClientDuplexStream<Bytes, Bytes>,
   intervalMs: number,

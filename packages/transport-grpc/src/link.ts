@@ -1,9 +1,10 @@
 /**
- * The outbound connections to one peer: reconnects, and drops messages when a send queue is full.
+ * Manages the outbound connections to one peer. Reconnects automatically, and drops messages when a
+ * send queue is full.
  *
- * Bulk messages have their own connection if the peer offers one, because nothing can overtake the data
- * in a socket's buffers. Both connections fail together, and the reported loss lets a leader detect
- * that only its heartbeats arrive.
+ * Bulk messages use a separate connection if the peer supports it, to avoid head-of-line blocking.
+ * If either connection fails, both are closed and the loss is reported. This lets a leader detect
+ * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'

@@ -1,4 +1,4 @@
-/** Accepting calls from members of this cluster. */
+/** Accepts gRPC calls from cluster members. */
 import type { NodeId } from '@coracle/raft-core'
 import { formatPlace } from '@coracle/raft-core/transport'
 import {
@@ -18,7 +18,7 @@ import { openSharedPort, type SharedPort } from './shared-port.ts'
 export type MessagesCall = ServerDuplexStream<Bytes, Bytes>
 export type SnapshotCall = ServerDuplexStream<Bytes, Bytes>
 
-/** The handlers of accepted calls. */
+/** Handlers for calls that pass the handshake. */
 export interface Calls {
   offersBulk(): boolean
   onMessages(peer: NodeId, call: MessagesCall): void
@@ -58,12 +58,12 @@ export class Listener {
     }
   }
 
-  /** All endpoints, with the ports chosen by the system, separated by commas. */
+  /** Returns the bound addresses as a comma-separated list, including any system-assigned ports. */
   address(): string {
     return this.#shared.map(({ place }) => formatPlace(place)).join(',')
   }
 
-  /** Uses another certificate for new connections. */
+  /** Replaces the certificate used for new connections. */
   setSecureContext(tls: SecureContextOptions): void {
     for (const shared of this.#shared) shared.setSecureContext(tls)
   }
@@ -113,7 +113,7 @@ export class Listener {
   }
 }
 
-/** grpc-js separates address and port by a colon, also for IPv6. */
+/** grpc-js formats the peer as `address:port`, without brackets around IPv6 addresses. */
 function parseRemoteEnd(
   call: MessagesCall | SnapshotCall,
 ): Parameters<SharedPort['markIdentified']>[0] {

@@ -54,7 +54,7 @@ export class MessageStream {
     call.on('data', (frame: Bytes) => {
       if (!isKeepalive(frame)) end('unexpected data')
     })
-    // Ignored: the status event follows in any case, with the same information.
+    // Ignore errors here, because a status event with the same details always follows.
     call.on('error', () => {})
     call.on('status', ({ details }) => end(details || 'the peer ended the stream'))
     if (isBulk) expectKeepalives(call, keepaliveMs, end)

@@ -1,4 +1,7 @@
-/** The service of transport.proto, with raw bytes as messages: `frame.ts` encodes them. */
+/**
+ * The service definition for transport.proto. Messages are passed as raw bytes and encoded by
+ * `frame.ts`.
+ */
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 
 export type Bytes = Uint8Array
@@ -25,7 +28,7 @@ export function toBuffer(bytes: Bytes): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** A plain Uint8Array: a Buffer must not leave this package. */
+/** Converts a Buffer to a plain Uint8Array, because this package never exposes Buffers. */
 export function fromBuffer(buffer: Buffer): Bytes {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength)
 }

@@ -4,7 +4,10 @@ import type { Http2Server, ServerHttp2Session } from 'node:http2'
 import { BULK_KEY } from './handshake.ts'
 import { watchProgress } from './keepalive.ts'
 
-/** The default `maxInflightBytes` of a node. HTTP/2 defaults to 64 KiB per round trip. */
+/**
+ * Flow-control window for bulk calls, matching a node's default `maxInflightBytes`. The HTTP/2
+ * default allows only 64 KiB per round trip.
+ */
 const BULK_WINDOW_BYTES = 8 << 20
 
 /**
@@ -19,7 +22,8 @@ export function createInjector(server: Server, keepaliveMs: number): ConnectionI
     throw new Error('unsupported version of @grpc/grpc-js: install version 1.14')
   created.on('session', (session) => {
     closeWhenSilent(session, keepaliveMs)
-    // Other clients keep the small window, which limits the data that their pings queue behind.
+    // Enlarge the window only for bulk calls. On other connections, a small window keeps pings from
+    // queuing behind too much data.
     session.on('stream', (_stream, headers) => {
       if (BULK_KEY in headers) widenWindow(session)
     })
@@ -33,7 +37,10 @@ function widenWindow(session: ServerHttp2Session): void {
   session.setLocalWindowSize(BULK_WINDOW_BYTES)
 }
 
-/** Any received byte shows that the client is alive. Pings make an idle client send some. */
+/**
+ * Closes the session if the client stops sending data. Idle clients are pinged to prompt a
+ * response.
+ */
 function closeWhenSilent(session: ServerHttp2Session, keepaliveMs: number): void {
   let isPinging = false
   const poll = (): number => {

@@ -1,4 +1,4 @@
-/** One port for gRPC and HTTP/1, distinguished by the first bytes of a connection. */
+/** Serves gRPC and HTTP/1 on one port by inspecting the first bytes of each connection. */
 import {
   applyPartialChains,
   ConnectionLimit,
@@ -17,13 +17,15 @@ import type { Resolved, TlsMaterial } from './options.ts'
 import { createInjector } from './sessions.ts'
 
 export interface SharedPort {
-  /** The endpoint, with the port chosen by the system. */
+  /** The bound endpoint, including any system-assigned port. */
   readonly place: Place
-  /** Marks the connection from this address, if it came in on this port, as identified. */
+  /**
+   * Marks a connection's handshake as complete. No-op if the connection belongs to another port.
+   */
   markIdentified(remote: RemoteEnd): void
-  /** Uses another certificate for new connections. */
+  /** Replaces the certificate used for new connections. */
   setSecureContext(tls: SecureContextOptions): void
-  /** Accepts no more connections. */
+  /** Stops accepting connections. */
   stop(): void
   /** Closes the remaining connections. */
   close(): void
@@ -37,7 +39,7 @@ interface RemoteEnd {
 /** The start of the HTTP/2 connection preface (RFC 9113, section 3.4). */
 const PREFACE = 'PRI'
 
-/** Rejects if it cannot listen there. */
+/** Starts listening on the endpoint. Rejects if it cannot be bound. */
 export function openSharedPort(
   server: Server,
   { secure, ...place }: Resolved['listen'][number],
@@ -70,10 +72,10 @@ export function openSharedPort(
   })
   return new Promise((resolve, reject) => {
     listener.once('error', reject)
-    // In a worker of node:cluster, a port is otherwise shared with the other workers.
+    // `exclusive` prevents node:cluster workers from sharing the port.
     listener.listen({ ...place, exclusive: true }, () => {
       listener.off('error', reject)
-      // An error of one inbound connection does not affect the others.
+      // An error on one inbound connection must not affect the others.
       listener.on('error', () => {})
       resolve({
         place: boundPlace(place, listener),
@@ -118,7 +120,8 @@ function secureListener(
     ALPNProtocols: ['h2', 'http/1.1'],
   })
   applyPartialChains(listener, tls)
-  // A socket keeps its remote address after closing only if it was read before.
+  // Read `remoteAddress` early so that Node caches it. It is otherwise unavailable after the socket
+  // closes.
   listener.on('keylog', (_line, socket) => socket.remoteAddress)
   listener.on('tlsClientError', (error, socket) =>
     report(socket, `TLS failed: ${tls.explain?.(error, socket) ?? error.message}`),

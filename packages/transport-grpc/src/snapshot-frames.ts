@@ -1,4 +1,4 @@
-/** The frames of a snapshot transfer after the install-snapshot message, in both directions. */
+/** Encodes and decodes the snapshot transfer frames that follow the install-snapshot message. */
 import type { HeldSnapshot } from '@coracle/raft-core'
 import {
   CodecError,
@@ -9,15 +9,15 @@ import {
 } from '@coracle/raft-core/codec'
 import { FRAME_HEADER_BYTES, seal, unseal } from './frame.ts'
 
-/** The first byte of a payload. */
+/** Sender frame types, stored in the first payload byte. */
 const CHUNK = 1
 const END = 2
 const START = 3
 
-/** The first byte of the receiver's only payload. */
+/** The receiver's only frame type, which carries its resume state. */
 const HELD = 1
 
-/** Longer chunks are split, so that a slow receiver buffers little. */
+/** Larger chunks are split, to limit buffering on a slow receiver. */
 export const MAX_CHUNK_BYTES: number = 256 << 10
 
 export type SnapshotFrame =
@@ -56,7 +56,7 @@ export function encodeHeld(held: HeldSnapshot): Uint8Array {
   return seal(writer.finish())
 }
 
-/** Throws a CodecError. */
+/** Decodes the receiver's resume state. Throws a CodecError on invalid input. */
 export function decodeHeld(frame: Uint8Array): HeldSnapshot {
   const reader = new Reader(unseal(frame))
   if (reader.u8() !== HELD)
@@ -66,7 +66,7 @@ export function decodeHeld(frame: Uint8Array): HeldSnapshot {
   return held
 }
 
-/** Throws a CodecError. */
+/** Decodes a sender frame. Throws a CodecError on invalid input. */
 export function decodeSnapshotFrame(frame: Uint8Array): SnapshotFrame {
   const payload = unseal(frame)
   if (payload[0] === CHUNK) return { kind: 'chunk', bytes: payload.subarray(1) }

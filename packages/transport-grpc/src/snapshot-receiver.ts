@@ -1,17 +1,18 @@
-/** Receiving a snapshot, with flow control: the sender waits for the reader of the chunks. */
+/** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
 import type { NodeId, OpenSnapshot, TransportHandlers } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
 import { unseal } from './frame.ts'
 import type { SnapshotCall } from './listener.ts'
 import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'
 
-/** Passes the snapshot of this call to `onSnapshot`, and settles with its result. */
+/** Passes the incoming snapshot to `onSnapshot`, and returns the handler's result. */
 export async function receiveSnapshot(
   call: SnapshotCall,
   ends: { readonly from: NodeId; readonly to: NodeId },
   handlers: TransportHandlers,
 ): Promise<void> {
-  // A reader that stops early must not destroy the stream, which still has to carry the outcome.
+  // Keep the stream open if the consumer stops early, because the final status still has to be
+  // sent.
   const iterable: AsyncIterable<Uint8Array> = call.iterator({ destroyOnReturn: false })
   const frames = iterable[Symbol.asyncIterator]()
   const opening = await frames.next()
@@ -32,7 +33,10 @@ export async function receiveSnapshot(
   await handlers.onSnapshot(message, open)
 }
 
-/** The chunks up to the end frame; fails if that is missing or has a different total. */
+/**
+ * Yields chunks until the end frame. Throws if that frame is missing or its byte count does not
+ * match.
+ */
 async function* readChunks(frames: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let received = 0
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * Sending a snapshot: the install-snapshot message, then the part that the peer lacks, then waiting
- * for the outcome.
+ * Sends a snapshot: writes the install-snapshot message, streams the data from the peer's resume
+ * offset, and waits for the result.
  */
 import {
   type HeldSnapshot,
@@ -51,8 +51,7 @@ async function sendBy(call: Call, { message, open, signal }: SnapshotTransfer): 
   const onAbort = (): void => call.fail(signal.reason)
   signal.addEventListener('abort', onAbort)
   try {
-    // The peer may send the outcome before it has received everything, if it does not need the
-    // snapshot or rejects it.
+    // The peer may respond early if it rejects the snapshot or does not need it.
     await Promise.race([call.answered, stream(call, message, open)])
     await call.answered
   } finally {
@@ -67,7 +66,7 @@ async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot):
   await call.write(opening)
   const { offset, chunks } = await open(await call.held)
   const source = chunks[Symbol.asyncIterator]()
-  // Not awaited: a source that hangs must not delay the error of the stream.
+  // Close the source without waiting, so that a hung source cannot delay the stream error.
   call.onClosed(() => {
     source.return?.().catch(() => {})
   })
@@ -85,13 +84,13 @@ async function stream(call: Call, message: InstallSnapshot, open: OpenSnapshot):
   call.end()
 }
 
-/** The gRPC call, with promises instead of the events of grpc-js. */
+/** A promise-based wrapper around a grpc-js call. */
 class Call {
-  /** Settles with the outcome, or rejects if the call fails first. */
+  /** Resolves when the peer reports success. Rejects if it reports an error or the call fails. */
   readonly answered: Promise<void>
   /** Resolves after the handshake. */
   readonly identified: Promise<void>
-  /** Resolves with the part that the peer already has. */
+  /** Resolves with the peer's resume state: how much of the snapshot it already has. */
   readonly held: Promise<HeldSnapshot>
   closed = false
   isIdentified = false
@@ -120,7 +119,7 @@ class Call {
       metadata,
       {},
     )
-    // Ignored: the status event follows in any case, with the same information.
+    // Ignore errors here, because a status event with the same details always follows.
     this.#call.on('error', () => {})
     this.#call.on('status', ({ code, details }) => {
       if (code === status.OK) this.#resolve()
@@ -144,8 +143,8 @@ class Call {
   }
 
   /**
-   * Backpressure: resolves when more can be written. Never settles if the call ends first: see
-   * {@link answered}.
+   * Writes a frame, and resolves when the stream can accept more data. Never settles if the call
+   * closes first, so race it with {@link result}.
    */
   write(frame: Uint8Array): Promise<void> {
     return new Promise((resolve) => {
@@ -162,7 +161,7 @@ class Call {
     this.close()
   }
 
-  /** Calls `react` once, when the call has ended; at once if it already has. */
+  /** Calls `listener` once when the call closes, or immediately if it is already closed. */
   onClosed(react: () => void): void {
     if (this.closed) react()
     else this.#onClosed.push(react)

@@ -133,7 +133,7 @@ describe('garbage', () => {
         const socket = connect({ host: '127.0.0.1', port: node.port })
         socket.on('error', () => {})
         const closed = new Promise((resolve) => socket.on('close', resolve))
-        // Half of them start with a valid HTTP/2 preface.
+        // Half of the connections start with a valid HTTP/2 preface.
         if (at % 2 === 0) socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
         for (const bytes of pieces) socket.write(bytes)
         socket.end()
@@ -231,11 +231,11 @@ test('the send queue for a peer that does not read holds at most maxQueuedBytes'
     last = arrived
     return still
   })
-  // 125 MiB were sent. The buffers of the two HTTP/2 sessions are added to the queue.
+  // 125 MiB were sent. The margin allows for HTTP/2 buffering on both sides.
   expect(arrived).toBeLessThan(maxQueuedBytes + (32 << 20))
 })
 
-/** A server of the gRPC service that is not a transport. Returns its address. */
+/** Starts a mock gRPC server, and returns its address. */
 async function serve(take: (call: ServerDuplexStream<Bytes, Bytes>) => void): Promise<string> {
   const server = new Server()
   const Messages = (stream: ServerDuplexStream<Bytes, Bytes>): void => take(stream)

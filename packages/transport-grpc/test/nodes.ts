@@ -1,4 +1,4 @@
-/** What the tests of a live server share: nodes that remember, and callers that do as they like. */
+/** Test helpers: nodes that record their messages and events, and raw gRPC clients. */
 import type { Message, Transport } from '@coracle/raft-core'
 import { freeAddresses, until } from '@coracle/tooling-test-support'
 import {
@@ -32,7 +32,7 @@ export interface TestNode {
   readonly down: string[]
 }
 
-/** A running node that is disposed when the test is over. */
+/** Starts a node that is disposed when the test finishes. */
 export async function startNode(
   id: string,
   options: Partial<GrpcTransportOptions> = {},
@@ -64,19 +64,19 @@ export async function startNode(
   return { transport, address, port, events, received, unreachable, down }
 }
 
-/** A port at which nobody listens. */
+/** Returns an address with an unused port. */
 export async function vacantAddress(): Promise<string> {
   return (await freeAddresses(1))[0]!
 }
 
-/** Where a socket can be; its directory is gone when the test is over. */
+/** Returns a Unix socket path in a temporary directory that is deleted after the test. */
 export async function vacantPath(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
 }
 
-/** Reasons for which callers were turned away. */
+/** Returns the reasons for the node's rejected connections. */
 export function refusals(node: TestNode): string[] {
   return node.events.flatMap((event) => (event.type === 'connection-refused' ? [event.why] : []))
 }
@@ -91,7 +91,7 @@ export function framed(payload: Uint8Array): Uint8Array {
   return seal(frame)
 }
 
-/** Calls a node as one that is no transport would, and answers with the status that ends the call. */
+/** Makes a raw gRPC call to a node, and returns the final status. */
 export async function call(
   node: TestNode,
   purpose: 'messages' | 'snapshot',
@@ -123,7 +123,7 @@ function openMessages(client: Client, metadata: Metadata): ClientWritableStream<
     metadata,
     {},
   )
-  // Without a reader the end of the call would never be seen.
+  // Drain the stream, or the call would never complete.
   stream.resume()
   return stream
 }
@@ -140,7 +140,7 @@ function openSnapshot(client: Client, metadata: Metadata): ClientWritableStream<
   )
 }
 
-/** Fails unless a peer can still reach the node. */
+/** Asserts that a peer can still reach the node. */
 export async function stillServes(node: TestNode): Promise<void> {
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])
