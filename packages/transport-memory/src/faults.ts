@@ -5,12 +5,13 @@
 import type { Environment, Message, NodeId } from '@coracle/raft-core'
 import { wrongType } from '@coracle/raft-core/checks'
 
-/**
- * An interceptor of messages: returns the message, another one to replace it, or null to drop it.
- */
+/** A message interceptor. Returns the original message, a replacement, or null to drop it. */
 export type Rule = (message: Message) => Message | null
 
-/** Uniform in [`minMs`, `maxMs`). Messages from one sender to one receiver stay in order. */
+/**
+ * A random delay, uniformly distributed in [`minMs`, `maxMs`). Messages between each pair of nodes
+ * stay in order.
+ */
 export interface Delay {
   readonly minMs: number
   readonly maxMs: number
@@ -96,14 +97,14 @@ export class Faults {
     return current
   }
 
-  /** Applies all faults to a message, and delivers it unless one drops it. */
+  /** Applies the configured faults to a message, and delivers it unless it is dropped. */
   carry(message: Message): void {
     const altered = this.applyRules(message)
     if (altered === null || this.#isLost()) return
     const key = linkKey(altered.from, altered.to)
     const queue = this.#queues.get(key)
     const { minMs, maxMs } = this.#delay
-    // Even if there is no delay now, a message waits behind delayed ones, to keep the order.
+    // To preserve ordering, queue behind any delayed messages even if the delay is now 0.
     if (queue === undefined && maxMs === 0) return this.#arrive(altered)
     const arrivesAt = this.#environment.now() + minMs + this.#environment.random() * (maxMs - minMs)
     if (queue === undefined) {

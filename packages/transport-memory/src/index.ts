@@ -1,4 +1,4 @@
-/** A transport within one process, with fault injection for tests. */
+/** An in-process transport with fault injection for tests. */
 export {
   type ClosableMemoryNetwork,
   memoryNetwork,

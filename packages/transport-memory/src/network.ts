@@ -21,16 +21,18 @@ import { type Delay, Faults, type Rule } from './faults.ts'
 import { type NetworkAccess, MemoryTransport, type Stream } from './transport.ts'
 
 export interface MemoryNetworkOptions {
-  /** Time, randomness and scheduling. Default: the system's. */
+  /** Source of time, randomness and scheduling. Defaults to the system environment. */
   readonly environment?: Environment
   /**
-   * The maximum number of messages that wait for one receiver, or are delayed between two nodes;
-   * more are dropped. Default 100000.
+   * Maximum number of messages in each receive queue, and in each link's delay queue. Further
+   * messages are dropped. Default 100000.
    */
   readonly maxQueuedMessages?: number
 }
 
-/** A network for the transports that it creates. Faults can be changed at any time. */
+/**
+ * An in-process network that creates and connects transports. Faults can be injected at any time.
+ */
 export interface MemoryNetwork {
   /**
    * Creates a transport for `id`, which is connected from `start` until it is disposed. Peers are
@@ -39,35 +41,35 @@ export interface MemoryNetwork {
   transport(id: NodeId): Transport
 
   /**
-   * Disconnects `a` and `b`: drops all messages between them, also those in flight, and aborts
-   * snapshot transfers. With `oneWay`, only messages from `a` to `b` are dropped.
+   * Disconnects `a` and `b`. Drops all messages between them, including in-flight messages, and
+   * aborts snapshot transfers. With `oneWay`, only messages from `a` to `b` are dropped.
    */
   cut(a: NodeId, b: NodeId, options?: { readonly oneWay?: boolean }): void
 
   /**
-   * Network partition: disconnects every pair of nodes in different groups. Nodes in no group are
-   * not affected.
+   * Partitions the network, so that nodes in different groups cannot communicate. Unlisted nodes
+   * are unaffected.
    */
   partition(...groups: readonly (readonly NodeId[])[]): void
 
-  /** Reconnects two nodes, or all nodes. */
+  /** Reconnects two nodes, or all nodes if called without arguments. */
   heal(a?: NodeId, b?: NodeId): void
 
-  /** Message loss: drops each message with this probability; 0 for none. */
+  /** Drops each message with the given probability. Pass 0 to disable message loss. */
   lose(probability: number): void
 
-  /** Latency: delays each message, in order; 0 for none. */
+  /** Adds latency to each message, preserving order. Pass 0 to disable the delay. */
   delay(delay: number | Delay): void
 
   /**
-   * Adds an interceptor, which may drop or replace every message. Interceptors run in the order in
-   * which they were added; for a snapshot transfer they receive its install-snapshot message. The
-   * returned function removes the interceptor.
+   * Adds an interceptor that can drop or replace messages, and returns a function that removes it.
+   * Interceptors run in registration order. For snapshot transfers, they receive the
+   * install-snapshot message.
    */
   intercept(rule: Rule): () => void
 }
 
-/** A {@link MemoryNetwork} whose transports have `close`. */
+/** A {@link MemoryNetwork} whose transports also have a `close` method. */
 export interface ClosableMemoryNetwork extends MemoryNetwork {
   transport(id: NodeId): Transport & Closable
 }
@@ -94,7 +96,7 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
     this.maxQueuedMessages = maxQueuedMessages
     this.faults = new Faults(environment, maxQueuedMessages, (message) => {
       this.#members.get(message.to)?.receive(message)
-      // A delayed message has outlived its sender.
+      // The sender left the network while this message was delayed.
       if (!this.#members.has(message.from)) this.#reportDown(message.from, message.to)
     })
   }
@@ -158,7 +160,7 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
     for (const other of this.#members.keys()) this.#reportDown(id, other)
   }
 
-  /** Behind a cut, a node that has left looks like one that runs. */
+  /** Reports a peer as down, unless a partition prevents the receiver from detecting it. */
   #reportDown(peer: NodeId, to: NodeId): void {
     if (!this.faults.isCut(peer, to) && !this.faults.isCut(to, peer))
       this.#members.get(to)?.reportDown(peer)
@@ -193,7 +195,9 @@ class Network implements ClosableMemoryNetwork, NetworkAccess {
   }
 }
 
-/** With nodes in place of their ids, a test would pass without its fault. */
+/**
+ * Requires string ids. Passing node objects by mistake would otherwise silently inject no fault.
+ */
 function checkGroup(ids: readonly NodeId[]): void {
   checkArray('a group', ids)
   for (const id of ids) checkString('the id of a node', id)

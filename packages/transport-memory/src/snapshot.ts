@@ -1,6 +1,6 @@
-/** Waiting that ends when the connection is aborted, even if the other side hangs. */
+/** Helpers that make snapshot transfers abortable, even if the other side hangs. */
 
-/** Settles as `work` does, or rejects with the signal's reason as soon as it aborts. */
+/** Waits for `work`, but rejects with the abort reason if the signal aborts first. */
 export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason)
@@ -11,7 +11,7 @@ export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<
   })
 }
 
-/** The chunks of the source; reading fails when the signal aborts. */
+/** Yields chunks from the source, and throws if the signal aborts. */
 export async function* readUntilAborted(
   source: AsyncIterator<Uint8Array>,
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** The transport of one node on a memory network. */
+/** A node's transport on an in-memory network. */
 import {
   type Environment,
   type InstallSnapshot,
@@ -21,14 +21,14 @@ export interface Stream {
   readonly broken: AbortController
 }
 
-/** The part of the network that its transports use. */
+/** The internal network interface used by transports. */
 export interface NetworkAccess {
   readonly environment: Environment
   readonly maxQueuedMessages: number
   readonly faults: Faults
   join(id: NodeId, member: MemoryTransport): void
   leave(id: NodeId, member: MemoryTransport): void
-  /** Returns false if the message is lost in a way that the sender can detect. */
+  /** Sends a message. Returns false if it is lost in a way that the sender can detect. */
   carry(message: Message): boolean
   openStream(from: NodeId, to: NodeId): { receiver: MemoryTransport; stream: Stream }
   closeStream(stream: Stream): void
@@ -84,7 +84,7 @@ export class MemoryTransport implements Transport {
         return { offset, chunks: readUntilAborted(source, line) }
       })
     } finally {
-      // Not awaited: a source that hangs must not delay the error of the connection.
+      // Close the source without waiting, so that a hung source cannot delay the connection error.
       ;(source as AsyncIterator<Uint8Array> | null)?.return?.().catch(() => {})
     }
   }
@@ -101,20 +101,22 @@ export class MemoryTransport implements Transport {
     return Promise.resolve()
   }
 
-  /** Queues a message for the next turn. Returns false if the queue is full. */
+  /** Queues a message for the next event-loop iteration. Returns false if the queue is full. */
   receive(message: Message): boolean {
     if (this.#inbox.length >= this.#network.maxQueuedMessages) return false
     if (this.#inbox.push(message) === 1) this.#network.environment.schedule(this.#deliver)
     return true
   }
 
-  /** Reports that a peer has left the network, after the messages that have arrived from it. */
+  /** Reports a peer as down once its queued messages are delivered. */
   reportDown(peer: NodeId): void {
     if (this.#peers.has(peer))
       this.#network.environment.schedule(() => this.#handlers?.onDown?.(peer))
   }
 
-  /** Delivers all messages that arrived before this turn, but none that arrive during it. */
+  /**
+   * Delivers the queued messages. Messages that arrive during delivery wait for the next iteration.
+   */
   readonly #deliver = (): void => {
     const messages = this.#inbox
     this.#inbox = []
@@ -125,10 +127,7 @@ export class MemoryTransport implements Transport {
     }
   }
 
-  /**
-   * Reports a lost message in a later turn, not synchronously within `send`, and at most once per
-   * turn.
-   */
+  /** Reports message loss asynchronously, at most once per event-loop iteration. */
   #reportLost(peer: NodeId): void {
     if (this.#lost.has(peer)) return
     this.#lost.add(peer)
@@ -157,7 +156,7 @@ export class MemoryTransport implements Transport {
     const { receiver, stream } = this.#network.openStream(this.#id, to)
     this.#streaming.set(to, stream.broken)
     const release = (): void => this.#release(to, stream.broken)
-    // At once, so that the caller can start a new transfer directly after aborting this one.
+    // Release synchronously on abort, so that the caller can start a new transfer immediately.
     signal.addEventListener('abort', release, { once: true })
     const line = AbortSignal.any([signal, stream.broken.signal])
     try {
@@ -167,7 +166,7 @@ export class MemoryTransport implements Transport {
       signal.removeEventListener('abort', release)
       release()
       this.#network.closeStream(stream)
-      // If the receiver still reads the chunks, reading must fail instead of hanging.
+      // Abort the stream, so that a receiver that is still reading fails instead of hanging.
       stream.broken.abort(new RaftError('UNAVAILABLE', 'the snapshot transfer has ended'))
     }
   }

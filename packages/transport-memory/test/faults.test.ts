@@ -33,7 +33,7 @@ class ManualEnvironment implements Environment {
     return () => this.#timers.delete(timer)
   }
 
-  /** Runs all scheduled turns, including those that they schedule. */
+  /** Runs scheduled tasks until none remain. */
   run(): void {
     while (this.#turns.length > 0) for (const turn of this.#turns.splice(0)) turn()
   }
@@ -112,7 +112,7 @@ function sendSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<void> {
   return nodes.a.sendSnapshot(message, open, { signal: new AbortController().signal })
 }
 
-/** Lets promises settle, and runs turns in between. */
+/** Flushes pending promises and scheduled tasks. */
 async function settle(): Promise<void> {
   for (let times = 0; times < 20; times++) {
     await Promise.resolve()

@@ -3,7 +3,7 @@ import { transportConformance } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
-/** Changes that a transport makes to the data in transit. */
+/** Bugs to inject by modifying data in transit. */
 interface Changes {
   /** Returns null to drop the message. */
   readonly message?: (message: Message) => unknown
@@ -40,7 +40,7 @@ async function runSuite(title: RegExp, changes: Changes): Promise<void> {
   for (const body of bodies) await body()
 }
 
-/** Converts the field with this name, at any depth of a message. */
+/** Transforms every message field with the given name, including nested fields. */
 function converting(name: string, convert: (value: never) => unknown): Changes {
   const visit = (value: unknown): unknown => {
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
