@@ -6,10 +6,10 @@ import { MAX_HANDSHAKE_BYTES } from './handshake.ts'
 
 /** A connection is closed after this many keepalive intervals without any data. */
 const MAX_SILENT_INTERVALS = 4
-/** Up to this size, copying the writes of a turn into one buffer costs less than writing each. */
+/** Up to this size, coalescing a batch into one buffer is cheaper than separate writes. */
 const MAX_JOINED_BYTES = 65_536
 
-/** The other end closed the connection before it had sent a byte, or completed a TLS handshake. */
+/** The peer closed the connection before sending any data or completing a TLS handshake. */
 export class HangUp extends Error {}
 
 export class Connection {
@@ -27,7 +27,7 @@ export class Connection {
   #hasRead = true
   #hasWritten = true
   #silentIntervals = 0
-  /** The writes of this turn. */
+  /** Writes buffered during the current event-loop iteration. */
   #batch: Uint8Array[] = []
   #batchBytes = 0
 
@@ -62,26 +62,29 @@ export class Connection {
     return this.#batchBytes + this.#socket.writableLength
   }
 
-  /** Ends the handshake: clears its timeout and raises the maximum frame size. */
+  /** Marks the handshake as complete, which clears its timeout and raises the frame size limit. */
   established(maxFrameBytes: number): void {
     clearTimeout(this.#deadline)
     this.#parser.maxFrameBytes = maxFrameBytes
   }
 
-  /** Sets the receiver of payloads. A payload before the first call is a protocol error. */
+  /** Sets the payload handler. Receiving a payload before a handler is set is a protocol error. */
   onPayload(take: (payload: Uint8Array) => void): void {
     this.#onPayload = take
   }
 
-  /** Called once, with the reason; at once if it is closed already. */
+  /**
+   * Registers a listener for the close reason. It is called immediately if the connection is
+   * already closed.
+   */
   onClosed(react: (why: Error) => void): void {
     if (this.#closed === null) this.#onClosed.push(react)
     else react(this.#closed)
   }
 
   /**
-   * Writes of one turn are sent together (batching). The caller must not change the bytes
-   * afterwards.
+   * Queues data to send. Writes in the same event-loop iteration are batched. The caller must not
+   * modify the buffers afterwards.
    */
   write(...parts: readonly Uint8Array[]): void {
     if (this.#closed !== null) return
@@ -108,7 +111,7 @@ export class Connection {
     this.#socket.uncork()
   }
 
-  /** Backpressure: resolves when the send queue has drained or the connection is closed. */
+  /** Resolves when the send queue drains or the connection closes. */
   async drained(): Promise<void> {
     this.#flush()
     if (this.#closed !== null || !this.#socket.writableNeedDrain) return
@@ -123,7 +126,7 @@ export class Connection {
     this.#socket.resume()
   }
 
-  /** Closes the connection at once. Only the first reason counts. */
+  /** Closes the connection immediately. Later calls do not change the close reason. */
   destroy(why: Error): void {
     this.#socket.destroy()
     this.#close(why)
@@ -156,15 +159,15 @@ export class Connection {
         return this.#closed === null
       })
     } catch (error) {
-      // Any other error is a bug in this program, not invalid data of the peer.
+      // Any other error indicates a local bug rather than invalid peer data.
       if (!(error instanceof ProtocolError || error instanceof CodecError)) throw error
       this.destroy(error)
     }
   }
 
   /**
-   * Counts intervals instead of measuring time: after a pause of this process, at most one interval
-   * passes before the data received meanwhile is read.
+   * Counts idle intervals rather than elapsed time, so that a process pause counts as at most one
+   * interval and does not cause a false timeout.
    */
   #checkKeepalive(): void {
     this.#silentIntervals = this.#hasRead || this.#socket.isPaused() ? 0 : this.#silentIntervals + 1

@@ -1,4 +1,4 @@
-/** Connecting to a peer, with the handshake. */
+/** Connects to a peer and performs the handshake. */
 import type { NodeId } from '@coracle/raft-core'
 import { placeToCall } from '@coracle/raft-core/transport'
 import { connect as connectPlain, type Socket } from 'node:net'
@@ -23,8 +23,8 @@ export interface Call {
 }
 
 /**
- * Resolves after the handshake. Rejects with the reason why the connection failed, or with that of
- * the signal.
+ * Connects to a peer, and resolves once the handshake completes. Rejects with the connection error
+ * or the abort reason.
  */
 export async function dial(
   options: Resolved,
@@ -46,7 +46,8 @@ function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
   if (!secure) return connectPlain(where)
   const { tls } = options
-  // Left to Node, NODE_TLS_REJECT_UNAUTHORIZED=0 would make any server a peer.
+  // Set `rejectUnauthorized` explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable peer
+  // verification.
   return connectSecure({ rejectUnauthorized: true, ...tls, ...tls?.whenCalling, ...where })
 }
 
@@ -62,7 +63,7 @@ function handshake(connection: Connection, options: Resolved, call: Call): Promi
       const objection = replyRejection(welcome, cluster, to)
       if (objection !== null) return connection.destroy(new Error(objection))
       connection.established(options.maxMessageBytes)
-      // The caller of `dial` sets the receiver; data before that is a protocol error.
+      // Treat data as a protocol error until the caller installs its own payload handler.
       connection.onPayload(() => connection.destroy(new Error('unexpected data')))
       resolve(welcome)
     })

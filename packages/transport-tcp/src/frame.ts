@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib'
 
 export const FRAME_HEADER_BYTES = 8
 
-/** The first bytes in each direction, which identify the protocol. */
+/** Magic bytes that each side sends first to identify the protocol. */
 export const MAGIC: Uint8Array = new TextEncoder().encode('CORACLE\n')
 
 export const KEEPALIVE: Uint8Array = new Uint8Array(FRAME_HEADER_BYTES)
@@ -16,8 +16,8 @@ export class ProtocolError extends Error {
 }
 
 /**
- * Writes the header into the first {@link FRAME_HEADER_BYTES} of `frame`, which are reserved for
- * it. The payload continues with `rest`, which the caller sends separately, without copying.
+ * Writes the header into the reserved first {@link FRAME_HEADER_BYTES} bytes of `frame`. `rest` is
+ * additional payload, which the caller sends separately to avoid copying it.
  */
 export function seal(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8Array {
   let length = frame.byteLength - FRAME_HEADER_BYTES
@@ -32,7 +32,7 @@ export function seal(frame: Uint8Array, rest: readonly Uint8Array[] = []): Uint8
   return frame
 }
 
-/** The header and the first byte of a frame that continues with `rest`. */
+/** Builds the header and type byte for a frame whose remaining payload is `rest`. */
 export function sealHead(kind: number, rest: Uint8Array): Uint8Array {
   const head = new Uint8Array(FRAME_HEADER_BYTES + 1)
   head[FRAME_HEADER_BYTES] = kind
@@ -40,20 +40,20 @@ export function sealHead(kind: number, rest: Uint8Array): Uint8Array {
 }
 
 /**
- * An incomplete frame gets room for so many times its received bytes. One record of TLS is then
- * enough for a frame of 2 MiB to be copied only once.
+ * Buffer growth factor for partial frames. After one TLS record, the buffer can hold a 2 MiB frame,
+ * so the frame is copied only once.
  */
 const GROWTH = 128
 
 /**
- * Parses frames from a stream of chunks with any boundaries. Memory grows with the received bytes,
- * not with the length in a header.
+ * Incremental frame parser that accepts arbitrary chunk boundaries. Memory use is proportional to
+ * the bytes received, not the length declared in a header.
  */
 export class FrameParser {
   /** Larger frames are rejected as soon as their header is read. */
   maxFrameBytes: number
   #magicLeft = MAGIC.byteLength
-  /** The received part of an incomplete frame, with its header. */
+  /** Buffers a partially received frame, including its header. */
   #partial: Uint8Array = new Uint8Array(0)
   #filled = 0
   /** The length of the incomplete frame, or 0 while its header is incomplete. */
@@ -63,7 +63,10 @@ export class FrameParser {
     this.maxFrameBytes = maxFrameBytes
   }
 
-  /** Calls `onPayload` with each payload that `chunk` completes, until it returns false. */
+  /**
+   * Parses a chunk, and calls `onPayload` for each complete frame. Stops if the callback returns
+   * false.
+   */
   push(chunk: Uint8Array, onPayload: (payload: Uint8Array) => boolean): void {
     let rest = chunk
     if (this.#magicLeft > 0) rest = this.#takeMagic(rest)
@@ -97,8 +100,7 @@ export class FrameParser {
       const start = at + FRAME_HEADER_BYTES
       if (length > chunk.byteLength - start) break
       const payload = new Uint8Array(chunk.buffer, chunk.byteOffset + start, length)
-      // A view keeps the whole chunk in memory as long as any of its entries exists, so copy the
-      // payload unless it is most of the chunk.
+      // Copy small payloads, because a view would keep the entire chunk in memory.
       const own = length * 2 < chunk.byteLength ? new Uint8Array(payload) : payload
       if (!deliver(own, view.getUint32(at + 4, true), onPayload)) return
       at = start + length
@@ -106,7 +108,7 @@ export class FrameParser {
     if (at < chunk.byteLength) this.#fill(chunk.subarray(at))
   }
 
-  /** Adds bytes to the incomplete frame, and returns the remaining ones. */
+  /** Appends bytes to the partial frame, and returns any unconsumed bytes. */
   #fill(chunk: Uint8Array): Uint8Array {
     const rest = this.#wanted === 0 ? this.#take(chunk, FRAME_HEADER_BYTES) : chunk
     if (this.#wanted === 0 && this.#filled === FRAME_HEADER_BYTES) {
@@ -127,7 +129,8 @@ export class FrameParser {
   }
 
   #grow(least: number, most: number): void {
-    // Not zeroed: only a frame that is completely filled is passed on.
+    // Uninitialized memory is safe here, because a frame is only delivered once it is fully
+    // written.
     const larger = new Uint8Array(Buffer.allocUnsafeSlow(Math.min(least * GROWTH, most)).buffer)
     larger.set(this.#partial.subarray(0, this.#filled))
     this.#partial = larger

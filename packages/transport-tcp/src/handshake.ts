@@ -1,6 +1,6 @@
 /**
- * The handshake, the first frame in each direction: cluster, both node ids, and the purpose of the
- * connection.
+ * The handshake is the first frame in each direction. It carries the cluster name, both node ids
+ * and the connection's purpose.
  */
 import type { NodeId } from '@coracle/raft-core'
 import { Reader, Writer } from '@coracle/raft-core/codec'
@@ -25,17 +25,17 @@ export type Purpose = (typeof PURPOSES)[number]
 export interface Hello {
   readonly cluster: string
   readonly from: NodeId
-  /** The node that the sender wants to reach. */
+  /** The id of the intended recipient. */
   readonly to: NodeId
   readonly purpose: Purpose
   readonly minVersion: number
   readonly maxVersion: number
-  /** Differs at each start of the sender. Missing in earlier releases. */
+  /** An id that changes each time the sender starts. Omitted by earlier releases. */
   readonly incarnation?: string
 }
 
 /**
- * The reply. `refused` is null if the connection is accepted, and `version` is then the common
+ * The handshake reply. On success, `refused` is null and `version` is the negotiated protocol
  * version.
  */
 export interface Welcome {
@@ -43,7 +43,10 @@ export interface Welcome {
   readonly id: NodeId
   readonly version: number
   readonly refused: string | null
-  /** Invites a second connection, with the purpose `bulk`. Missing in earlier releases. */
+  /**
+   * Whether the server accepts a separate connection for bulk messages. Omitted by earlier
+   * releases.
+   */
   readonly offersBulk?: boolean
 }
 
@@ -59,7 +62,10 @@ export function encodeHello(hello: Hello): Uint8Array {
   return seal(writer.finish())
 }
 
-/** Throws a CodecError or a ProtocolError. Ignores fields that a later version may append. */
+/**
+ * Decodes a handshake request, ignoring unknown trailing fields. Throws a CodecError or
+ * ProtocolError on invalid input.
+ */
 export function decodeHello(payload: Uint8Array): Hello {
   const reader = new Reader(payload)
   const minVersion = reader.u8()
@@ -94,12 +100,12 @@ export function decodeWelcome(payload: Uint8Array): Welcome {
   return reader.remaining === 0 ? welcome : { ...welcome, offersBulk: reader.boolean() }
 }
 
-/** The highest common version of both nodes, if the handshake is valid. */
+/** Returns the highest protocol version that both nodes support. Requires a valid handshake. */
 export function agreedVersion(hello: Hello): number {
   return Math.min(hello.maxVersion, MAX_VERSION)
 }
 
-/** Why this node rejects the connection, or null if it accepts it. */
+/** Validates a handshake request. Returns the rejection reason, or null if it is valid. */
 export function findRejection(hello: Hello, cluster: string, id: NodeId): string | null {
   if (hello.minVersion > MAX_VERSION || hello.maxVersion < MIN_VERSION)
     return `no common protocol version: the peer supports ${hello.minVersion} to ${hello.maxVersion}, this node ${MIN_VERSION} to ${MAX_VERSION}`
@@ -110,7 +116,7 @@ export function findRejection(hello: Hello, cluster: string, id: NodeId): string
   return null
 }
 
-/** Why the connecting node rejects the reply, or null if it accepts it. */
+/** Validates a handshake reply. Returns the rejection reason, or null if it is valid. */
 export function replyRejection(welcome: Welcome, cluster: string, peer: NodeId): string | null {
   if (welcome.refused !== null) return `refused: ${welcome.refused}`
   if (welcome.cluster !== cluster)

@@ -1,4 +1,4 @@
-/** The connections that peers have made to this node, and what arrives on them. */
+/** Manages inbound peer connections and dispatches their messages. */
 import type { NodeId, TransportHandlers } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
 import type { WireInbound } from '@coracle/raft-core/transport'
@@ -22,8 +22,8 @@ export class Inbound implements WireInbound<TlsMaterial> {
   readonly #onGreeting: Observers['onGreeting']
   readonly #listener: Listener
   /**
-   * The newest inbound connection of each peer, by purpose. An older one is closed, since its
-   * remaining data would arrive out of order.
+   * Each peer's current inbound connection, by purpose. A new connection closes the previous
+   * connection, whose remaining data would arrive out of order.
    */
   readonly #connections = new Map<string, Connection>()
 
@@ -59,7 +59,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
     return this.#listener.close(why)
   }
 
-  /** A peer has connected and completed the handshake. */
+  /** Handles an inbound connection after its handshake completes. */
   #accepted({ from: peer, purpose, incarnation }: Hello, connection: Connection): void {
     if (purpose === 'messages' && incarnation !== undefined) this.#onGreeting?.(peer, incarnation)
     const key = toKey(purpose, peer)
@@ -81,7 +81,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
     const ends = { from, to: this.#options.id }
     connection.onPayload((payload) => {
       const message = decodeMessage(payload, ends)
-      // A message type of a later version, which this one may ignore.
+      // Ignore unknown message types from newer versions.
       if (message === null) return
       if (message.type === 'install-snapshot')
         throw new ProtocolError('install-snapshot is not allowed on a connection for messages')

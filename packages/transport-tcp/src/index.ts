@@ -1,4 +1,4 @@
-/** Transport over TCP, with or without TLS: framed, checksummed, reconnecting. */
+/** A TCP transport with checksummed frames, automatic reconnection and optional TLS. */
 export {
   type Address,
   type Listening,

@@ -1,9 +1,10 @@
 /**
- * The outbound connections to one peer: reconnects, and drops messages when a send queue is full.
+ * Manages the outbound connections to one peer. Reconnects automatically, and drops messages when a
+ * send queue is full.
  *
- * Bulk messages have their own connection if the peer offers one, because nothing can overtake the data
- * in a socket's buffers. Both connections fail together, and the reported loss lets a leader detect
- * that only its heartbeats arrive.
+ * Bulk messages use a separate connection if the peer supports it, to avoid head-of-line blocking.
+ * If either connection fails, both are closed and the loss is reported. This lets a leader detect
+ * that only its heartbeats are getting through.
  */
 import type { Message, NodeId } from '@coracle/raft-core'
 import { encodeMessageParts } from '@coracle/raft-core/codec'
@@ -83,7 +84,7 @@ export class Link {
       const second = await dial(this.#options, { peer, address, purpose: 'bulk' }, signal)
       return { control, bulk: second.connection }
     } catch (cause) {
-      // Never a HangUp: the peer has just responded.
+      // Do not report this as a HangUp, because the peer just responded on the control connection.
       const why = cause instanceof Error ? cause.message : String(cause)
       const error = new Error(`cannot open the bulk connection: ${why}`, { cause })
       control.destroy(error)

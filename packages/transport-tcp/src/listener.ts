@@ -1,4 +1,4 @@
-/** Accepting inbound connections from members of this cluster. */
+/** Accepts inbound connections from cluster members. */
 import { CodecError } from '@coracle/raft-core/codec'
 import {
   applyPartialChains,
@@ -25,7 +25,7 @@ import {
 } from './handshake.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
 
-/** How long a rejected peer has to read the reason. */
+/** Grace period for a rejected peer to read the error before the connection is closed. */
 const REFUSAL_MS = 1_000
 
 export type OnCall = (hello: Hello, connection: Connection) => void
@@ -64,7 +64,7 @@ export class Listener {
     }
   }
 
-  /** All endpoints, with the ports chosen by the system, separated by commas. */
+  /** Returns the bound addresses as a comma-separated list, including any system-assigned ports. */
   address(): string {
     return this.#endpoints
       .map(({ server }) => {
@@ -76,7 +76,7 @@ export class Listener {
       .join(',')
   }
 
-  /** Uses another certificate for new connections. */
+  /** Replaces the certificate used for new connections. */
   setSecureContext(tls: SecureContextOptions): void {
     for (const { server } of this.#endpoints) {
       if (!(server instanceof SecureServer)) continue
@@ -113,7 +113,8 @@ export class Listener {
         this.#detectProtocol(socket, connectionLimit)
     })
     server.on('secureConnection', (socket: TLSSocket) => this.#authorize(socket, connectionLimit))
-    // A socket keeps its remote address after closing only if it was read before.
+    // Read `remoteAddress` early so that Node caches it. It is otherwise unavailable after the
+    // socket closes.
     server.on('keylog', (_line: Uint8Array, socket: TLSSocket) => socket.remoteAddress)
     server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
       const why = tls?.explain?.(error, socket) ?? error.message
@@ -128,17 +129,17 @@ export class Listener {
       server.once('error', (cause) =>
         reject(new Error(`cannot listen on ${formatPlace(place)}: ${cause.message}`, { cause })),
       )
-      // In a worker of node:cluster, a port is otherwise shared with the other workers.
+      // `exclusive` prevents node:cluster workers from sharing the port.
       server.listen({ ...place, exclusive: true }, () => {
-        // From now on an error concerns only one connection, for example a lack of file
-        // descriptors.
+        // Once the server is listening, errors such as file descriptor exhaustion affect only one
+        // connection.
         server.on('error', (error) => this.#report('unknown', error.message))
         resolve()
       })
     })
   }
 
-  /** With TLS, a socket exists before its handshake completes. */
+  /** Tracks a raw socket, so that it can be closed even before its TLS handshake completes. */
   #track(socket: Socket): void {
     this.#sockets.add(socket)
     socket.on('error', () => {})
@@ -211,8 +212,8 @@ export class Listener {
   }
 
   /**
-   * Gives the peer time to read the reason and to close the connection: closing it here first could
-   * discard the reply.
+   * Waits for the peer to read the rejection and disconnect. Closing the socket first could discard
+   * the reply.
    */
   #closeAfterReply(connection: Connection, why: string): void {
     connection.onPayload(() => {})

@@ -17,40 +17,41 @@ export interface TlsMaterial extends SecureContextOptions {
   /** Request a certificate from connecting peers. Default true. */
   readonly requestCert?: boolean
   /**
-   * Reject peers whose certificate is not signed by `ca`, for inbound and outbound connections.
-   * Default true, whatever NODE_TLS_REJECT_UNAUTHORIZED says.
+   * Rejects peers whose certificate is not signed by `ca`, on both inbound and outbound
+   * connections. Defaults to true, regardless of NODE_TLS_REJECT_UNAUTHORIZED.
    */
   readonly rejectUnauthorized?: boolean
-  /** The expected name in a peer's certificate. Default: the host of its address. */
+  /** The name expected in a peer's certificate. Defaults to the host in the peer's address. */
   readonly servername?: string
   readonly checkServerIdentity?: (host: string, certificate: PeerCertificate) => Error | undefined
   /**
-   * Authorization of an inbound connection after the TLS handshake; rejects to close it. Default:
-   * all are accepted.
+   * Authorizes an inbound connection after the TLS handshake. If the promise rejects, the
+   * connection is closed. By default, all connections are accepted.
    */
   readonly checkCaller?: (socket: TLSSocket) => Promise<void>
-  /** Describes a failed TLS handshake for the log. Default: Node's message. */
+  /** Formats a TLS handshake error for logging. Defaults to Node's error message. */
   readonly explain?: (error: Error, caller: TLSSocket) => string
   /** Overrides for outbound connections, such as a client certificate. Default: none. */
   readonly whenCalling?: SecureContextOptions & Pick<TlsMaterial, 'rejectUnauthorized'>
 }
 
-/** Events for a log. A persistent failure is reported once, not at every attempt. */
+/** Transport events for logging. A persistent failure is reported once, not on every attempt. */
 export type TcpEvent = TransportEvent
 
 export interface TcpTransportOptions extends NetworkTransportOptions<TlsMaterial> {
   /**
-   * Receives connections that start with HTTP/1, with no data consumed, so that one port can serve
-   * both. They count as connections, and are closed with the transport. Default: they are rejected.
+   * Handles HTTP/1 connections, so that HTTP and peer traffic can share a port. The socket is
+   * passed with no data consumed, counts towards `maxConnections`, and is closed when the transport
+   * closes. By default, HTTP/1 connections are rejected.
    */
   readonly onHttp?: (socket: Socket) => void
   /**
-   * Flow control: the maximum size of received but unread snapshot data, in bytes. Default 1 MiB.
+   * Maximum bytes of incoming snapshot data to buffer before applying backpressure. Default 1 MiB.
    */
   readonly maxSnapshotBufferBytes?: number
   /**
-   * The maximum number of inbound connections per endpoint. When it is reached, a new connection
-   * replaces the oldest one that has not completed its handshake. Default 512.
+   * Maximum inbound connections per endpoint. At the limit, a new connection evicts the oldest
+   * connection that has not completed its handshake. Default 512.
    */
   readonly maxConnections?: number
   /**
@@ -64,7 +65,7 @@ const OWN_NUMBERS = { maxSnapshotBufferBytes: 1 << 20 }
 export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
   readonly maxSnapshotBufferBytes: number
   readonly onHttp: ((socket: Socket) => void) | null
-  /** Tells this transport from those that the node had before a restart. */
+  /** A unique id for this transport instance, which lets peers detect a restart. */
   readonly incarnation: string
 }
 

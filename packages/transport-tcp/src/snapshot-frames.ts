@@ -1,23 +1,25 @@
 /**
- * The frames of a snapshot transfer after the install-snapshot message: the receiver sends the part
- * that it already has; the sender sends its start offset, chunks and an end frame; the receiver
- * sends the outcome, which may come at any time.
+ * Snapshot transfer frames. After the install-snapshot message:
+ *
+ * 1. The receiver reports how much of the snapshot it already has.
+ * 2. The sender sends its start offset, the chunks and an end frame.
+ * 3. The receiver sends the result. It may also do so at any earlier point.
  */
 import type { HeldSnapshot } from '@coracle/raft-core'
 import { Reader, readHeldSnapshot, writeHeldSnapshot, Writer } from '@coracle/raft-core/codec'
 import { FRAME_HEADER_BYTES, ProtocolError, seal } from './frame.ts'
 
-/** The first byte of a payload from the sender. */
+/** Sender frame types, stored in the first payload byte. */
 export const CHUNK = 1
 export const END = 2
 const START = 3
 
-/** The first byte of a payload from the receiver. */
+/** Receiver frame types, stored in the first payload byte. */
 const REFUSED = 0
 const KEPT = 1
 const HELD = 2
 
-/** Longer chunks are split, so that a slow receiver buffers little. */
+/** Larger chunks are split, to limit buffering on a slow receiver. */
 export const MAX_CHUNK_BYTES: number = 256 << 10
 
 const MAX_REASON_LENGTH = 1_000
@@ -32,7 +34,7 @@ export type ReceiverFrame =
   | { readonly kind: 'kept' }
   | { readonly kind: 'refused'; readonly why: string }
 
-/** Throws a CodecError or a ProtocolError. */
+/** Decodes a sender frame. Throws a CodecError or ProtocolError on invalid input. */
 export function decodeSnapshotFrame(payload: Uint8Array): SnapshotFrame {
   if (payload[0] === CHUNK) return { kind: 'chunk', bytes: payload.subarray(1) }
   const reader = new Reader(payload)
@@ -66,7 +68,7 @@ export function encodeHeld(held: HeldSnapshot): Uint8Array {
   return seal(writer.finish())
 }
 
-/** The outcome: null if the whole snapshot is stored, or the reason why it is not. */
+/** Encodes the transfer result: null for success, or an error message. */
 export function encodeAnswer(answer: string | null): Uint8Array {
   const writer = framed()
   writer.u8(answer === null ? KEPT : REFUSED)
@@ -74,7 +76,7 @@ export function encodeAnswer(answer: string | null): Uint8Array {
   return seal(writer.finish())
 }
 
-/** Throws a CodecError or a ProtocolError. */
+/** Decodes a receiver frame. Throws a CodecError or ProtocolError on invalid input. */
 export function decodeReceiverFrame(payload: Uint8Array): ReceiverFrame {
   const reader = new Reader(payload)
   const kind = reader.u8()

@@ -1,11 +1,11 @@
-/** Receiving a snapshot, with flow control: the sender waits for the reader of the chunks. */
+/** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
 import type { InstallSnapshot, NodeId, OpenSnapshot, TransportHandlers } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import { decodeSnapshotFrame, encodeAnswer, encodeHeld } from './snapshot-frames.ts'
 
-/** How long the sender has to close the connection after the outcome was sent. */
+/** How long to wait for the sender to disconnect after the result is sent. */
 const CLOSE_TIMEOUT_MS = 5_000
 
 export interface Receiving {
@@ -15,7 +15,7 @@ export interface Receiving {
   readonly maxBufferBytes: number
 }
 
-/** Passes the snapshot on this connection to `onSnapshot`, and sends the outcome. */
+/** Passes the incoming snapshot to `onSnapshot`, and reports the result to the sender. */
 export function receiveSnapshot(connection: Connection, receiving: Receiving): void {
   const { from, to, handlers, maxBufferBytes } = receiving
   const chunks = new ChunkQueue(connection, maxBufferBytes)
@@ -59,7 +59,7 @@ function serve(
   )
 }
 
-/** The received but unread chunks. Backpressure: a full queue pauses the socket. */
+/** Buffers incoming chunks, and pauses the socket when the buffer is full. */
 class ChunkQueue implements AsyncIterableIterator<Uint8Array> {
   readonly #connection: Connection
   readonly #maxBytes: number
@@ -80,7 +80,7 @@ class ChunkQueue implements AsyncIterableIterator<Uint8Array> {
       this.#start = resolve
       this.#failStart = reject
     })
-    // Only a caller of `open` awaits this promise; without one, its rejection is expected.
+    // Prevent an unhandled rejection if `open` is never called.
     this.started.catch(() => {})
   }
 
@@ -108,14 +108,14 @@ class ChunkQueue implements AsyncIterableIterator<Uint8Array> {
     this.#notifyReaders()
   }
 
-  /** Makes reading fail, unless the whole snapshot was received. */
+  /** Fails the stream, unless the entire snapshot was already received. */
   fail(why: Error): void {
     if (this.#state === 'open') this.#state = why
     this.#failStart(why)
     this.#notifyReaders()
   }
 
-  /** Discards all chunks, received and future ones. */
+  /** Discards buffered chunks and any that arrive later. */
   discard(): void {
     if (this.#state === 'open') this.#state = 'discarded'
     this.#chunks.length = 0

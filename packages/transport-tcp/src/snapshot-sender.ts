@@ -1,6 +1,6 @@
 /**
- * Sending a snapshot: the install-snapshot message, then the part that the peer lacks, then waiting
- * for the outcome.
+ * Sends a snapshot: writes the install-snapshot message, streams the data from the peer's resume
+ * offset, and waits for the result.
  */
 import {
   type HeldSnapshot,
@@ -22,7 +22,7 @@ import {
   MAX_CHUNK_BYTES,
 } from './snapshot-frames.ts'
 
-/** Sends a snapshot on a connection of its own, so that messages do not queue behind it. */
+/** Sends a snapshot on a dedicated connection, so that it does not block other messages. */
 export async function sendSnapshot(options: Resolved, transfer: SnapshotTransfer): Promise<void> {
   const { message, open, signal } = transfer
   const connection = await dialAnyAddress(options, transfer)
@@ -61,8 +61,7 @@ async function sendOn(
   const peer = watchReplies(connection)
   connection.write(seal(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES })))
   try {
-    // The peer may send the outcome before it has received everything, if it does not need the
-    // snapshot or rejects it.
+    // The peer may respond early if it rejects the snapshot or does not need it.
     await Promise.race([peer.answer, peer.held.then((held) => stream(connection, open, held))])
     await peer.answer
   } catch (reason) {
@@ -79,7 +78,7 @@ async function stream(
 ): Promise<void> {
   const { offset, chunks } = await open(held)
   const source = chunks[Symbol.asyncIterator]()
-  // Not awaited: a source that hangs must not delay the error of the connection.
+  // Close the source without waiting, so that a hung source cannot delay the connection error.
   connection.onClosed(() => {
     source.return?.().catch(() => {})
   })
@@ -104,9 +103,12 @@ async function writeChunk(connection: Connection, chunk: Uint8Array): Promise<vo
 }
 
 interface Replies {
-  /** The part that the peer already has. Never settles if the outcome comes first. */
+  /** Resolves with the peer's resume state. Never settles if the peer sends the result first. */
   readonly held: Promise<HeldSnapshot>
-  /** Settles with the outcome, or rejects if the connection closes first. */
+  /**
+   * Resolves when the peer reports success. Rejects if it reports an error or the connection
+   * closes.
+   */
   readonly answer: Promise<void>
 }
 

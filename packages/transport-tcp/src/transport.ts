@@ -1,7 +1,4 @@
-/**
- * The TCP transport of a node. It sends on the connections that it opens, and receives on those that
- * its peers open.
- */
+/** The TCP transport. A node sends on outbound connections and receives on inbound connections. */
 import type { Closable } from '@coracle/raft-core'
 import { type NetworkTransport, peerTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
@@ -13,8 +10,8 @@ import { sendSnapshot } from './snapshot-sender.ts'
 export type TcpTransport = NetworkTransport<TlsMaterial>
 
 /**
- * Creates a transport, which listens after `start`. Throws a TypeError or RangeError for an invalid
- * option.
+ * Creates a TCP transport, which starts listening when `start` is called. Throws a TypeError or
+ * RangeError if an option is invalid.
  */
 export function tcpTransport(options: TcpTransportOptions): TcpTransport & Closable {
   const resolved = resolveOptions(options)

@@ -21,14 +21,14 @@ function streamOf(payloadsToSend: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(Buffer.concat([MAGIC, ...payloadsToSend.map(framed)]))
 }
 
-/** Passes the stream in chunks with these boundaries. */
+/** Feeds the stream to a parser, split at the given offsets. */
 function parse(stream: Uint8Array, cuts: readonly number[], maxFrameBytes = 1 << 20): Uint8Array[] {
   const parser = new FrameParser(maxFrameBytes)
   const found: Uint8Array[] = []
   let from = 0
   for (const to of [...cuts.toSorted((a, b) => a - b), stream.length]) {
     const at = Math.min(to, stream.length)
-    // Copies, like those of a socket, to detect a parser that keeps a view of a chunk.
+    // Give each chunk its own buffer, as a socket does, to detect views retained by the parser.
     parser.push(stream.slice(from, at), (payload) => found.push(payload) > 0)
     from = at
   }

@@ -197,7 +197,7 @@ describe('garbage', () => {
         const caller = call(node.port)
         caller.socket.resume()
         caller.socket.write(hello({ from: `x${at}`, purpose }))
-        // The last one is an invalid message in any case.
+        // The final payload is always invalid, even if the random payloads are not.
         for (const piece of [...pieces, new Uint8Array([99])]) caller.socket.write(framed(piece))
         return caller.closed
       })
@@ -241,7 +241,7 @@ describe('a connection', () => {
     const a = await startNode('a', { keepaliveMs: 20 })
     a.transport.setPeers([{ id: 'b', address }])
     await until(() => a.events.some(({ type }) => type === 'peer-unreachable'))
-    // It reconnects at once, so more events may follow.
+    // The node reconnects immediately, so more events may follow.
     const types = a.events.slice(0, 2).map(({ type }) => type)
     expect(types).toEqual(['peer-connected', 'peer-unreachable'])
     expect(a.events[1]).toMatchObject({ why: 'keepalive timeout: no data from the peer' })
@@ -261,7 +261,7 @@ describe('a connection', () => {
     const b = await startNode('b', { keepaliveMs: 10 })
     a.transport.setPeers([{ id: 'b', address: b.address }])
     await until(() => a.events.length > 0)
-    // This connection counts the intervals. It answers, so that it outlasts a silent one.
+    // Use a second connection to count keepalive intervals. It responds, so it is not timed out.
     const { socket } = call(b.port)
     let beats = 0
     socket.setNoDelay().on('data', () => {
@@ -300,7 +300,7 @@ describe('the send queue for a peer that does not read', () => {
     await until(() => a.events.some(({ type }) => type === 'peer-connected'))
     const commands = [new Uint8Array(256 << 10)]
     const before = process.memoryUsage().arrayBuffers
-    // Over several turns, so that the kernel fills its buffers.
+    // Send over several event-loop iterations, so that the kernel buffers fill up.
     for (let turn = 0; turn < 100; turn++) {
       for (let id = 0; id < 10; id++)
         a.transport.send({ type: 'propose', from: 'a', to: 'b', term: 1, id, commands })
@@ -318,12 +318,12 @@ describe('the send queue for a peer that does not read', () => {
       last = arrived
       return still
     })
-    // The kernel's buffers on both sides are added.
+    // The margin allows for kernel socket buffers on both sides.
     expect(arrived).toBeLessThan(maxQueuedBytes + (32 << 20))
   })
 })
 
-/** A plain server, not a transport. Returns its address. */
+/** Starts a mock TCP server, and returns its address. */
 async function serve(answer: (socket: Socket) => void): Promise<string> {
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {

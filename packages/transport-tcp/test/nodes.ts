@@ -1,4 +1,4 @@
-/** What the tests of a live listener share: nodes that remember, and callers that do as they like. */
+/** Test helpers: nodes that record their messages and events, and raw TCP clients. */
 import type { Message, Transport } from '@coracle/raft-core'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
@@ -25,7 +25,7 @@ export interface TestNode {
   readonly down: string[]
 }
 
-/** A running node that is disposed when the test is over. */
+/** Starts a node that is disposed when the test finishes. */
 export async function startNode(
   id: string,
   options: Partial<TcpTransportOptions> = {},
@@ -57,19 +57,19 @@ export async function startNode(
   return { transport, address, port, events, received, unreachable, down }
 }
 
-/** A port at which nobody listens. */
+/** Returns an address with an unused port. */
 export async function vacantAddress(): Promise<string> {
   return (await freeAddresses(1))[0]!
 }
 
-/** Where a socket can be; its directory is gone when the test is over. */
+/** Returns a Unix socket path in a temporary directory that is deleted after the test. */
 export async function vacantPath(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   return join(directory, 'peer.sock')
 }
 
-/** Reasons for which callers were turned away. */
+/** Returns the reasons for the node's rejected connections. */
 export function refusals(node: TestNode): string[] {
   return node.events.flatMap((event) => (event.type === 'connection-refused' ? [event.why] : []))
 }
@@ -79,7 +79,7 @@ export interface Caller {
   readonly closed: Promise<void>
 }
 
-/** A caller that is no transport. */
+/** Opens a raw TCP connection. */
 export function call(port: number): Caller {
   const socket = connect({ host: '127.0.0.1', port })
   socket.on('error', () => {})
@@ -102,7 +102,7 @@ export function framed(payload: Uint8Array): Uint8Array {
   return seal(frame)
 }
 
-/** Fails unless a peer can still reach the node. */
+/** Asserts that a peer can still reach the node. */
 export async function stillServes(node: TestNode): Promise<void> {
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])

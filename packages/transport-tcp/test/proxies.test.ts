@@ -9,7 +9,7 @@ const identity = certify('b', '127.0.0.1')
 const tls = { ...identity, ca: identity.cert }
 const EAGER = { minReconnectMs: 1, maxReconnectMs: 1 }
 
-/** The address of a proxy that has nobody behind it. */
+/** Starts a proxy with no backend, and returns its address. */
 async function startProxy(onSocket: (socket: Socket) => void): Promise<string> {
   const server = createServer(onSocket).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
@@ -50,7 +50,7 @@ test('a peer was down if it greets as a new process, while its proxy is silent',
   }
   await visit()
   expect(a.down).toEqual([])
-  // A greeting counts only once the end of the earlier connection has arrived.
+  // Retry, because a restart is only detected after the previous connection has closed.
   while (a.down.length === 0) await visit()
   expect(a.down).toEqual(['b'])
 })

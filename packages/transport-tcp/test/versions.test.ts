@@ -7,7 +7,7 @@ import { call, framed, hello, refusals, startNode } from './nodes.ts'
 
 const LATER = MAX_VERSION + 1
 
-/** Encoded like a later version: with an unknown field at the end. */
+/** Encodes a message with an unknown trailing field, as a newer version might. */
 function fromLater(message: Message): Uint8Array {
   const bytes = new Uint8Array([...encodeMessage(message), 1, 2, 3])
   bytes[0] = MESSAGE_VERSION + 1
@@ -53,7 +53,7 @@ describe('a node of a later version', () => {
     const { socket } = call(node.port)
     const answer = new Promise<Uint8Array>((resolve) => socket.once('data', resolve))
     socket.write(hello({ minVersion: 1, maxVersion: LATER + 5 }))
-    // The magic bytes, the header of the frame, and then the version.
+    // The version follows the magic bytes and the frame header.
     expect((await answer)[16]).toBe(MAX_VERSION)
   })
 })
