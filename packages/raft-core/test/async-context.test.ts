@@ -51,7 +51,7 @@ function startAlone(seen = new Set<unknown>()) {
   )
 }
 
-test('the state machine, the storage, the trace and the timer have the context of the start', async () => {
+test('the state machine, storage, trace and timer run in the startup async context', async () => {
   const seen = new Set<unknown>()
   await using node = await startAlone(seen)
   await node.read()
@@ -61,7 +61,7 @@ test('the state machine, the storage, the trace and the timer have the context o
   expect([...seen]).toEqual(['service'])
 })
 
-test('isWanted has the context of its proposal', async () => {
+test('isWanted runs in the async context of the propose call', async () => {
   await using node = await startAlone()
   const seen: unknown[] = []
   const isWanted = (): boolean => seen.push(user.getStore()) > 0
@@ -71,7 +71,7 @@ test('isWanted has the context of its proposal', async () => {
   expect(seen).toEqual(USERS)
 })
 
-test('a snapshot is stored in the context of its receiver', async () => {
+test("a snapshot is stored in the receiving node's async context", async () => {
   await using world = await World.of(['a'], { keepEntries: 0 })
   const seen = new Set<unknown>()
   const storage = new TestStorage(new Disk())

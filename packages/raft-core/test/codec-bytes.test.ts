@@ -8,7 +8,7 @@ const text = fc.string({ unit: 'binary', maxLength: 60 })
 const blob = fc.uint8Array({ maxLength: 100 })
 
 describe('bytes', () => {
-  test('every value is decoded as it was encoded, with no bytes left', () => {
+  test('every value round-trips with no trailing bytes', () => {
     fc.assert(
       fc.property(fc.nat({ max: 255 }), u32, u64, text, blob, fc.boolean(), (a, b, c, d, e, f) => {
         const writer = new Writer(1)
@@ -33,7 +33,7 @@ describe('bytes', () => {
   })
 
   test.each([0, 1, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER])(
-    'the integer %d takes eight bytes, lowest first',
+    'encodes the integer %d as eight little-endian bytes',
     (value) => {
       const writer = new Writer()
       writer.u64(value)
@@ -43,7 +43,7 @@ describe('bytes', () => {
     },
   )
 
-  test('a reader of part of a buffer sees that part only, and its views are plain arrays', () => {
+  test('a reader stays within its subarray and returns plain Uint8Array views', () => {
     class Buffer extends Uint8Array {}
     const whole = new Buffer([9, 3, 0, 0, 0, 7, 8, 9, 9])
     const reader = new Reader(whole.subarray(1, 8))
@@ -54,15 +54,15 @@ describe('bytes', () => {
   })
 
   test.each<[string, number[], (reader: Reader) => unknown]>([
-    ['a byte of nothing', [], (reader) => reader.u8()],
-    ['an integer cut short', [1, 2, 3], (reader) => reader.u32()],
+    ['a byte from empty input', [], (reader) => reader.u8()],
+    ['a truncated integer', [1, 2, 3], (reader) => reader.u32()],
     ['an integer beyond 2^53 - 1', [0, 0, 0, 0, 0, 0, 32, 0], (reader) => reader.u64()],
-    ['a boolean that is neither', [2], (reader) => reader.boolean()],
-    ['bytes longer than the rest', [3, 0, 0, 0, 1, 2], (reader) => reader.bytes()],
+    ['an invalid boolean', [2], (reader) => reader.boolean()],
+    ['a length beyond the end of the input', [3, 0, 0, 0, 1, 2], (reader) => reader.bytes()],
     ['a count that cannot fit', [3, 0, 0, 0, 1, 2, 3, 4, 5], (reader) => reader.count(2)],
     ['text that is not UTF-8', [1, 0, 0, 0, 0xff], (reader) => reader.string()],
-    ['bytes left over', [1], (reader) => reader.end()],
-  ])('%s is a CodecError', (_, bytes, read) => {
+    ['trailing bytes', [1], (reader) => reader.end()],
+  ])('reading %s throws a CodecError', (_, bytes, read) => {
     expect(() => read(new Reader(new Uint8Array(bytes)))).toThrow(CodecError)
   })
 
@@ -71,13 +71,13 @@ describe('bytes', () => {
     ['a negative integer', (writer) => writer.u32(-1)],
     ['an integer beyond 2^53 - 1', (writer) => writer.u64(2 ** 53)],
     ['a fraction', (writer) => writer.u64(0.5)],
-    ['half a character', (writer) => writer.string('\ud800')],
-    ['a patch where nothing was written', (writer) => writer.patchU32(0, 1)],
-  ])('writing %s is a RangeError', (_, write) => {
+    ['a lone surrogate', (writer) => writer.string('\ud800')],
+    ['a patch at an unwritten offset', (writer) => writer.patchU32(0, 1)],
+  ])('writing %s throws a RangeError', (_, write) => {
     expect(() => write(new Writer())).toThrow(RangeError)
   })
 
-  test('a small field after a large one does not copy it again', () => {
+  test('writing a small field after a large field does not reallocate the buffer', () => {
     const writer = new Writer()
     writer.bytes(new Uint8Array(100_000))
     const { buffer } = writer.since(0)
@@ -85,7 +85,7 @@ describe('bytes', () => {
     expect(writer.finish().buffer).toBe(buffer)
   })
 
-  test('patchU32 overwrites a length that is known later', () => {
+  test('patchU32 fills in a length placeholder', () => {
     const writer = new Writer(2)
     writer.u32(0)
     writer.string('é')
@@ -112,7 +112,7 @@ describe('crc32', () => {
     expect(crc32(new Uint8Array())).toBe(0)
   })
 
-  test('equals the definition, at once or continued', () => {
+  test('matches the reference implementation, in one call or incrementally', () => {
     fc.assert(
       fc.property(blob, blob, (a, b) => {
         const whole = crcByBits(new Uint8Array([...a, ...b]))

@@ -148,8 +148,8 @@ function tryDecode(input: Uint8Array): Message | null {
   }
 }
 
-describe('a message is decoded as it was encoded', () => {
-  test.each(types)('%s', (type) => {
+describe('message round trip', () => {
+  test.each(types)('preserves a %s message', (type) => {
     fc.assert(
       fc.property(messageOf(type), (message) => {
         expect(decodeMessage(encodeMessage(message), message)).toEqual(message)
@@ -157,7 +157,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('however many bytes are reserved in front of it', () => {
+  test('works with any number of reserved header bytes', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(40), (message, reserveBytes) => {
         const encoded = encodeMessage(message, { reserveBytes })
@@ -166,7 +166,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('as parts that are the same bytes, and share large commands', () => {
+  test('encodeMessageParts produces the same bytes without copying large commands', () => {
     const large = new Uint8Array(8_192).fill(7)
     const enlarged = (data: Uint8Array): Uint8Array => (data.length % 2 === 0 ? large : data)
     fc.assert(
@@ -186,7 +186,7 @@ describe('a message is decoded as it was encoded', () => {
     )
   })
 
-  test('from anywhere within a larger buffer', () => {
+  test('decodes from any offset in a larger buffer', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(9), (message, at) => {
         const encoded = encodeMessage(message)
@@ -199,8 +199,8 @@ describe('a message is decoded as it was encoded', () => {
   })
 })
 
-describe('invalid bytes', () => {
-  test('throw a CodecError when truncated at any place', () => {
+describe('decoding invalid input', () => {
+  test('throws a CodecError for input truncated at any offset', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -211,7 +211,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError if any bytes are left', () => {
+  test('throws a CodecError for trailing bytes', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -222,7 +222,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError or are another valid message when modified', () => {
+  test('returns a valid message or throws a CodecError for corrupted input', () => {
     const flips = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), {
       minLength: 1,
       maxLength: 8,
@@ -242,7 +242,7 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw a CodecError or are a valid message when random', () => {
+  test('returns a valid message or throws a CodecError for random input', () => {
     const random = fc.tuple(fc.nat(20), fc.uint8Array({ maxLength: 200 }))
     fc.assert(
       fc.property(random, ([type, rest]) => {
@@ -253,25 +253,25 @@ describe('invalid bytes', () => {
     )
   })
 
-  test('throw before allocation when the count of entries exceeds their size', () => {
+  test('rejects an oversized entry count before allocating', () => {
     const claim = encodeMessage(append([]))
     new DataView(claim.buffer).setUint32(claim.length - 13, 0xff_ff_ff_ff, true)
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
-  test('throw for version 0, and for an unknown type of this or an earlier version', () => {
+  test('rejects version 0, and unknown types in known versions', () => {
     const encoded = encodeMessage({ type: 'timeout-now', ...ENDS, term: 1 })
     expect(() => decodeMessage(encoded.with(0, 0), ENDS)).toThrow(CodecError)
     expect(() => decodeMessage(encoded.with(1, 200), ENDS)).toThrow(CodecError)
   })
 
-  test('are refused when an integer is beyond 2^53 - 1', () => {
+  test('rejects integers above 2^53 - 1', () => {
     const encoded = encodeMessage({ type: 'timeout-now', ...ENDS, term: Number.MAX_SAFE_INTEGER })
     expect(tryDecode(encoded.with(encoded.length - 2, 0x20))).toBeNull()
   })
 })
 
-describe('a message of an earlier version', () => {
+describe('a message from an older version', () => {
   const CLUSTER_ID_BYTES = 8
   /** Message types that carry the sender's cluster id. */
   const NAMED: readonly MessageType[] = [
@@ -304,7 +304,7 @@ describe('a message of an earlier version', () => {
     )
   })
 
-  test('knows no copies of a batch before version 7', () => {
+  test('has no batch retry metadata before version 7', () => {
     const asVersion6 = (message: Message) =>
       decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
     const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
@@ -361,7 +361,7 @@ describe('a message of an earlier version', () => {
     )
   })
 
-  test('of any other type is decoded as today', () => {
+  test('decodes as in the current version if its type has not changed', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(
@@ -373,7 +373,7 @@ describe('a message of an earlier version', () => {
   })
 })
 
-describe('a message of a later version', () => {
+describe('a message from a newer version', () => {
   const added = fc.uint8Array({ maxLength: 30 })
   const later = (message: Message, more: Uint8Array): Uint8Array => {
     const bytes = new Uint8Array([...encodeMessage(message), ...more])
@@ -389,7 +389,7 @@ describe('a message of a later version', () => {
     )
   })
 
-  test('is null if its type is unknown', () => {
+  test('decodes to null if its type is unknown', () => {
     fc.assert(
       fc.property(anyMessage, fc.integer({ min: 100, max: 255 }), added, (message, type, more) => {
         expect(decodeMessage(later(message, more).with(1, type), message)).toBeNull()
@@ -412,14 +412,14 @@ describe('a message of a later version', () => {
 describe('entries', () => {
   const first = entry(5, 2)
 
-  test('are views into the bytes, so that a transport decides when to copy', () => {
+  test('are decoded as zero-copy views', () => {
     const encoded = encodeMessage(append([first]))
     const decoded = decodeMessage(encoded, ENDS)
     if (decoded?.type !== 'append-entries') throw new Error('another message')
     expect(decoded.entries[0]?.data.buffer).toBe(encoded.buffer)
   })
 
-  test('have the same layout as in a storage', () => {
+  test('use the same layout on the wire and in storage', () => {
     fc.assert(
       fc.property(messageOf('append-entries'), (message) => {
         if (message.type !== 'append-entries') throw new Error('another message')
@@ -433,10 +433,10 @@ describe('entries', () => {
   })
 
   test.each([
-    ['start after the position before them', [entry(6, 2)]],
+    ['start directly after prevLog', [entry(6, 2)]],
     ['have consecutive indexes', [first, entry(7, 2)]],
-    ['never fall back in term', [first, entry(6, 3), entry(7, 2)]],
-    ['are of no later term than their sender', [first, entry(6, 10)]],
+    ['have non-decreasing terms', [first, entry(6, 3), entry(7, 2)]],
+    ['cannot have a higher term than the sender', [first, entry(6, 10)]],
   ])('%s', (_rule, entries) => {
     expect(() => encodeMessage(append(entries))).toThrow(RangeError)
     expect(() => decodeMessage(forged(entries), ENDS)).toThrow(CodecError)

@@ -105,7 +105,7 @@ const KINDS: readonly Kind[] = [
   kindOf('an entry', entry, encodeEntry, decodeEntry),
   kindOf('a hard state', hardState, encodeHardState, decodeHardState),
   kindOf('a membership', membership, encodeMembership, decodeMembership, { travels: true }),
-  kindOf('what describes a snapshot', snapshotMeta, encodeSnapshotMeta, decodeSnapshotMeta, {
+  kindOf('snapshot metadata', snapshotMeta, encodeSnapshotMeta, decodeSnapshotMeta, {
     travels: true,
   }),
   kindOf('a list of term runs', termRuns, encodeTermRuns, decodeTermRuns),
@@ -125,7 +125,7 @@ function surviveDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
 }
 
 describe.each(KINDS)('$name', (kind) => {
-  test('is decoded as it was encoded', () => {
+  test('round-trips through the codec', () => {
     fc.assert(
       fc.property(kind.values, (value) => {
         expect(kind.decode(kind.encode(value))).toEqual(value)
@@ -133,7 +133,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('truncated or extended is a CodecError', () => {
+  test('throws a CodecError for truncated input or trailing bytes', () => {
     fc.assert(
       fc.property(kind.values, share, (value, where) => {
         const bytes = kind.encode(value)
@@ -144,7 +144,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('of an invalid version is a CodecError', () => {
+  test('throws a CodecError for an invalid version', () => {
     fc.assert(
       fc.property(kind.values, (value) => {
         const bytes = kind.encode(value)
@@ -154,7 +154,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('modified anywhere throws only a CodecError', () => {
+  test('throws only CodecError for corrupted input', () => {
     const changes = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { minLength: 1 })
     fc.assert(
       fc.property(kind.values, changes, (value, changed) => {
@@ -169,7 +169,7 @@ describe.each(KINDS)('$name', (kind) => {
     )
   })
 
-  test('of random bytes throws only a CodecError', () => {
+  test('throws only CodecError for random input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (noise) => {
         surviveDecoding(kind, new Uint8Array([1, ...noise]))
@@ -185,7 +185,7 @@ function ofLaterVersion(kind: Kind, value: unknown, added: Uint8Array): Uint8Arr
   return bytes
 }
 
-describe('of a later version', () => {
+describe('records from a newer version', () => {
   test.each(KINDS.filter((kind) => kind.travels))(
     '$name is decoded without its unknown fields',
     (kind) => {
@@ -198,7 +198,7 @@ describe('of a later version', () => {
   )
 
   test.each(KINDS.filter((kind) => !kind.travels))(
-    '$name is a CodecError that names both versions',
+    'decoding $name throws a CodecError that names both versions',
     (kind) => {
       fc.assert(
         fc.property(kind.values, (value) => {
@@ -217,7 +217,7 @@ function voteFor(votedFor: string): HardState {
 
 const GONE = { id: 'x', address: '' }
 
-describe('the rules of the records', () => {
+describe('record validation', () => {
   const peers = [
     { id: 'a', address: '1' },
     { id: 'b', address: '2' },
@@ -226,24 +226,24 @@ describe('the rules of the records', () => {
 
   test.each<[string, Membership]>([
     ['unsorted', { ...good, voters: ['b', 'a'] }],
-    ['with an id twice', { ...good, voters: ['a', 'a', 'b'] }],
+    ['with a duplicate id', { ...good, voters: ['a', 'a', 'b'] }],
     ['with a node that has no address', { ...good, learners: ['c'] }],
-    ['with an address of no node', { ...good, voters: ['a'] }],
+    ['with an address for a non-member', { ...good, voters: ['a'] }],
     ['with unsorted addresses', { ...good, peers: peers.toReversed() }],
     ['with a removed member', { ...good, removed: [peers[0]!] }],
     ['with a node removed twice', { ...good, removed: [GONE, GONE] }],
-  ])('an invalid membership %s is not encoded', (_, bad) => {
+  ])('rejects a membership %s', (_, bad) => {
     expect(() => encodeMembership(bad)).toThrow(RangeError)
   })
 
-  test('a node id takes at most 255 bytes', () => {
+  test('limits node ids to 255 bytes', () => {
     const longest = 'é'.repeat(127) + 'x'
     expect(decodeHardState(encodeHardState(voteFor(longest))).votedFor).toBe(longest)
     expect(() => encodeHardState(voteFor('é'.repeat(128)))).toThrow(RangeError)
     expect(() => encodeHardState(voteFor('x'.repeat(256)))).toThrow(RangeError)
   })
 
-  test('term runs that do not ascend are a RangeError', () => {
+  test('throws a RangeError for out-of-order term runs', () => {
     const runs = [
       { from: 1, term: 2 },
       { from: 5, term: 2 },
@@ -251,7 +251,7 @@ describe('the rules of the records', () => {
     expect(() => encodeTermRuns(runs)).toThrow(RangeError)
   })
 
-  test('an entry takes its data and a fixed overhead', () => {
+  test("an entry's encoded size is its data length plus a fixed overhead", () => {
     const data = new Uint8Array(100)
     const bytes = encodeEntry({ index: 1, term: 1, type: 'command', data })
     expect(bytes.length).toBe(ENTRY_OVERHEAD_BYTES + 100)
@@ -263,7 +263,7 @@ describe('the rules of the records', () => {
   })
 })
 
-test('a snapshot with a later membership is rejected', () => {
+test('rejects a snapshot whose membership index is past its last index', () => {
   const meta = { position: { term: 2, index: 5 }, membership: NOBODY_YET, membershipIndex: 6 }
   expect(() => decodeSnapshotMeta(encodeSnapshotMeta(meta))).toThrow(CodecError)
   const fitting = { ...meta, membershipIndex: 5 }

@@ -5,7 +5,7 @@ import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 /** The same module, loaded a second time. */
 const COPY: string = '../src/errors.ts?copy'
 
-test('an error of another copy of the package is a RaftError', async () => {
+test('instanceof RaftError matches errors from another copy of the package', async () => {
   const copy = (await import(COPY)) as typeof Errors
   expect(copy.RaftError).not.toBe(RaftError)
   expect(new copy.RaftError('STOPPED', 'the node was disposed')).toBeInstanceOf(RaftError)
@@ -13,7 +13,7 @@ test('an error of another copy of the package is a RaftError', async () => {
   expect(new Error('the disk is full')).not.toBeInstanceOf(RaftError)
 })
 
-test('a marked error of another copy is an instance of its own class only', async () => {
+test('a branded error from another package copy matches only its own class', async () => {
   const copy = (await import(COPY)) as typeof Errors
   expect(copy.InvariantError).not.toBe(InvariantError)
   const error = new copy.InvariantError('broken')
@@ -23,7 +23,7 @@ test('a marked error of another copy is an instance of its own class only', asyn
     expect(other).not.toBeInstanceOf(InvariantError)
 })
 
-test('a subclass of a marked error recognizes only its own instances', () => {
+test('a subclass of a branded error matches only its own instances', () => {
   class Special extends InvariantError {}
   expect(new Special()).toBeInstanceOf(InvariantError)
   expect(new Special()).toBeInstanceOf(Special)

@@ -26,7 +26,7 @@ describe('a follower that forgets its leader', () => {
     ])
   })
 
-  test('does not campaign earlier', () => {
+  test('does not campaign before its election timeout', () => {
     const a = follower()
     a.tick(4)
     a.input((raft) => raft.forgetLeader())
@@ -44,7 +44,7 @@ describe('a follower that forgets its leader', () => {
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [2, 5] }))).toEqual([])
   })
 
-  test('one of three is enough for an election only together with the candidate', () => {
+  test('lets another follower win an election in a three-node cluster', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.isolate('a')
@@ -57,7 +57,7 @@ describe('a follower that forgets its leader', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('a leader, a candidate and a follower without leader have no leader to forget', () => {
+  test('forgetLeader is a no-op on a leader, a candidate or a leaderless follower', () => {
     const a = server()
     expect(a.input((raft) => raft.forgetLeader())).toBe(false)
     a.lead()

@@ -87,7 +87,7 @@ describe('an invalid state is detected', () => {
       'the lease ends before TimeoutNow is sent',
       (raft) => (raft.transfer = { to: 'b', elapsed: 0, timeoutNowSent: true, isForced: false }),
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = leader()
     expect(() => checkState(raft)).not.toThrow()
     damage(raft)
@@ -111,7 +111,7 @@ describe('an invalid lease is detected', () => {
       'only a leader has a lease',
       (raft) => Object.assign(raft, { role: 'follower', leader: null, peers: [] }),
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const a = server({ terms: [1, 1] }, { reads: 'lease' })
     a.clock(5000)
     a.lead()
@@ -142,7 +142,7 @@ describe('an invalid transition is detected', () => {
         raft.log.append(command(5, 3))
       },
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = leader()
     raft.log.append(command(5, 2))
     raft.lease.isDisabled = true
@@ -176,7 +176,7 @@ describe('an invalid initial state is detected', () => {
         for (const index of [3, 4]) log.append(command(index, 1))
       },
     ],
-  ])('%s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, damage) => {
     const raft = stateOf(server({ votedFor: 'b', terms: [1, 2] }).raft)
     expect(() => checkStart(stored, raft)).not.toThrow()
     damage(raft)
@@ -190,7 +190,7 @@ test('a snapshot beyond the commit index is detected', () => {
   expect(() => summarize(raft)).toThrow('a snapshot covers only committed entries')
 })
 
-test('every invariant is violated by a test in this file', async () => {
+test('every invariant is covered by a test in this file', async () => {
   const rules = await textOf('src/protocol/invariants.ts')
   const tests = await textOf('test/invariants.test.ts')
   const named = [...rules.matchAll(/'(\S+ [^'\n]+)'\)$/gm)].map(([, rule]) => rule)
@@ -218,7 +218,7 @@ describe('CheckedRaft', () => {
     )
   })
 
-  test('throws from the input that leads to an invalid state', () => {
+  test('throws as soon as an input produces an invalid state', () => {
     const raft = new CheckedRaft(init)
     raft.tick()
     stateOf(raft).votedFor = 'b'

@@ -26,31 +26,37 @@ function successors({ servers }: Cluster): string[] {
     .map(({ id, raft }) => `${id} at ${raft.term}`)
 }
 
-describe('when the leader is down, another is elected without a tick', () => {
-  test.each(['b c', 'c b', 'b | c', 'c | b'])('the lower id, after reports to %s', (order) => {
-    const cluster = ledByA(THREE)
-    cluster.crash('a')
-    for (const ids of order.split(' | ')) {
-      report(cluster, ...ids.split(' '))
-      cluster.stabilize()
-    }
-    expect(successors(cluster)).toEqual(['b at 3'])
-  })
+describe('fast failover when the leader is reported down', () => {
+  test.each(['b c', 'c b', 'b | c', 'c | b'])(
+    'elects the lower id when nodes are notified in the order %s',
+    (order) => {
+      const cluster = ledByA(THREE)
+      cluster.crash('a')
+      for (const ids of order.split(' | ')) {
+        report(cluster, ...ids.split(' '))
+        cluster.stabilize()
+      }
+      expect(successors(cluster)).toEqual(['b at 3'])
+    },
+  )
 
-  test.each(['b c', 'b | c', 'c | b'])('the longer log, after reports to %s', (order) => {
-    const cluster = ledByA(THREE)
-    cluster.propose('a', 'x')
-    cluster.deliver(to('c'))
-    cluster.drop()
-    cluster.crash('a')
-    for (const ids of order.split(' | ')) {
-      report(cluster, ...ids.split(' '))
-      cluster.stabilize()
-    }
-    expect(successors(cluster)).toEqual(['c at 3'])
-  })
+  test.each(['b c', 'b | c', 'c | b'])(
+    'elects the longer log when nodes are notified in the order %s',
+    (order) => {
+      const cluster = ledByA(THREE)
+      cluster.propose('a', 'x')
+      cluster.deliver(to('c'))
+      cluster.drop()
+      cluster.crash('a')
+      for (const ids of order.split(' | ')) {
+        report(cluster, ...ids.split(' '))
+        cluster.stabilize()
+      }
+      expect(successors(cluster)).toEqual(['c at 3'])
+    },
+  )
 
-  test('although refusals from before the reports arrive late', () => {
+  test('elects a leader despite delayed pre-vote rejections', () => {
     const cluster = ledByA(FIVE)
     cluster.crash('a')
     report(cluster, 'b')
@@ -61,8 +67,8 @@ describe('when the leader is down, another is elected without a tick', () => {
   })
 })
 
-describe('among five', () => {
-  test('a split vote is repeated after two ticks', () => {
+describe('elects a leader immediately in a five-node cluster', () => {
+  test('retries two ticks after a split vote', () => {
     const cluster = ledByA(FIVE)
     cluster.crash('a')
     for (const id of ['d', 'e']) cluster.at(id).input((raft) => raft.forgetLeader())
@@ -78,7 +84,7 @@ describe('among five', () => {
     expect(successors(cluster)).toEqual(['b at 4'])
   })
 
-  test('there is a leader within two ticks, in any order of reports and messages', () => {
+  test('elects a leader within two ticks for any ordering of reports and messages', () => {
     const survivors = FIVE.slice(1)
     const id = fc.constantFrom(...survivors)
     const steps = fc.array(fc.tuple(id, id), { minLength: 60, maxLength: 60 })
@@ -102,11 +108,11 @@ describe('among five', () => {
   })
 })
 
-describe('a false report', () => {
+describe('a false leader-down report', () => {
   test.each([
     [THREE, ['b']],
     [FIVE, ['b', 'c']],
-  ])('in a cluster of %j, to %j, changes no term', (ids, wrong) => {
+  ])('does not change the term in cluster %j when sent to %j', (ids, wrong) => {
     const cluster = ledByA(ids)
     for (let round = 0; round < 20; round++) {
       report(cluster, ...wrong)
@@ -117,7 +123,7 @@ describe('a false report', () => {
       expect([raft.leader, raft.term]).toEqual(['a', 2])
   })
 
-  test('is forgotten with the next message of the leader', () => {
+  test("is cleared by the leader's next message", () => {
     const cluster = ledByA(THREE)
     report(cluster, 'b')
     expect(cluster.at('b').raft.isLeaderDown).toBe(true)
@@ -133,18 +139,18 @@ function follower(options: ServerOptions = {}) {
   return a
 }
 
-describe('a report starts no election', () => {
+describe('a peer-down report', () => {
   test.each<[string, ServerOptions, NodeId]>([
     ['without PreVote', { preVote: false }, 'b'],
     ['with leases', { reads: 'lease' }, 'b'],
     ['if it is about another follower', {}, 'c'],
-  ])('%s', (_, options, peer) => {
+  ])('does not trigger an election %s', (_, options, peer) => {
     const a = follower(options)
     a.input((raft) => raft.peerDown(peer))
     expect([a.raft.role, a.raft.leader, a.raft.term]).toEqual(['follower', 'b', 2])
   })
 
-  test('at a learner', () => {
+  test('does not trigger an election on a learner', () => {
     const membership = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
     const a = new Server({ membership })
     a.receive(heartbeat({ from: 'b', term: 2 }))
@@ -153,7 +159,7 @@ describe('a report starts no election', () => {
   })
 })
 
-test('a node that cannot win stands in the way for one election timeout only', () => {
+test('an unelectable node delays failover by at most one election timeout', () => {
   const a = follower()
   a.input((raft) => raft.peerDown('b'))
   const { lastIndex } = a.raft
@@ -164,10 +170,10 @@ test('a node that cannot win stands in the way for one election timeout only', (
   expect(a.receive(asking)).toMatchObject([{ granted: true }])
 })
 
-describe('nodes that have just started', () => {
+describe('newly started nodes', () => {
   const EARLY = { initialElectionTickAdvance: 1 }
 
-  test('elect a leader without a tick, in whichever order their connections are made', () => {
+  test('elect a leader immediately, regardless of connection order', () => {
     const links = THREE.flatMap((id) =>
       THREE.filter((peer) => peer !== id).map((peer) => ({ id, peer })),
     )
@@ -191,7 +197,7 @@ describe('nodes that have just started', () => {
     )
   })
 
-  test('get the log of the leader as soon as it reaches them', () => {
+  test("receive the leader's log as soon as it connects", () => {
     const cluster = new Cluster(THREE)
     cluster.isolate('c')
     cluster.elect('a')
@@ -206,14 +212,14 @@ describe('nodes that have just started', () => {
     return a.raft.role
   }
 
-  test('do not campaign for a new connection once they have had a leader', () => {
+  test('do not campaign on new connections once they have seen a leader', () => {
     const a = server({ terms: [1] }, EARLY)
     a.receive(heartbeat({ from: 'b', to: 'a', term: a.raft.term }))
     a.input((raft) => raft.forgetLeader())
     expect(reaches(a, 'c')).toBe('follower')
   })
 
-  test('campaign when they reach a voter, and not before', () => {
+  test('campaign only after connecting to a voter', () => {
     const a = server({ terms: [1] }, EARLY)
     expect([reaches(a, 'stranger'), reaches(a, 'b')]).toEqual(['follower', 'pre-candidate'])
   })
@@ -228,7 +234,7 @@ describe('nodes that have just started', () => {
   test.each([
     ['a leader', heartbeat({ from: 'b', term: 1 })],
     ['an election', requestVote({ from: 'b', term: 2, last: [1, 9] })],
-  ])('do not campaign when they have heard of %s', (_, message) => {
+  ])('do not campaign after discovering %s', (_, message) => {
     const a = server({ terms: [1] }, EARLY)
     a.receive(message)
     expect(reaches(a, 'c')).toBe('follower')

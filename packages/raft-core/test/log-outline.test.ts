@@ -22,8 +22,8 @@ function outlineOf(...batches: readonly AppendBatch[]): LogOutline {
 
 const LOG = batch([entry(1, 1), entry(2, 1, 'membership'), entry(3, 4), entry(4, 4, 'membership')])
 
-describe('the outline of a log', () => {
-  test('of an empty log is empty', () => {
+describe('LogOutline', () => {
+  test('is initially empty', () => {
     expect(new LogOutline().stored()).toEqual({
       compacted: ORIGIN,
       lastIndex: 0,
@@ -56,7 +56,7 @@ describe('the outline of a log', () => {
     expect(memberships).toEqual([])
   })
 
-  test('starts after a compaction, in the middle of a run or after the last entry', () => {
+  test('handles compaction within a term run and at the last entry', () => {
     const outline = outlineOf(LOG)
     outline.compact({ index: 3, term: 4 })
     outline.compact({ index: 1, term: 1 })
@@ -70,7 +70,7 @@ describe('the outline of a log', () => {
     expect(outline.stored()).toMatchObject({ lastIndex: 4, termRuns: [], memberships: [] })
   })
 
-  test('starts after the position of a reset', () => {
+  test('restarts after the reset position', () => {
     const outline = outlineOf(LOG, batch([entry(10, 6)], { index: 9, term: 5 }))
     expect(outline.stored()).toEqual({
       compacted: { index: 9, term: 5 },
@@ -92,7 +92,7 @@ describe('the outline of a log', () => {
     expect(before).toEqual(outlineOf(LOG).stored())
   })
 
-  test('rejects entries and ranges that do not fit the log', () => {
+  test('rejects out-of-range appends and reads', () => {
     const outline = outlineOf(LOG)
     outline.compact({ index: 2, term: 1 })
     for (const bad of [

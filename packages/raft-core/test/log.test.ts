@@ -179,7 +179,7 @@ function cut(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
 }
 
 describe('Log', () => {
-  test('behaves like an array of entries through appends, writes, truncations, compactions, evictions and resets', () => {
+  test('matches the reference model under appends, writes, truncation, compaction, eviction and resets', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const real = empty()

@@ -104,8 +104,8 @@ function sharesDecisions(before: Membership, after: Membership): boolean {
   )
 }
 
-describe('a change of membership (§6)', () => {
-  test('applies all of its steps or none', () => {
+describe('a membership change (§6)', () => {
+  test('is applied atomically', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -121,7 +121,7 @@ describe('a change of membership (§6)', () => {
     )
   })
 
-  test('is joint exactly if it changes more than one voter, with all previous voters as outgoing', () => {
+  test('uses joint consensus if and only if more than one voter changes', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -171,18 +171,18 @@ describe('a change of membership (§6)', () => {
     )
   })
 
-  test('that promotes a learner is refused until it has caught up', () => {
+  test('cannot promote a learner that has not caught up', () => {
     const before: Membership = { ...voters('a', 'b'), voters: ['a'], learners: ['b'] }
     const asked: MembershipChange[] = [{ type: 'promote-learner', id: 'b' }]
     expect(applyChanges(before, asked, () => false)).toMatch(/caught up/)
     expect(applyChanges(before, asked, caughtUp)).toMatchObject({ voters: ['a', 'b'] })
   })
 
-  test('without any step is refused', () => {
+  test('is rejected if it is empty', () => {
     expect(typeof applyChanges(voters('a', 'b', 'c'), [], caughtUp)).toBe('string')
   })
 
-  test('a demoted voter counts until joint consensus ends', () => {
+  test('keeps a demoted voter in the quorum until joint consensus ends', () => {
     const asked: MembershipChange[] = [
       { type: 'demote-voter', id: 'a' },
       { type: 'demote-voter', id: 'b' },
@@ -194,7 +194,7 @@ describe('a change of membership (§6)', () => {
   })
 })
 
-describe('the memberships of a log (§6)', () => {
+describe('membership history (§6)', () => {
   const step = fc.oneof(
     fc.record({ do: fc.constant('append' as const), gap: fc.integer({ min: 1, max: 4 }) }),
     fc.record({ do: fc.constant('truncate' as const), back: fc.integer({ min: 0, max: 10 }) }),
@@ -205,7 +205,7 @@ describe('the memberships of a log (§6)', () => {
     fc.record({ do: fc.constant('reset' as const), gap: fc.integer({ min: 1, max: 4 }) }),
   )
 
-  test('behave like a list whose last element is in effect, through appends, truncations and compactions', () => {
+  test('matches a list model under appends, truncation and compaction', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (taken) => {
         const named = (index: number): Membership => voters(`at-${index}`)
@@ -245,7 +245,7 @@ describe('the memberships of a log (§6)', () => {
     )
   })
 
-  test('two uncommitted ones are truncated together', () => {
+  test('truncates two uncommitted memberships together', () => {
     const history = new MembershipHistory(0, voters('a'))
     history.append(3, voters('a', 'b'))
     history.append(4, voters('a', 'b', 'c'))
@@ -253,7 +253,7 @@ describe('the memberships of a log (§6)', () => {
     expect([history.currentIndex, history.current.voters]).toEqual([0, ['a']])
   })
 
-  test('the last remaining one is never truncated, and indexes must ascend', () => {
+  test('rejects out-of-order indexes and truncation of the only membership', () => {
     const history = new MembershipHistory(5, voters('a'))
     expect(() => history.truncate(5)).toThrow(InvariantError)
     expect(() => history.append(5, voters('b'))).toThrow(InvariantError)

@@ -133,7 +133,7 @@ function recover(cluster: Cluster): void {
 
 const steps = fc.array(action, { minLength: 30, maxLength: 150, size: 'max' })
 
-test('through random membership changes the logs match, and the members serve afterwards', () => {
+test('logs stay consistent and the cluster recovers after random membership changes', () => {
   fc.assert(
     fc.property(steps, (taken) => {
       recover(walk(taken, { maxPromotionLag: 3, minBatchBytes: 0 }))
@@ -142,7 +142,7 @@ test('through random membership changes the logs match, and the members serve af
   )
 })
 
-test('the same without PreVote and CheckQuorum', () => {
+test('random membership changes are safe without PreVote and CheckQuorum', () => {
   fc.assert(
     fc.property(steps, (taken) => {
       walk(taken, { preVote: false, checkQuorum: false, maxPromotionLag: 3, minBatchBytes: 0 })

@@ -7,7 +7,7 @@ async function sync(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }
 
-describe('files in memory', () => {
+describe('in-memory state files', () => {
   stateFilesConformance<MemoryStateDisk>({
     test,
     createDisk: () => memoryStateDisk({ sync }),
@@ -15,7 +15,7 @@ describe('files in memory', () => {
     crash: (disk) => disk.crash(),
   })
 
-  test('belong to one user at a time', async () => {
+  test('become unusable after disposal or when the disk is reopened', async () => {
     const disk = memoryStateDisk()
     const [first, second] = [disk.open(), disk.open()]
     await expect(first.names()).rejects.toMatchObject({ code: 'STOPPED' })
@@ -24,7 +24,7 @@ describe('files in memory', () => {
     await expect(second.names()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('take bytes and ranges only', async () => {
+  test('reject invalid argument types', async () => {
     const files = memoryStateDisk().open()
     await expect(files.write('a', [new ArrayBuffer(1)] as never)).rejects.toThrow('a Uint8Array')
     await expect(files.write(undefined as never, [] as never)).rejects.toThrow('name must be')
@@ -32,7 +32,7 @@ describe('files in memory', () => {
     expect(() => files.read('a', 0, undefined as never)).toThrow('length must be a number')
   })
 
-  test('keep a copy of a chunk whose slice is a view, as that of a Buffer', async () => {
+  test('copy chunks whose slice() returns a view, such as Buffers', async () => {
     const files = memoryStateDisk().open()
     async function* reusing(): AsyncGenerator<Uint8Array> {
       const buffer = new Uint8Array(1)

@@ -7,7 +7,7 @@ import { voters } from './support/messages.ts'
 const defaults = resolveOptions({})
 
 describe('options', () => {
-  test('those of the first release are enough for the protocol to hold an election', () => {
+  test("the protocol can run an election with only the first release's options", () => {
     const { initialElectionTickAdvance: _, ...options } = defaults
     const start = { stored: new Disk().load(), bootstrap: voters('a', 'b'), appliedIndex: 0 }
     const raft = new Raft({ id: 'a', options, random: () => 0, ...start })
@@ -36,7 +36,7 @@ describe('options', () => {
     [{ reads: 'lease', preVote: false }, /needs preVote and checkQuorum/],
     [{ initialElectionTickAdvance: 10 }, /^initialElectionTickAdvance/],
     [{ initialElectionTickAdvance: 3, preVote: false }, /^initialElectionTickAdvance/],
-  ])('%j is rejected by name', (options, message) => {
+  ])('rejects %j and names the invalid option', (options, message) => {
     expect(() => resolveOptions(options as Partial<NodeOptions>)).toThrow(RangeError)
     expect(() => resolveOptions(options as Partial<NodeOptions>)).toThrow(message)
   })
@@ -64,7 +64,7 @@ describe('options', () => {
     expect(() => changeOptions(defaults, changes)).toThrow(message)
   })
 
-  test('the options that leases depend on cannot change with leases', () => {
+  test('lease timing options cannot change while leases are enabled', () => {
     const leases = resolveOptions({ reads: 'lease' })
     for (const changes of [{ electionTicks: 9 }, { tickMs: 50 }, { maxClockDrift: 0 }])
       expect(() => changeOptions(leases, changes)).toThrow(/cannot change/)

@@ -45,19 +45,19 @@ function countTimeoutsNow({ servers }: Cluster): number {
     .filter((event) => event.type === 'message-sent' && event.message === 'timeout-now').length
 }
 
-describe('a leader hands over', () => {
-  test('to the highest priority after five election timeouts, and that one stays', () => {
+describe('priority-based leadership transfer', () => {
+  test('moves leadership to the highest-priority node after five election timeouts', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 3, d: 2, e: 0 })
     expect(ticksUntilLeader(cluster, 'c')).toBe(5 * T)
     cluster.tick(50 * T)
     expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['c', 1])
   })
 
-  test('after one election timeout if its priority is 0', () => {
+  test('starts after one election timeout if the leader has priority 0', () => {
     expect(ticksUntilLeader(ledByA({ a: 0, b: 1, c: 0 }), 'b')).toBe(T)
   })
 
-  test('when a priority changes while appends replace the heartbeats', () => {
+  test('detects a priority change while appends are replacing heartbeats', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 1 })
     const writeAndTick = (): void => {
       cluster.propose('a', 'x')
@@ -70,7 +70,7 @@ describe('a leader hands over', () => {
     expect(leaderOf(cluster)).toBe('b')
   })
 
-  test('without a failed or repeated proposal on any node', async () => {
+  test('does not fail or duplicate proposals on any node', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     await world.restart('b', { leaderPriority: 2 })
     const proposals: Promise<unknown>[] = []
@@ -85,14 +85,14 @@ describe('a leader hands over', () => {
   })
 })
 
-describe('a leader stays', () => {
-  test.each([0, 1, 7])('if all have priority %i', (priority) => {
+describe('a leader', () => {
+  test.each([0, 1, 7])('keeps leadership if all nodes have priority %i', (priority) => {
     const cluster = ledByA({ a: priority, b: priority, c: priority })
     cluster.tick(20 * T)
     expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['a', 0])
   })
 
-  test('while the preferred node comes and goes', () => {
+  test('keeps leadership while the preferred node is flapping', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     for (let round = 0; round < 5; round++) {
       cluster.tick(3 * T)
@@ -104,7 +104,7 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBeLessThanOrEqual(6 * T)
   })
 
-  test('while the preferred node has not applied its log', () => {
+  test('keeps leadership until the preferred node has applied its log', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
     cluster.at('b').slowMachine = true
     cluster.propose('a', 'x', 'y', 'z')
@@ -114,7 +114,7 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(2)
   })
 
-  test('while the state machine of the preferred node hangs in a quiet cluster', () => {
+  test("keeps leadership while the preferred node's state machine hangs in an idle cluster", () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster.at('b').slowMachine = true
     cluster.propose('a', 'x')
@@ -124,7 +124,7 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(2)
   })
 
-  test('and takes proposals while the disk of the preferred node hangs', () => {
+  test("keeps accepting proposals while the preferred node's disk hangs", () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster.at('b').slowDisk = true
     for (let tick = 0; tick < 10 * T; tick++) {
@@ -134,7 +134,7 @@ describe('a leader stays', () => {
     expect(leaderOf(cluster)).toBe('a')
   })
 
-  test('after a slow write of the preferred node, until a write is fast', () => {
+  test('keeps leadership until the preferred node recovers from a slow write', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     const preferred = cluster.at('b')
     preferred.slowDisk = true
@@ -148,7 +148,7 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBeLessThan(T)
   })
 
-  test('while the log of the preferred node is far behind', () => {
+  test("keeps leadership while the preferred node's log is far behind", () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
     cluster.tick(5 * T - 1)
     cluster.at('b').slowDisk = true
@@ -157,7 +157,7 @@ describe('a leader stays', () => {
     expect(cluster.at('a').raft.transferring).toBe(false)
   })
 
-  test('until it has applied a change of the membership', () => {
+  test('keeps leadership until a pending membership change is applied', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     const leader = cluster.at('a')
     leader.slowMachine = true
@@ -169,7 +169,7 @@ describe('a leader stays', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(1)
   })
 
-  test('if the preferred node is a learner', () => {
+  test('keeps leadership if the preferred node is a learner', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster
       .at('a')
@@ -179,7 +179,7 @@ describe('a leader stays', () => {
   })
 })
 
-describe('each take-over doubles the probation of a node', () => {
+describe('leadership transfer backoff', () => {
   function crashAndReturn(cluster: Cluster): number {
     cluster.crash('a')
     cluster.restart('a')
@@ -188,7 +188,7 @@ describe('each take-over doubles the probation of a node', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  test('that crashes whenever it leads, up to a limit, until it has led for a while', () => {
+  test('doubles up to a limit for a crash-looping node, and resets after stable leadership', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
@@ -196,7 +196,7 @@ describe('each take-over doubles the probation of a node', () => {
     expect(crashAndReturn(cluster)).toBe(5)
   })
 
-  test('until it has been away for long', () => {
+  test('resets after the node has been down for a long time', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     crashAndReturn(cluster)
     cluster.crash('a')
@@ -205,7 +205,7 @@ describe('each take-over doubles the probation of a node', () => {
     expect(ticksUntilLeader(cluster, 'a')).toBeLessThan(6 * T)
   })
 
-  test('also under a leader of priority 0', () => {
+  test('applies even if the leader has priority 0', () => {
     const cluster = ledByA({ a: 0, b: 1, c: 0 })
     for (let round = 0; round < 3; round++) {
       expect(ticksUntilLeader(cluster, 'b')).toBe(T * 2 ** round)
@@ -213,7 +213,7 @@ describe('each take-over doubles the probation of a node', () => {
     }
   })
 
-  test('also under another leader', () => {
+  test('persists across a leader change', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 2 })
     ticksUntilLeader(cluster, 'c')
     cluster.elect('b')
@@ -221,7 +221,7 @@ describe('each take-over doubles the probation of a node', () => {
   })
 })
 
-describe('a node of priority 0', () => {
+describe('a node with priority 0', () => {
   test('campaigns after all others', () => {
     const cluster = ledByA({ a: 1, b: 0, c: 1 })
     cluster.crash('a')
@@ -230,7 +230,7 @@ describe('a node of priority 0', () => {
     expect(cluster.at('b').events.map(({ type }) => type)).not.toContain('election-started')
   })
 
-  test('that alone has the newest log is elected without delay, and hands over', () => {
+  test('is elected without delay if only its log is up to date, then transfers leadership', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 0 }, { random: () => 0 })
     cluster.propose('a', 'x')
     cluster.deliver(to('c'))
@@ -249,7 +249,7 @@ describe('a node of priority 0', () => {
     expect(raft.role).toBe('follower')
   })
 
-  test('is the last choice of a transfer, and a node that is down is none', () => {
+  test('ranks last among the responsive transfer targets', () => {
     const cluster = ledByA({ a: 3, b: 0, c: 2, d: 1, e: 1 })
     cluster.crash('c')
     cluster.tick(4)
@@ -265,14 +265,14 @@ describe('when the leader is down', () => {
     cluster.collect()
   }
 
-  test('the higher priority wins between equal logs', () => {
+  test('the higher priority wins if the logs are equal', () => {
     const cluster = ledByA({ a: 2, b: 0, c: 1 })
     report(cluster)
     cluster.stabilize()
     expect(leaderOf(cluster)).toBe('c')
   })
 
-  test('the lower id wins against a version without priorities', () => {
+  test('the lower id wins if the other node does not support priorities', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 2 })
     report(cluster)
     for (let hop = 0; hop < 10; hop++) {

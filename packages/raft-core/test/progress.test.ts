@@ -59,7 +59,7 @@ describe('Progress', () => {
     ['probe', (peer: ReturnType<typeof createProgress>) => becomeProbe(peer, 3)],
     ['replicate', becomeReplicate],
     ['snapshot', becomeSnapshot],
-  ] as const)('nothing is on the way to one that comes to %s, not even bytes', (state, become) => {
+  ] as const)('entering the %s state clears in-flight messages and bytes', (state, become) => {
     const peer = createProgress('b', 9, 4)
     peer.matchIndex = 4
     peer.inflight.push(5, 100)

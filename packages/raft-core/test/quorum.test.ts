@@ -63,7 +63,7 @@ describe('quorumValue', () => {
     expect(quorumValue(members(['a'], []), one)).toBe(1)
   })
 
-  test('a call with fewer voters is not affected by an earlier one with more', () => {
+  test('does not leak state from an earlier call with more voters', () => {
     quorumValue(members(ids), () => 9)
     expect(quorumValue(members(['a', 'b', 'c']), (id) => (id === 'a' ? 1 : 0))).toBe(0)
   })
@@ -74,7 +74,7 @@ describe('tally', () => {
     Object.fromEntries(ids.map((id) => [id, fc.constantFrom(true, false, null)])),
   )
 
-  test('is won with a majority of both memberships, and lost when that is impossible', () => {
+  test('reports a win with both majorities, and a loss once a win is impossible', () => {
     fc.assert(
       fc.property(half, half, ballots, (voters, outgoing, ballot) => {
         const halves = [voters, outgoing].filter((of) => of.length > 0)

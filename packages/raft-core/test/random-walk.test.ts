@@ -101,7 +101,7 @@ function recover(cluster: Cluster): void {
   for (const server of servers) expect(server.state.at(-1)).toBe('the end')
 }
 
-test('through random faults of network, disks and clocks the logs match, and the cluster recovers afterwards', () => {
+test('logs stay consistent and the cluster recovers after random network, disk and clock faults', () => {
   fc.assert(
     fc.property(
       fc.array(action, { minLength: 20, maxLength: 200, size: 'max' }),

@@ -33,7 +33,7 @@ test('README.md lists every error code', async () => {
   for (const code of codes) expect(readme).toContain(`\`${code}\``)
 })
 
-test('architecture.md lists every file of the protocol, node and transport folders', async () => {
+test('architecture.md lists every file in the protocol, node and transport directories', async () => {
   const page = await textOf('../../apps/docs/internals/architecture.md')
   const files = Object.keys({
     ...import.meta.glob('../src/protocol/*.ts'),

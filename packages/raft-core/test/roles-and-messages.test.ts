@@ -231,8 +231,11 @@ const table: Record<Role, Record<Type, Expected>> = {
 const terms = { same: 5, stale: 4, newer: 6 } as const
 
 describe.each(Object.keys(table) as Role[])('a %s', (role) => {
-  test.each(Object.keys(messages) as Type[])('handles %s by its term', (type) => {
-    for (const age of ['same', 'stale', 'newer'] as const)
-      expect([age, outcome(role, type, terms[age])]).toEqual([age, table[role][type][age]])
-  })
+  test.each(Object.keys(messages) as Type[])(
+    'handles %s with a lower, equal or higher term',
+    (type) => {
+      for (const age of ['same', 'stale', 'newer'] as const)
+        expect([age, outcome(role, type, terms[age])]).toEqual([age, table[role][type][age]])
+    },
+  )
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Cluster } from './support/cluster.ts'
 
-test('rivals that always draw the same timeout split the vote only once', () => {
+test('candidates with identical random timeouts split the vote only once', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.crash('c')
   cluster.tick(30)
@@ -9,7 +9,7 @@ test('rivals that always draw the same timeout split the vote only once', () => 
   expect([role, term]).toEqual(['leader', 3])
 })
 
-test('rivals keep their order after a majority has rejected each of them', () => {
+test('candidates keep their tie-break order after a majority rejects both', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.tick(30)
   const { role, term } = cluster.at('a').raft

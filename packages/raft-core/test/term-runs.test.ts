@@ -67,7 +67,7 @@ function expectSame(runs: TermRuns, { first, terms }: Slow): void {
 }
 
 describe('TermRuns', () => {
-  test('behaves like a term per entry through appends, truncations, compactions and resets', () => {
+  test('matches the reference model under appends, truncation, compaction and resets', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
@@ -79,7 +79,7 @@ describe('TermRuns', () => {
     )
   })
 
-  test('starts with the term runs of a storage', () => {
+  test('initializes from stored term runs', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [
       { from: 6, term: 2 },
       { from: 8, term: 4 },
@@ -98,7 +98,7 @@ describe('TermRuns', () => {
   })
 })
 
-test('many terms need only a binary search', () => {
+test('lookups stay fast with many terms', () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)

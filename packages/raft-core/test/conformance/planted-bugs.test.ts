@@ -151,7 +151,7 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
   await expect(bodies[0]!()).rejects.toThrow(error)
 })
 
-describe('a state machine that requires ascending indexes and restores no index conforms', () => {
+describe('the suite accepts a state machine that requires ascending indexes and omits the index from snapshots', () => {
   register(
     test,
     class extends Table {
@@ -168,7 +168,7 @@ describe('a state machine that requires ascending indexes and restores no index 
   )
 })
 
-describe('an idempotent state machine with durableIndex 0 that postpones snapshots conforms', () => {
+describe('the suite accepts an idempotent state machine that has durableIndex 0 and defers snapshots', () => {
   register(
     test,
     class extends reporting(() => 0) {

@@ -73,7 +73,7 @@ test.each([
   ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
   ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
   ['a', 'd' as never, { name: 'TypeError' }],
-])('%s rejects adding %o with %o', async (id, peer, error) => {
+])('node %s rejects addMember(%o) with %o', async (id, peer, error) => {
   await using world = await startWorld()
   await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
 })

@@ -22,7 +22,7 @@ const addressIn = (world: World, at: string, id: string): string | undefined =>
     .membership.peers.find((peer) => peer.id === id)?.address
 
 describe('a member that restarts at another address', () => {
-  test('reports it, and the membership is updated', async () => {
+  test('reports the new address, which updates the membership', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     reachAt(world, { c: 'new:1' })
     await world.restart('c', { address: 'new:1' })
@@ -33,7 +33,7 @@ describe('a member that restarts at another address', () => {
     expect(written.state()).toBe('done')
   })
 
-  test('can complete the quorum', async () => {
+  test('still counts towards the quorum', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     await world.at('b').node[Symbol.asyncDispose]()
     reachAt(world, { b: 'nowhere', c: 'new:1' })
@@ -61,7 +61,7 @@ describe('a member that restarts at another address', () => {
     for (const id of ['a', 'b', 'c']) expect(addressIn(world, id, 'c')).toBe('newer:1')
   })
 
-  test('is still reachable at its old address if that is correct', async () => {
+  test('remains reachable at its old address if that address still works', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const before = world.at('a').node.status().membershipIndex
     await world.restart('c', { address: 'at-c' })

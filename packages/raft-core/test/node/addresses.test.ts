@@ -4,7 +4,7 @@ import { World } from '../support/world.ts'
 
 const peer = (id: string) => ({ id, address: `${id}:1` })
 
-describe('a node can reply to senders that its membership does not contain', () => {
+describe('addresses learned from messages', () => {
   test('a node that was down while all others were replaced follows the new leader and catches up', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     world.isolate('c')
@@ -29,7 +29,7 @@ describe('a node can reply to senders that its membership does not contain', () 
     return world
   }
 
-  test.each([preVote, requestVote])('to an unknown candidate', async (ask) => {
+  test.each([preVote, requestVote])('a node can reply to an unknown candidate', async (ask) => {
     await using world = await alone()
     const last = [1, 9] as const
     await world.deliver(ask({ from: 'd', to: 'a', term: 4, last, address: 'd:1' }))
@@ -37,7 +37,7 @@ describe('a node can reply to senders that its membership does not contain', () 
     expect(world.sent.some(({ to }) => to === 'd')).toBe(true)
   })
 
-  test('the address sent by the leader is used at once; that of another member is an alternative', async () => {
+  test("the leader's advertised address is used immediately, and other members' only as a fallback", async () => {
     await using world = await alone()
     const addressOfB = () => world.peers.get('a')?.find(({ id }) => id === 'b')?.address
     const before = addressOfB()
@@ -66,7 +66,7 @@ describe('a node can reply to senders that its membership does not contain', () 
     await expect(changed).resolves.toMatchObject({ voters: ['b', 'c'] })
   })
 
-  test('a removed node learns of its removal, and then its address is discarded', async () => {
+  test("a removed node's address is discarded after it is notified of its removal", async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const changed = world.at('a').node.changeMembership([{ type: 'remove', id: 'c' }])
     await world.tick(1)

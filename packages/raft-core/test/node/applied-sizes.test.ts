@@ -34,7 +34,7 @@ test('the size after a compaction is close to the limit', () => {
   )
 })
 
-test('the number of records is bounded', () => {
+test('the number of size samples is bounded', () => {
   for (const [size, keepBytes] of [
     [0, 0],
     [1, 0],

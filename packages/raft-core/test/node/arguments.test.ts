@@ -7,7 +7,7 @@ import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.
 const peer = { id: 'd', address: 'at-d' }
 const add = (other: unknown): unknown[] => [[{ type: 'add-learner', peer: other }]]
 
-describe('a malformed call is rejected, and the node runs on', () => {
+describe('invalid arguments do not stop the node', () => {
   test.each<[keyof RaftNode, string, unknown[]]>([
     ['propose', 'TypeError: command must be a Uint8Array, not string', ['x']],
     ['propose', 'not ArrayBuffer', [new ArrayBuffer(2)]],
@@ -29,7 +29,7 @@ describe('a malformed call is rejected, and the node runs on', () => {
     ['changeMembership', 'lone surrogate', add({ ...peer, address: '\uD800' })],
     ['changeMembership', 'expectedIndex must be', [...add(peer), { expectedIndex: '1' }]],
     ['replaceMember', 'replacement must be an object', [{ old: 'b', replacement: 'd' }]],
-  ])('%s: %s', async (method, message, values) => {
+  ])('rejects %s with "%s"', async (method, message, values) => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const call = watchOutcome(Reflect.apply(node[method] as () => Promise<unknown>, node, values))
@@ -40,7 +40,7 @@ describe('a malformed call is rejected, and the node runs on', () => {
   })
 })
 
-describe('the start', () => {
+describe('startNode argument validation', () => {
   test.each<[string, object]>([
     ['id must be a string, not number', { id: 1 }],
     ['storage must be an object, not Promise', { storage: Promise.resolve() }],
@@ -52,13 +52,13 @@ describe('the start', () => {
     ['contacts[0] must be an object', { contacts: ['at-b'] }],
     ['address must be a string', { address: 2380 }],
     ['trace must be a function', { trace: true }],
-  ])('%s', async (message, options) => {
+  ])('rejects with "%s"', async (message, options) => {
     const starting = new World().start('a', options)
     await expect(starting).rejects.toThrow(TypeError)
     await expect(starting).rejects.toThrow(message)
   })
 
-  test('the other entry points name the wrong argument', async () => {
+  test('other entry points name the invalid argument in the error', async () => {
     await expect(startNode(undefined as never)).rejects.toThrow('options must be an object')
     expect(() => bootstrapMembership(['a'] as never)).toThrow('peers[0] must be')
     const options = { id: 'd', members: [peer], commitUncertain: 'false' as never }
@@ -67,7 +67,7 @@ describe('the start', () => {
     )
   })
 
-  test('a missing durableIndex is 0', async () => {
+  test('durableIndex defaults to 0', async () => {
     const stateMachine = new ListMachine()
     Reflect.deleteProperty(stateMachine, 'durableIndex')
     await using world = await World.of(['a'], { stateMachine })
@@ -76,22 +76,25 @@ describe('the start', () => {
   })
 })
 
-describe('the node shares nothing with its caller', () => {
+describe('defensive copies', () => {
   test.each([
     [{}, '123'],
     [{ copyCommands: false }, '333'],
-  ])('with %j, 1, 2, 3 from one buffer apply as %s', async (options, applied) => {
-    await using world = await World.of(['a', 'b'], options)
-    const buffer = new Uint8Array(1)
-    const proposals = ['1', '2', '3'].map((digit) => {
-      buffer.set(text(digit))
-      return world.at('b').node.propose(buffer)
-    })
-    await Promise.all([...proposals, world.settle()])
-    expect(world.at('a').machine.state.join('')).toBe(applied)
-  })
+  ])(
+    'with options %j, proposing 1, 2 and 3 from a reused buffer applies %s',
+    async (options, applied) => {
+      await using world = await World.of(['a', 'b'], options)
+      const buffer = new Uint8Array(1)
+      const proposals = ['1', '2', '3'].map((digit) => {
+        buffer.set(text(digit))
+        return world.at('b').node.propose(buffer)
+      })
+      await Promise.all([...proposals, world.settle()])
+      expect(world.at('a').machine.state.join('')).toBe(applied)
+    },
+  )
 
-  test('a membership change is what it was at the call', async () => {
+  test('mutating a membership change after the call has no effect', async () => {
     await using world = await World.of(['a'])
     const reused = { ...peer }
     const changing = world.at('a').node.changeMembership([{ type: 'add-learner', peer: reused }])
@@ -100,7 +103,7 @@ describe('the node shares nothing with its caller', () => {
     expect((await changing).learners).toEqual(['d'])
   })
 
-  test('changing a status does not change the quorum', async () => {
+  test('mutating a returned status does not affect the quorum', async () => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const shown = node.status().membership.voters as string[]

@@ -17,7 +17,7 @@ async function reconnect(world: World): Promise<void> {
   await world.tick(40)
 }
 
-test('a leader that repeatedly loses its entries to a majority is replaced', async () => {
+test('the leader is replaced if replication to a majority keeps failing', async () => {
   await using world = await withBlocked('b', 'c')
   await reconnect(world)
   await reconnect(world)
@@ -33,13 +33,13 @@ test('a leader keeps waiting for slow entries after a single reconnect', async (
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
 })
 
-test('a leader stays if only a minority is blocked', async () => {
+test('the leader does not step down if only a minority is blocked', async () => {
   await using world = await withBlocked('c')
   for (let i = 0; i < 3; i++) await reconnect(world)
   expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
 })
 
-test('a leader stays if its followers make progress between reconnects', async () => {
+test('the leader does not step down if followers make progress between reconnects', async () => {
   await using world = await withBlocked('b', 'c')
   const { loses } = world
   await reconnect(world)

@@ -19,9 +19,9 @@ async function strangers(): Promise<World> {
   return world
 }
 
-describe('two clusters never become one', () => {
+describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
-    'a member of another one keeps its state when it is to be made a member (%s)',
+    'a node from another cluster keeps its state when it is added (%s)',
     async (type) => {
       await using world = await strangers()
       const [a, b] = [world.at('a'), world.at('b')]
@@ -36,7 +36,7 @@ describe('two clusters never become one', () => {
     },
   )
 
-  test('a pending change that adds a node of another cluster fails with the reason', async () => {
+  test('adding a node from another cluster fails with a descriptive error', async () => {
     await using world = await strangers()
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
@@ -47,7 +47,7 @@ describe('two clusters never become one', () => {
     })
   })
 
-  test('the node can join after it starts with an empty storage', async () => {
+  test('a node from another cluster can join after its storage is wiped', async () => {
     await using world = await strangers()
     const peer = { id: 'b', address: 'at-b' }
     const changed = watchOutcome(world.at('a').node.changeMembership([{ type: 'add-voter', peer }]))
@@ -60,7 +60,7 @@ describe('two clusters never become one', () => {
     expect(world.at('a').node.status().peers).toMatchObject([{ id: 'b', foreign: false }])
   })
 
-  test('a node that was down during the re-creation of its cluster does not join the new one', async () => {
+  test('a node that was down while its cluster was recreated does not join the new cluster', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     watchOutcome(world.at('a').node.propose(text('acknowledged')))
     await world.settle()
@@ -82,7 +82,7 @@ describe('two clusters never become one', () => {
     ])
   })
 
-  test('all members know the same cluster, also after a restart and after a snapshot', async () => {
+  test('all members keep the same cluster id across restarts and snapshots', async () => {
     await using world = await World.of(['a', 'b'], { snapshotEntries: 5, keepEntries: 0 })
     for (let n = 0; n < 8; n++) {
       watchOutcome(world.at('a').node.propose(text(`${n}`)))
@@ -121,8 +121,8 @@ describe('two clusters never become one', () => {
   })
 })
 
-describe('a storage belongs to one node', () => {
-  test('another node rejects it and changes nothing', async () => {
+describe('storage ownership', () => {
+  test("a node rejects another node's storage without modifying it", async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const { disk } = world.at('b').storage
     await world.at('b').node[Symbol.asyncDispose]()

@@ -34,7 +34,7 @@ async function restart(world: World, machine: DurableListMachine): Promise<Durab
 }
 
 describe('a durable state machine', () => {
-  test('keeps the snapshots, and the log is compacted up to them', async () => {
+  test('stores its own snapshots, which allow the log to be compacted', async () => {
     const { world, a } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -47,7 +47,7 @@ describe('a durable state machine', () => {
     ])
   })
 
-  test('starts at its newest snapshot, and applies the log after it', async () => {
+  test('restarts from its latest snapshot and replays the remaining log', async () => {
     const { world, a } = await single({ snapshotEntries: 8 })
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -62,7 +62,7 @@ describe('a durable state machine', () => {
     expect(again.machine.state).toEqual([...a.machine.state, '0'])
   })
 
-  test('is asked for the next snapshot after twice the bytes that it wrote for the last', async () => {
+  test("is snapshotted again once the log grows by twice the last snapshot's size", async () => {
     const { world, a } = await single({ snapshotEntries: 0, snapshotBytes: 1_000 })
     await using _ = world
     const indexAfter = async (bytes: number): Promise<number> => {
@@ -75,7 +75,7 @@ describe('a durable state machine', () => {
     expect(await indexAfter(2_000)).toBe(5)
   })
 
-  test('is not asked for a snapshot while the log of the start is applied', async () => {
+  test('is not snapshotted during log replay at startup', async () => {
     const { world, a } = await single({ snapshotEntries: 0 })
     await using _ = world
     await proposeAll(world, 'a', 20)
@@ -88,7 +88,7 @@ describe('a durable state machine', () => {
     expect(taken?.position.index).toBeGreaterThan(20)
   })
 
-  test('gets a signal when the node stops during persist', async () => {
+  test('receives an abort signal if the node stops during persist', async () => {
     const { world, a } = await single()
     await using _ = world
     a.machine.persists.isShut = true
@@ -109,7 +109,7 @@ describe('a durable state machine', () => {
     await expect(a.node.stopped).resolves.toBe(a.machine.persists.failure)
   })
 
-  test('without the state that belongs to its log, the node does not start', async () => {
+  test('fails node startup if its state is missing', async () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -128,8 +128,8 @@ const NEEDS_DURABLE_MACHINE = {
   message: expect.stringContaining('pass that state machine as stateMachine'),
 }
 
-describe('a state that was in memory until now', () => {
-  test('is taken over from the storage, which then has no snapshot any more', async () => {
+describe('migration from an in-memory state machine', () => {
+  test('moves the snapshot from the storage to the durable state machine', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 2 })
     await proposeAll(world, 'a', 9)
     const before = world.at('a')
@@ -143,7 +143,7 @@ describe('a state that was in memory until now', () => {
     expect(again.machine.state).toEqual(before.machine.state)
   })
 
-  test('cannot go back to memory: the node does not start without its snapshot', async () => {
+  test('cannot be reversed, because the storage no longer has a snapshot', async () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -176,7 +176,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.received).toEqual(['stored'])
   })
 
-  test('gets an interrupted transfer as one stream', async () => {
+  test('receives a resumed transfer as one continuous stream', async () => {
     const { world, c } = await lagging()
     await using _ = world
     let attempts = 0
@@ -188,7 +188,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('is told when a transfer is given up', async () => {
+  test('gets a stream error when a transfer is abandoned', async () => {
     const { world, c } = await lagging({ partialSnapshotTicks: 20 })
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -205,7 +205,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.events.filter(({ type }) => type === 'node-failed')).toEqual([])
   })
 
-  test('is told when the node stops during a transfer', async () => {
+  test('gets a stream error when the node stops during a transfer', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -217,7 +217,7 @@ describe('a follower with a durable state machine', () => {
     await expect(c.node.stopped).resolves.toBe(null)
   })
 
-  test('takes its own snapshot only after an unfinished one was given up', async () => {
+  test('discards a partially received snapshot before taking its own', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -231,7 +231,7 @@ describe('a follower with a durable state machine', () => {
   })
 })
 
-test('recoverCluster asks a durable state machine for the newest snapshot', async () => {
+test('recoverCluster loads the latest snapshot from a durable state machine', async () => {
   const { world, a } = await single()
   await using _ = world
   await proposeAll(world, 'a', 9)

@@ -26,14 +26,14 @@ function dropReceipts(world: World, id: string): void {
   }
 }
 
-describe('a proposal at a follower outlives the leader, and is applied once', () => {
+describe('a forwarded proposal during failover', () => {
   test.each<[string, (message: Message) => boolean]>([
     ['it never arrived', ({ type }) => type === 'propose'],
     ['it was appended, and the reply was lost', ({ from }) => from === 'a'],
     ['it was appended and not replicated', ({ type }) => type === 'append-entries'],
-    ['it was committed, and the follower heard nothing', fromLeaderToB],
+    ['it was committed without the follower being notified', fromLeaderToB],
     ['it was replicated, and not committed', ({ type }) => type === 'append-entries-reply'],
-  ])('if %s', async (_, loses) => {
+  ])('is applied exactly once if %s', async (_, loses) => {
     await using world = await World.of(ids)
     world.loses = loses
     const outcome = propose(world, 'b', 'x')
@@ -46,7 +46,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     for (const id of ids) expect(world.at(id).machine.state).toEqual(['x'])
   })
 
-  test('after the election timeout, if the leader is only silent; so does a read', async () => {
+  test('completes along with pending reads after an unresponsive leader times out', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcomes = [propose(world, 'b', 'x'), watchOutcome(world.at('c').node.read())]
@@ -55,7 +55,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     expect(world.at('c').machine.state).toEqual(['x'])
   })
 
-  test('although others have proposed the same bytes', async () => {
+  test('is applied exactly once even if other nodes propose identical commands', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type, from }) => type === 'propose' && from === 'b'
     const outcomes = ['b', 'a', 'c'].map((id) => propose(world, id, 'x'))
@@ -66,7 +66,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     )
   })
 
-  test('although the next leader has a receipt from before a restart of the follower', async () => {
+  test('is not confused with a receipt from before the follower restarted', async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')
@@ -81,7 +81,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     expect(outcome.value()).toMatchObject({ result: 'after is number 2' })
   })
 
-  test('although a leader in between lacked it, and the one after commits it (Fig. 8)', async () => {
+  test('is applied exactly once if one leader lacks it and the next commits it (Fig. 8)', async () => {
     await using world = await World.of([...ids, 'd', 'e'])
     world.loses = ({ from, to }) => from === 'a' && to !== 'e'
     const outcome = propose(world, 'b', 'x')
@@ -98,7 +98,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     expect(world.at('b').machine.state).toEqual(['x'])
   })
 
-  test('in the order of the proposals', async () => {
+  test('keeps its order relative to other proposals', async () => {
     await using world = await World.of(ids)
     for (const lost of ['propose', 'append-entries']) {
       world.loses = ({ type }) => type === lost
@@ -117,7 +117,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
     ])
   })
 
-  test('although its first message arrives when the old leader leads again', async () => {
+  test('is applied exactly once if the first attempt arrives after the old leader is re-elected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'propose'
     propose(world, 'b', 'x')
@@ -132,7 +132,7 @@ describe('a proposal at a follower outlives the leader, and is applied once', ()
   })
 })
 
-test('a proposal whose caller has given up is not proposed again', async () => {
+test('a cancelled proposal is not retried', async () => {
   await using world = await World.of(ids, { requestTimeoutTicks: 3 })
   world.loses = ({ type }) => type === 'append-entries'
   const { node } = world.at('b')
@@ -155,7 +155,7 @@ test('a proposal whose caller has given up is not proposed again', async () => {
   expect(world.at('b').machine.state).toEqual([])
 })
 
-describe('OUTCOME_UNKNOWN remains, and nothing is proposed again', () => {
+describe('a forwarded proposal that cannot be retried safely', () => {
   async function expectUnknown(world: World, between: () => Promise<unknown>): Promise<void> {
     world.loses = fromLeaderToB
     const outcome = propose(world, 'b', 'x')
@@ -167,29 +167,29 @@ describe('OUTCOME_UNKNOWN remains, and nothing is proposed again', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   }
 
-  test('if the new leader has lost the receipt in a restart', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader lost the receipt in a restart', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, () => world.restart('c'))
   })
 
-  test('if the new leader is of a version without receipts', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader does not support receipts', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, async () => dropReceipts(world, 'b'))
   })
 
-  test('if the new leader got the entry without its receipt', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader received the entry without its receipt', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'c')
     await expectUnknown(world, async () => {})
   })
 
-  test('if the entry arrives in a snapshot', async () => {
+  test('fails with OUTCOME_UNKNOWN if the entry arrives in a snapshot', async () => {
     await using world = await World.of(ids, { keepEntries: 0 })
     await expectUnknown(world, () => Promise.all([world.at('c').node.snapshot(), world.settle()]))
     expect(world.streams).toMatchObject([{ to: 'b' }])
   })
 
-  test('if the old leader sent no receipts, since it may append the batch in a later term', async () => {
+  test('fails with OUTCOME_UNKNOWN if the old leader does not support receipts', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')
@@ -202,7 +202,7 @@ describe('OUTCOME_UNKNOWN remains, and nothing is proposed again', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('an election timeout after the same leader is back, if it is of an earlier version', async () => {
+  test('fails with OUTCOME_UNKNOWN one election timeout after an older-version leader reconnects', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

@@ -17,8 +17,8 @@ async function expectFailed(world: World, id: string, cause: unknown): Promise<v
   expect(refusal).toMatchObject({ code: 'STOPPED', cause })
 }
 
-describe('a failed write stops the node', () => {
-  test('with the reason, and sends no message that depended on it', async () => {
+describe('write failures', () => {
+  test('the node stops with the error and sends no messages that depend on the write', async () => {
     await using world = await World.of(ids)
     world.at('b').storage.appends.failure = broken
     const before = world.sent.length
@@ -42,7 +42,7 @@ describe('a failed write stops the node', () => {
     await expectFailed(world, 'a', broken)
   })
 
-  test('all pending requests are rejected with the reason', async () => {
+  test('all pending requests are rejected with the write error as the cause', async () => {
     await using world = await World.of(ids)
     const { node, storage } = world.at('a')
     world.isolate('a')
@@ -73,7 +73,7 @@ describe('a failed write stops the node', () => {
     expect(storage.disk.entries.some(({ type }) => type === 'command')).toBe(false)
   })
 
-  test('a request for a snapshot that cannot be written is rejected', async () => {
+  test('a snapshot request is rejected if the write fails', async () => {
     await using world = await World.of(['a'])
     const { node, storage } = world.at('a')
     watchOutcome(node.propose(text('x')))
@@ -85,7 +85,7 @@ describe('a failed write stops the node', () => {
     expect(outcome.error()).toMatchObject({ code: 'STOPPED', cause: broken })
   })
 
-  test('a failed write of a snapshot stops the node', async () => {
+  test('a failed snapshot write stops the node', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5 })
     world.at('a').storage.snapshotWrites.failure = broken
     for (let i = 0; i < 5; i++) watchOutcome(world.at('a').node.propose(text(`${i}`)))
@@ -93,7 +93,7 @@ describe('a failed write stops the node', () => {
     await expectFailed(world, 'a', broken)
   })
 
-  test('also if it was requested', async () => {
+  test('a failed write of a manually requested snapshot stops the node', async () => {
     await using world = await World.of(['a'])
     world.at('a').storage.snapshotWrites.failure = broken
     const outcome = watchOutcome(world.at('a').node.snapshot())
@@ -114,14 +114,14 @@ describe('a failed write stops the node', () => {
   })
 })
 
-describe('a state machine that throws stops the node', () => {
+describe('state machine failures', () => {
   async function start(prepare: (machine: ListMachine) => void): Promise<World> {
     const world = await World.of(['a'])
     prepare(world.at('a').machine)
     return world
   }
 
-  test('synchronously', async () => {
+  test('the node stops if apply throws', async () => {
     await using world = await start((machine) => {
       machine.failure = broken
     })
@@ -131,7 +131,7 @@ describe('a state machine that throws stops the node', () => {
     await expectFailed(world, 'a', broken)
   })
 
-  test('asynchronously', async () => {
+  test('the node stops if apply rejects', async () => {
     await using world = await start((machine) => {
       machine.isAsync = true
       machine.applies.failure = broken
@@ -145,7 +145,7 @@ describe('a state machine that throws stops the node', () => {
   test.each([
     ['too few', 0],
     ['too many', 2],
-  ])('or returns %s results', async (_, count) => {
+  ])('the node stops if apply returns %s results', async (_, count) => {
     await using world = await start((machine) => {
       machine.apply = () => Array<string>(count).fill('answer')
     })
@@ -156,8 +156,8 @@ describe('a state machine that throws stops the node', () => {
   })
 })
 
-describe('entries that are read from the disk for a follower', () => {
-  test('may be replaced by another leader meanwhile, which is no error', async () => {
+describe('reading entries from disk for a follower', () => {
+  test('tolerates a new leader overwriting the entries during the read', async () => {
     await using world = await World.of(ids)
     // The log grows without followers, and after a restart its entries are only on disk.
     world.isolate('a')
@@ -182,7 +182,7 @@ describe('entries that are read from the disk for a follower', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('must exist while a follower needs them', async () => {
+  test('stops the node if required entries are missing', async () => {
     await using world = await World.of(ids, { maxWindowBytes: 0 })
     world.isolate('c')
     watchOutcome(world.at('a').node.propose(text('x')))
@@ -195,15 +195,15 @@ describe('entries that are read from the disk for a follower', () => {
   })
 })
 
-describe('a node that cannot start', () => {
-  test("rejects with the storage's own error", async () => {
+describe('startNode failures', () => {
+  test('propagates the storage error', async () => {
     await using world = new World()
     const storage = new TestStorage(new Disk())
     storage.load = () => Promise.reject(broken)
     await expect(world.start('a', { membership: voters('a'), storage })).rejects.toBe(broken)
   })
 
-  test('rejects an invalid option by name', async () => {
+  test('names the invalid option in the error', async () => {
     await using world = new World()
     await expect(world.start('a', { electionTicks: 0 })).rejects.toThrow(/electionTicks/)
     await expect(world.start('a', { heartbeatTicks: 10 })).rejects.toThrow(/heartbeatTicks/)

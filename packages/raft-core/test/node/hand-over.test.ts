@@ -14,8 +14,8 @@ async function close(world: World, id: string): Promise<number> {
   return ticks
 }
 
-describe('a leader that is closed', () => {
-  test('has a successor without a tick, and completes the proposals that it took', async () => {
+describe('closing a leader', () => {
+  test('transfers leadership immediately and completes accepted proposals', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     const taken = watchOutcome(world.at('a').node.propose(text('x')))
     expect(await close(world, 'a')).toBe(0)
@@ -25,7 +25,7 @@ describe('a leader that is closed', () => {
     expect(world.at('c').machine.state).toEqual(['x', 'y'])
   })
 
-  test('refuses requests meanwhile, and may be closed twice', async () => {
+  test('rejects new requests and is idempotent', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     const { node } = world.at('a')
     const first = node[Symbol.asyncDispose]()
@@ -33,21 +33,21 @@ describe('a leader that is closed', () => {
     await Promise.all([first, close(world, 'a')])
   })
 
-  test('turns to another voter if the first is silent', async () => {
+  test('tries another voter if the first is unresponsive', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     world.isolate('b')
     expect(await close(world, 'a')).toBe(3)
     expect(world.at('c').node.status().role).toBe('leader')
   })
 
-  test('gives up after three heartbeats if it is the last', async () => {
+  test('abandons the transfer after three heartbeats if no other node is running', async () => {
     await using world = await World.of(['a', 'b'], OPTIONS)
     expect(await close(world, 'b')).toBe(0)
     expect(await close(world, 'a')).toBe(3)
   })
 
   test.each(['timeout-now', 'request-vote-reply'])(
-    'gives up after an election timeout if every %s is lost',
+    'abandons the transfer after an election timeout if every %s is lost',
     async (lost) => {
       await using world = await World.of(['a', 'b', 'c'], OPTIONS)
       world.loses = ({ type }) => type === lost
@@ -55,7 +55,7 @@ describe('a leader that is closed', () => {
     },
   )
 
-  test('ends if its disk fails meanwhile', async () => {
+  test('completes even if the disk fails during the transfer', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     const { node, storage } = world.at('a')
     storage.appends.failure = new Error('EIO')

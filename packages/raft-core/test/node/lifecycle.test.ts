@@ -17,7 +17,7 @@ describe('watch', () => {
     return { seen, done }
   }
 
-  test('yields the status now and after every change of role, leader, term or membership', async () => {
+  test('yields the current status, then every role, leader, term or membership change', async () => {
     await using world = new World()
     for (const id of ids) await world.start(id, { membership: voters(...ids) })
     const { seen } = follow(world, 'b')
@@ -34,7 +34,7 @@ describe('watch', () => {
     expect(seen).toHaveLength(count)
   })
 
-  test('a slow reader skips to the newest', async () => {
+  test('yields only the latest status to a slow consumer', async () => {
     await using world = await World.of(ids)
     const changes = world.at('a').node.watch()[Symbol.asyncIterator]()
     await changes.next()
@@ -44,7 +44,7 @@ describe('watch', () => {
     await changes.return?.()
   })
 
-  test("ends when the node stops, and with the signal's reason when that aborts", async () => {
+  test('completes when the node stops, and throws when the signal aborts', async () => {
     await using world = await World.of(ids)
     const reason = new Error('enough')
     const controller = new AbortController()
@@ -61,7 +61,7 @@ describe('watch', () => {
 })
 
 describe('transferLeadership', () => {
-  test('resolves when another node is leader, and proposals made meanwhile are not lost', async () => {
+  test('resolves once another node is leader, without losing concurrent proposals', async () => {
     await using world = await World.of(ids)
     const transfer = watchOutcome(world.at('a').node.transferLeadership('c'))
     const proposal = watchOutcome(world.at('a').node.propose(text('x')))
@@ -72,21 +72,21 @@ describe('transferLeadership', () => {
     expect(proposal.state()).toBe('done')
   })
 
-  test('NOT_LEADER: with the leader, on a node that does not lead', async () => {
+  test('rejects with NOT_LEADER and a leader hint on a follower', async () => {
     await using world = await World.of(ids)
     const transfer = watchOutcome(world.at('b').node.transferLeadership('c'))
     await world.settle()
     expect(transfer.error()).toMatchObject({ code: 'NOT_LEADER', leader: 'a' })
   })
 
-  test.each([['z'], ['a']])('UNAVAILABLE: %s cannot take over', async (heir) => {
+  test.each([['z'], ['a']])('rejects with UNAVAILABLE for the invalid target %s', async (heir) => {
     await using world = await World.of(ids)
     const transfer = watchOutcome(world.at('a').node.transferLeadership(heir))
     await world.settle()
     expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE' })
   })
 
-  test('UNAVAILABLE: the transferee did not become leader, and proposals are accepted again', async () => {
+  test('rejects with UNAVAILABLE and resumes proposals if the target is not elected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'timeout-now'
     const transfer = watchOutcome(world.at('a').node.transferLeadership('b'))
@@ -98,7 +98,7 @@ describe('transferLeadership', () => {
     expect(proposal.state()).toBe('done')
   })
 
-  test('it does not resolve while no leader is known', async () => {
+  test('stays pending while no leader is known', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     // Node a steps down, but never finds out which node was elected.
@@ -129,7 +129,7 @@ describe('transferLeadership', () => {
     return { world, transfer }
   }
 
-  test('UNAVAILABLE: another node than the transferee became leader', async () => {
+  test('rejects with UNAVAILABLE if a different node is elected', async () => {
     const { world, transfer } = await lostOnTheWay()
     await using _ = world
     world.heal()
@@ -138,7 +138,7 @@ describe('transferLeadership', () => {
     expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE', leader: 'c' })
   })
 
-  test('UNAVAILABLE: leadership was lost, and no new leader is known', async () => {
+  test('rejects with UNAVAILABLE if leadership is lost and no new leader is known', async () => {
     const { world, transfer } = await lostOnTheWay()
     await using _ = world
     await world.tick(70, ['a'])
@@ -173,7 +173,7 @@ describe('dispose', () => {
     expect(proposal.error()).toMatchObject({ code: 'STOPPED' })
   })
 
-  test('later requests are rejected: STOPPED', async () => {
+  test('makes later requests fail with STOPPED', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     await node[Symbol.asyncDispose]()
@@ -187,7 +187,7 @@ describe('dispose', () => {
   })
 })
 
-describe('time', () => {
+describe('timing', () => {
   test('after a pause, received messages are handled before the election timeout', async () => {
     await using world = await World.of(ids, { preVote: false, checkQuorum: false })
     const { term } = world.at('b').node.status()
@@ -213,7 +213,7 @@ describe('time', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a long backlog is applied in bounded batches, in order, each command once', async () => {
+  test('a large backlog is applied in bounded batches, in order and exactly once', async () => {
     await using world = await World.of(['a'], { maxApplyBytes: 500 })
     const { machine, node } = world.at('a')
     machine.isAsync = true

@@ -37,7 +37,7 @@ function worldWith(snapshot: (this: ListMachine) => unknown): Promise<World> {
 }
 
 test.each(Object.entries(LIVE))(
-  'commands wait for a snapshot that is a %s',
+  'commands are blocked during a snapshot implemented as a %s',
   async (_, snapshot) => {
     await using world = await worldWith(snapshot)
     expect(await proposeDuringSnapshot(world)).toEqual(['x'])
@@ -54,7 +54,7 @@ test('commands do not wait for a snapshot that has captured the state', async ()
   expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
 })
 
-test('a returned generator reads the state before a slow storage asks for it', async () => {
+test('a returned generator starts immediately, even if the storage is slow', async () => {
   await using world = await worldWith(function () {
     return (async function* (machine) {
       yield encoded(machine)
@@ -72,7 +72,7 @@ test('a returned generator reads the state before a slow storage asks for it', a
   expect(machine.state).toEqual(['x', 'y'])
 })
 
-test.each([[['text']], [{ count: 1 }]])('%j is not stored as a snapshot', async (result) => {
+test.each([[['text']], [{ count: 1 }]])('rejects %j as snapshot data', async (result) => {
   await using world = await worldWith(() => result)
   const { node, storage } = world.at('a')
   await Promise.allSettled([node.snapshot(), world.settle()])

@@ -39,14 +39,14 @@ describe('changeMembership', () => {
     expect(world.at('d').node.status().membership.voters).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  test('NOT_LEADER: with the leader, on a node that does not lead', async () => {
+  test('rejects with NOT_LEADER and a leader hint on a follower', async () => {
     await using world = await World.of(ids)
     const outcome = watchOutcome(world.at('b').node.changeMembership([remove('c')]))
     await world.settle()
     expect(outcome.error()).toMatchObject({ code: 'NOT_LEADER', leader: 'a' })
   })
 
-  test('MEMBERSHIP_CHANGE_PENDING: another change is in progress, and this one has no effect', async () => {
+  test('rejects with MEMBERSHIP_CHANGE_PENDING while another change is in progress', async () => {
     await using world = await World.of(ids)
     world.isolate('b', 'c')
     const first = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -57,14 +57,14 @@ describe('changeMembership', () => {
     expect(world.at('a').node.status().membership.voters).not.toContain('e')
   })
 
-  test('MEMBERSHIP_CHANGE_REFUSED: the change is invalid', async () => {
+  test('rejects an invalid change with MEMBERSHIP_CHANGE_REFUSED', async () => {
     await using world = await World.of(ids)
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('b')]))
     await world.settle()
     expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
   })
 
-  test('MEMBERSHIP_CHANGE_REFUSED: expectedIndex is outdated', async () => {
+  test('rejects a stale expectedIndex with MEMBERSHIP_CHANGE_REFUSED', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const { membershipIndex: expectedIndex } = node.status()
@@ -76,7 +76,7 @@ describe('changeMembership', () => {
     expect(second.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
   })
 
-  test('OUTCOME_UNKNOWN: leadership changed before it was complete', async () => {
+  test('rejects with OUTCOME_UNKNOWN if the leader changes first', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -88,7 +88,7 @@ describe('changeMembership', () => {
     expect(world.at('a').node.status().membership.voters).toEqual(ids)
   })
 
-  test('OUTCOME_UNKNOWN: no majority committed it within the request timeout', async () => {
+  test('rejects with OUTCOME_UNKNOWN if the change does not commit in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5 })
     world.isolate('a')
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -98,7 +98,7 @@ describe('changeMembership', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
-  test('STOPPED: the node was disposed while it waited', async () => {
+  test('rejects with STOPPED if the node is disposed first', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -108,7 +108,7 @@ describe('changeMembership', () => {
     expect(outcome.error()).toMatchObject({ code: 'STOPPED' })
   })
 
-  test('aborting ends the wait, not the change', async () => {
+  test('aborting rejects the call but does not cancel the change', async () => {
     await using world = await World.of(ids)
     world.isolate('b', 'c')
     const controller = new AbortController()
@@ -126,7 +126,7 @@ describe('changeMembership', () => {
     expect(world.at('b').node.status().membership.voters).toEqual(['a', 'b'])
   })
 
-  test('the change of a leader that removes itself resolves, and another node becomes leader', async () => {
+  test('resolves when the leader removes itself, and another node is elected', async () => {
     await using world = await World.of(ids)
     const outcome = watchOutcome(world.at('a').node.changeMembership([remove('a')]))
     await world.tick(3)
@@ -135,7 +135,7 @@ describe('changeMembership', () => {
     expect(['b', 'c'].map((id) => world.at(id).node.status().role)).toContain('leader')
   })
 
-  test('reads that wait for a dead member are served after its removal', async () => {
+  test('removing a dead member unblocks pending reads', async () => {
     await using world = await World.of(['a', 'b'])
     world.isolate('b')
     const read = watchOutcome(world.at('a').node.read())

@@ -6,7 +6,7 @@ const ids = ['a', 'b', 'c']
 const roles = (world: World) => ids.map((id) => world.at(id).node.status().role)
 
 describe('forgetLeader', () => {
-  test('allows an election before the election timeout of the other followers', async () => {
+  test('allows an election before the other followers time out', async () => {
     await using world = await World.of(ids)
     await world.tick(1)
     world.isolate('a')
@@ -15,13 +15,13 @@ describe('forgetLeader', () => {
     expect(await settled(world, world.at('b').node.forgetLeader())).toBe(false)
   })
 
-  test('a leader has no leader to forget', async () => {
+  test('is a no-op on the leader', async () => {
     await using world = await World.of(ids)
     expect(await settled(world, world.at('a').node.forgetLeader())).toBe(false)
     expect(roles(world)).toEqual(['leader', 'follower', 'follower'])
   })
 
-  test('with an aborted signal has no effect', async () => {
+  test('has no effect if the signal is already aborted', async () => {
     await using world = await World.of(ids)
     await world.tick(1)
     const signal = AbortSignal.abort(new Error('no'))
@@ -31,7 +31,7 @@ describe('forgetLeader', () => {
 })
 
 describe('reconfigure', () => {
-  test('resolves with all options, which take effect at once', async () => {
+  test('applies changes immediately and resolves with all options', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const options = await settled(world, node.reconfigure({ maxCommandBytes: 3 }))
@@ -39,7 +39,7 @@ describe('reconfigure', () => {
     await expect(node.propose(text('four'))).rejects.toMatchObject({ code: 'PROPOSAL_TOO_LARGE' })
   })
 
-  test('a shorter election timeout elects sooner', async () => {
+  test('a shorter election timeout triggers an earlier election', async () => {
     await using world = await World.of(ids)
     for (const id of ['b', 'c'])
       await settled(world, world.at(id).node.reconfigure({ electionTicks: 3 }))
@@ -49,7 +49,7 @@ describe('reconfigure', () => {
     expect(world.at('b').node.status().term).toBeGreaterThan(2)
   })
 
-  test('fewer heartbeats', async () => {
+  test('changes the heartbeat interval', async () => {
     await using world = await World.of(ids)
     await settled(world, world.at('a').node.reconfigure({ heartbeatTicks: 5 }))
     await world.tick(5)
@@ -58,13 +58,13 @@ describe('reconfigure', () => {
     expect(only(world.sent, 'heartbeat').length - before).toBe(4)
   })
 
-  test('a new tick length replaces the timer', async () => {
+  test('restarts the timer when tickMs changes', async () => {
     await using world = await World.of(['a'])
     await settled(world, world.at('a').node.reconfigure({ tickMs: 10 }))
     expect(world.timers('a')).toEqual([10])
   })
 
-  test('smaller limits reject new requests, not pending ones', async () => {
+  test('lower limits apply only to new requests', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const { node } = world.at('a')
@@ -76,7 +76,7 @@ describe('reconfigure', () => {
     expect(waiting.map(({ state }) => state())).toEqual(['waiting', 'waiting', 'waiting'])
   })
 
-  test('the threshold for snapshots', async () => {
+  test('changes the snapshot threshold', async () => {
     await using world = await World.of(['a'])
     await settled(world, world.at('a').node.reconfigure({ snapshotEntries: 1 }))
     await settled(world, world.at('a').node.propose(text('x')))
@@ -88,7 +88,7 @@ describe('reconfigure', () => {
     [{ reads: 'lease' }, 'reads'],
     [{ checkQuorum: false }, 'checkQuorum'],
     [{ id: 'z' }, 'id'],
-  ])('%j is refused by name, and nothing changes: RangeError', async (changes, name) => {
+  ])('rejects %j with a RangeError that names the option', async (changes, name) => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const outcome = watchOutcome(node.reconfigure(changes as never))
@@ -109,7 +109,7 @@ describe('reconfigure', () => {
     expect(await settled(world, node.propose(text('x')))).toMatchObject({ index: 3 })
   })
 
-  test('STOPPED: the node was disposed', async () => {
+  test('rejects with STOPPED after disposal', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     await node[Symbol.asyncDispose]()
@@ -118,8 +118,8 @@ describe('reconfigure', () => {
   })
 })
 
-describe('a cluster of one', () => {
-  test('is leader before the first tick, also after a restart', async () => {
+describe('a single-node cluster', () => {
+  test('has a leader before the first tick, even after a restart', async () => {
     await using world = new World()
     const { node } = await world.start('a', { membership: voters('a') })
     expect(node.status()).toMatchObject({ role: 'leader', term: 2 })
@@ -127,7 +127,7 @@ describe('a cluster of one', () => {
     expect(again.node.status()).toMatchObject({ role: 'leader', term: 3 })
   })
 
-  test('with leases, after a restart, waits for a lease that it may have granted', async () => {
+  test('waits for any earlier lease to expire after a restart', async () => {
     await using world = new World()
     const options = { membership: voters('a'), reads: 'lease' } as const
     expect((await world.start('a', options)).node.status().role).toBe('leader')
@@ -162,7 +162,7 @@ describe('a leader whose process was paused', () => {
     expect(outcome.value()).toMatchObject({ result: 'x is number 1' })
   })
 
-  test('rejects forwarded proposals meanwhile', async () => {
+  test('rejects forwarded proposals until its leadership is confirmed', async () => {
     await using world = await World.of(ids)
     world.tickMs = 100
     await world.tick(1)
@@ -180,8 +180,8 @@ describe('a leader whose process was paused', () => {
   })
 })
 
-describe('every queue is bounded', () => {
-  test('pending operations: UNAVAILABLE above the limit', async () => {
+describe('queue limits', () => {
+  test('rejects excess operations with UNAVAILABLE', async () => {
     await using world = await World.of(ids, { maxPendingOperations: 2 })
     const { node, storage } = world.at('a')
     watchOutcome(node.propose(text('x')))
@@ -201,7 +201,7 @@ describe('every queue is bounded', () => {
     await settled(world, node.transferLeadership('b'))
   })
 
-  test('pending messages: dropped above the limit', async () => {
+  test('drops messages beyond maxPendingMessages', async () => {
     await using world = await World.of(ids, { maxPendingMessages: 5 })
     const { onMessage } = world.receiver('b')
     const message = { type: 'read-index', from: 'a', to: 'b', term: 2 } as const
@@ -210,7 +210,7 @@ describe('every queue is bounded', () => {
     expect(only(world.sent, 'read-index-reply')).toHaveLength(5)
   })
 
-  test('bytes of pending commands: PROPOSAL_DROPPED above the limit, but one always fits', async () => {
+  test('rejects proposals beyond the byte limit with PROPOSAL_DROPPED, unless the queue is empty', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 100 })
     world.isolate('b')
     const { node } = world.at('b')
@@ -243,7 +243,7 @@ describe('every queue is bounded', () => {
     expect(reply!.first.index).toBeGreaterThan(0)
   })
 
-  test('PROPOSAL_TOO_LARGE: a forwarded command exceeds the limit of the leader', async () => {
+  test("rejects a forwarded command above the leader's limit with PROPOSAL_TOO_LARGE", async () => {
     await using world = new World()
     for (const id of ids)
       await world.start(id, { membership: voters(...ids), maxCommandBytes: id === 'a' ? 10 : 99 })

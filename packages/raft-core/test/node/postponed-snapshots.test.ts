@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { text } from '../support/messages.ts'
 import { ListMachine, World } from '../support/world.ts'
 
-test('a snapshot waits while the state machine cannot take one, and commands do not', async () => {
+test('snapshots are deferred while canSnapshot is false, without blocking commands', async () => {
   const stateMachine = Object.assign(new ListMachine(), {
     canSnapshot: (): boolean => stateMachine.state.includes('y'),
   })
@@ -19,7 +19,7 @@ test('a snapshot waits while the state machine cannot take one, and commands do 
   expect(node.status().snapshotIndex).toBe(index)
 })
 
-test('nothing is applied between the preparation of a snapshot and the snapshot', async () => {
+test('no commands are applied between prepareSnapshot and snapshot', async () => {
   let finish: (() => void) | undefined
   const stateMachine = Object.assign(new ListMachine(), {
     prepareSnapshot: () => (finish ? undefined : new Promise<void>((done) => (finish = done))),

@@ -6,8 +6,8 @@ const ids = ['a', 'b', 'c']
 const propose = (world: World, id: string, words: string, signal?: AbortSignal) =>
   watchOutcome(world.at(id).node.propose(text(words), signal === undefined ? {} : { signal }))
 
-describe('propose: it happened', () => {
-  test('resolves with the log position and the result, after this node has applied it', async () => {
+describe('a successful proposal', () => {
+  test('resolves with the log position and result once it is applied locally', async () => {
     await using world = await World.of(ids)
     const outcome = propose(world, 'a', 'x')
     await world.settle()
@@ -40,7 +40,7 @@ describe('propose: it happened', () => {
     expect(outcomes.map(({ state }) => state())).toEqual(['done', 'done', 'done'])
   })
 
-  test('stays queued while the leader is at its limit', async () => {
+  test('stays queued while the leader applies backpressure', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     const outcomes = Array.from({ length: 20 }, (_, at) =>
       propose(world, at % 2 === 0 ? 'a' : 'b', `${at}`.padEnd(100, 'x')),
@@ -57,7 +57,7 @@ describe('propose: it happened', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(words)
   })
 
-  test('everything that is proposed in one turn shares one write', async () => {
+  test('is batched into one write with other proposals from the same iteration', async () => {
     await using world = await World.of(ids)
     world.at('a').storage.appends.isShut = true
     for (let i = 0; i < 100; i++) propose(world, 'a', `${i}`)
@@ -69,8 +69,8 @@ describe('propose: it happened', () => {
   })
 })
 
-describe('propose: it did not happen', () => {
-  test('PROPOSAL_TOO_LARGE: beyond maxCommandBytes', async () => {
+describe('a proposal that does not take effect', () => {
+  test('fails with PROPOSAL_TOO_LARGE if it exceeds maxCommandBytes', async () => {
     await using world = await World.of(['a'], { maxCommandBytes: 10 })
     const fits = propose(world, 'a', '0123456789')
     const large = propose(world, 'a', '0123456789+')
@@ -80,7 +80,7 @@ describe('propose: it did not happen', () => {
     expect(world.at('a').machine.state).toEqual(['0123456789'])
   })
 
-  test('PROPOSAL_DROPPED: no leader within the request timeout', async () => {
+  test('fails with PROPOSAL_DROPPED if no leader is elected in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 30 })
     world.isolate(...ids)
     await world.tick(25)
@@ -94,7 +94,7 @@ describe('propose: it did not happen', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual([])
   })
 
-  test('PROPOSAL_DROPPED: too many pending proposals', async () => {
+  test('fails with PROPOSAL_DROPPED if too many proposals are pending', async () => {
     await using world = await World.of(ids, { maxPendingProposals: 3, requestTimeoutTicks: 50 })
     world.isolate('a')
     const waiting = ['1', '2', '3'].map((words) => propose(world, 'a', words))
@@ -115,7 +115,7 @@ describe('propose: it did not happen', () => {
     expect(later.state()).toBe('done')
   })
 
-  test('forwarded and answered proposals no longer count as pending', async () => {
+  test('completed forwarded proposals do not count towards the pending limit', async () => {
     await using world = await World.of(ids, { maxPendingProposals: 3 })
     for (let round = 0; round < 5; round++) {
       const outcomes = [1, 2, 3].map((n) => propose(world, 'b', `${round}.${n}`))
@@ -124,7 +124,7 @@ describe('propose: it did not happen', () => {
     }
   })
 
-  test('PROPOSAL_DROPPED: it was overwritten, and there was no room to keep its command', async () => {
+  test('fails with PROPOSAL_DROPPED if it is overwritten and was not retained for retry', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
     propose(world, 'a', 'again')
@@ -142,8 +142,8 @@ describe('propose: it did not happen', () => {
   })
 })
 
-describe('propose: perhaps it happened', () => {
-  test('OUTCOME_UNKNOWN: not committed within the request timeout, but perhaps later', async () => {
+describe('a proposal with an unknown outcome', () => {
+  test('fails with OUTCOME_UNKNOWN on timeout, and may still commit later', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5, electionTicks: 50 })
     world.isolate('a')
     const outcome = propose(world, 'a', 'x')
@@ -154,7 +154,7 @@ describe('propose: perhaps it happened', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   })
 
-  test('OUTCOME_UNKNOWN: the leader did not reply within the request timeout', async () => {
+  test('fails with OUTCOME_UNKNOWN if the leader does not reply in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5 })
     world.loses = ({ type }) => type === 'propose'
     const outcome = propose(world, 'b', 'x')
@@ -162,7 +162,7 @@ describe('propose: perhaps it happened', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
-  test('OUTCOME_UNKNOWN: a snapshot replaced the log at its index', async () => {
+  test('fails with OUTCOME_UNKNOWN if a snapshot covers its index', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     world.isolate('a')
     const outcome = propose(world, 'a', 'lost?')
@@ -177,7 +177,7 @@ describe('propose: perhaps it happened', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
   })
 
-  test('STOPPED: the node was disposed while it waited', async () => {
+  test('fails with STOPPED if the node is disposed first', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = propose(world, 'a', 'x')
@@ -190,7 +190,7 @@ describe('propose: perhaps it happened', () => {
 })
 
 describe('propose: signals', () => {
-  test('an aborted signal proposes nothing', async () => {
+  test('does not propose if the signal is already aborted', async () => {
     await using world = await World.of(ids)
     const reason = new Error('no')
     const outcome = propose(world, 'a', 'x', AbortSignal.abort(reason))
@@ -214,7 +214,7 @@ describe('propose: signals', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('aborting only ends the wait for a forwarded proposal', async () => {
+  test('aborting rejects the call but does not cancel a forwarded proposal', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'append-entries-reply'
     const controller = new AbortController()
@@ -229,7 +229,7 @@ describe('propose: signals', () => {
   })
 })
 
-describe('propose: a proposal that its caller no longer wants', () => {
+describe('a proposal whose isWanted returns false', () => {
   test('is dropped while it waits for a leader', async () => {
     await using world = await World.of(ids)
     world.isolate(...ids)
@@ -247,7 +247,7 @@ describe('propose: a proposal that its caller no longer wants', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(['y'])
   })
 
-  test('is dropped while the leader is at its limit', async () => {
+  test('is dropped while the leader applies backpressure', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     world.loses = ({ type }) => type === 'append-entries-reply'
     propose(world, 'a', 'x'.repeat(400))
@@ -276,7 +276,7 @@ describe('forwarding', () => {
     expect(world.at('b').machine.state).toHaveLength(3)
   })
 
-  test('rejected proposals are forwarded again at the next tick, not at once', async () => {
+  test('retries rejected proposals on the next tick', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     world.loses = ({ type }) => type === 'append-entries-reply'
     propose(world, 'a', 'x'.repeat(400))

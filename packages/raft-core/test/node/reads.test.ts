@@ -12,7 +12,7 @@ const readingAs = (world: World, id: string, consistency: Consistency) =>
 
 describe('read', () => {
   test.each(ids)(
-    'on %s resolves after it has applied everything acknowledged before',
+    'resolves on node %s once all previously acknowledged writes are applied',
     async (id) => {
       await using world = await World.of(ids)
       const { machine } = world.at(id)
@@ -30,7 +30,7 @@ describe('read', () => {
     },
   )
 
-  test('all reads of one turn share one request', async () => {
+  test('batches reads from the same iteration into one request', async () => {
     await using world = await World.of(ids)
     const outcomes = Array.from({ length: 100 }, () => reading(world, 'b'))
     await world.settle()
@@ -38,7 +38,7 @@ describe('read', () => {
     expect(outcomes.every(({ state }) => state() === 'done')).toBe(true)
   })
 
-  test('repeats a lost request or reply', async () => {
+  test('retries after a lost request or reply', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index'
     const outcome = reading(world, 'b')
@@ -104,7 +104,7 @@ describe('read', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('UNAVAILABLE: a partitioned leader serves no read', async () => {
+  test('rejects with UNAVAILABLE on a partitioned leader', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 20 })
     world.isolate('a')
     const outcome = reading(world, 'a')
@@ -116,7 +116,7 @@ describe('read', () => {
     expect(outcome.error()).toMatchObject({ code: 'UNAVAILABLE' })
   })
 
-  test('UNAVAILABLE: no leader within the request timeout', async () => {
+  test('rejects with UNAVAILABLE if no leader is elected in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 20 })
     world.isolate(...ids)
     await world.tick(25)
@@ -125,7 +125,7 @@ describe('read', () => {
     expect(outcome.error()).toMatchObject({ code: 'UNAVAILABLE', leader: null })
   })
 
-  test('UNAVAILABLE: too many pending reads', async () => {
+  test('rejects with UNAVAILABLE if too many reads are pending', async () => {
     await using world = await World.of(ids, { maxPendingReads: 3, requestTimeoutTicks: 200 })
     world.isolate('a')
     const waiting = [1, 2, 3].map(() => reading(world, 'a'))
@@ -142,7 +142,7 @@ describe('read', () => {
     expect(later.state()).toBe('done')
   })
 
-  test('a signal ends the wait, before and while it waits', async () => {
+  test('rejects if the signal aborts before or during the read', async () => {
     await using world = await World.of(ids)
     const reason = new Error('enough')
     const never = reading(world, 'a', AbortSignal.abort(reason))
@@ -156,7 +156,7 @@ describe('read', () => {
     expect([never.error(), later.error()]).toEqual([reason, reason])
   })
 
-  test('STOPPED: the node was disposed while it waited', async () => {
+  test('rejects with STOPPED if the node is disposed first', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = reading(world, 'a')
@@ -167,7 +167,7 @@ describe('read', () => {
     await expect(world.at('a').node.read()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('reads that time out behind a hanging state machine are released', async () => {
+  test('releases timed-out reads when the state machine hangs', async () => {
     await using world = await World.of(['a'], { requestTimeoutTicks: 3, maxPendingReads: 10 })
     const { machine } = world.at('a')
     machine.isAsync = true
@@ -213,7 +213,7 @@ describe('read { atLeast }', () => {
     expect(outcome.value()).toBe(appliedIndex)
   })
 
-  test('with the index of the last read: monotonic reads across nodes', async () => {
+  test('provides monotonic reads across nodes when given the last read index', async () => {
     await using world = await World.of(ids)
     world.loses = ({ to, type }) => to === 'c' && type === 'append-entries'
     watchOutcome(world.at('a').node.propose(text('x')))
@@ -228,7 +228,7 @@ describe('read { atLeast }', () => {
     expect(second.value()).toBeGreaterThanOrEqual(first.value()!)
   })
 
-  test('UNAVAILABLE: this node did not apply the index within the request timeout', async () => {
+  test('rejects with UNAVAILABLE if the index is not applied in time', async () => {
     await using world = await World.of(ids, { requestTimeoutTicks: 5 })
     const outcome = readingAs(world, 'a', { atLeast: 1000 })
     await world.tick(4)
@@ -264,7 +264,7 @@ describe('read { maxLagMs }', () => {
     return world
   }
 
-  test('contacts the leader once, and then not until maxLagMs has passed', async () => {
+  test('contacts the leader at most once per maxLagMs', async () => {
     await using world = await clocked()
     const asked = () => only(world.sent, 'read-index').length
     readingAs(world, 'b', { maxLagMs: 250 })
@@ -283,7 +283,7 @@ describe('read { maxLagMs }', () => {
     expect(asked()).toBe(2)
   })
 
-  test('sees everything acknowledged before that time', async () => {
+  test('reflects all writes acknowledged more than maxLagMs ago', async () => {
     await using world = await clocked()
     reading(world, 'b')
     await world.settle()
@@ -305,7 +305,7 @@ describe('read { maxLagMs }', () => {
     expect(outcome.value()).toBeGreaterThanOrEqual(written.value()!.index)
   })
 
-  test('works without a leader for maxLagMs, then UNAVAILABLE', async () => {
+  test('succeeds without a leader for maxLagMs, then rejects with UNAVAILABLE', async () => {
     await using world = await clocked()
     reading(world, 'b')
     await world.settle()
@@ -327,7 +327,7 @@ describe('read { maxLagMs }', () => {
     'stale',
     null,
   ] as unknown as Consistency[])(
-    'an invalid consistency is a RangeError: %j',
+    'rejects the invalid consistency level %j with a RangeError',
     async (consistency) => {
       await using world = await World.of(ids)
       const outcome = readingAs(world, 'a', consistency)
@@ -338,7 +338,7 @@ describe('read { maxLagMs }', () => {
   )
 })
 
-describe('reads under a lease', () => {
+describe('lease reads', () => {
   const LEASES = { reads: 'lease', maxClockDrift: 0.2 } as const
 
   async function leased(): Promise<World> {
@@ -366,7 +366,7 @@ describe('reads under a lease', () => {
     ])
   })
 
-  test('after a pause beyond its lease, a leader confirms its leadership before it serves reads', async () => {
+  test('a leader whose lease expired during a pause reconfirms leadership before serving reads', async () => {
     await using world = await leased()
     world.isolate('a')
     await world.tick(40, ['b', 'c'])
@@ -397,7 +397,7 @@ describe('reads under a lease', () => {
     expect(served).toEqual([true, true, true, true, true, true, true, true, false, false])
   })
 
-  test('the lease is checked when the read is served, not when its turn began', async () => {
+  test('the lease is checked when the read is served, not at the start of the iteration', async () => {
     let sleep = (): void => {}
     const trace = (event: RaftEvent): void => {
       if (event.type === 'message-received' && event.node === 'a') sleep()
@@ -423,14 +423,14 @@ describe('reads under a lease', () => {
     expect(outcome.state()).toBe('waiting')
   })
 
-  test('forgetLeader is a TypeError with leases', async () => {
+  test('forgetLeader rejects with a TypeError when leases are enabled', async () => {
     await using world = await leased()
     await expect(world.at('b').node.forgetLeader()).rejects.toThrow(TypeError)
     expect(rounds(world)).toBeGreaterThan(0)
   })
 })
 
-describe('a leader serves what its state machine has applied', () => {
+describe('a leader serves reads from its applied state', () => {
   test('no read is served before the no-op is committed', async () => {
     await using world = await World.of(ids)
     const { machine } = world.at('b')

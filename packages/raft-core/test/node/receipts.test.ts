@@ -37,13 +37,13 @@ function open() {
   return { log, append, select: (from: number, to: number) => book.select(message(from, to)) }
 }
 
-test('a message carries the receipts of all batches that it has a part of', () => {
+test('a message carries a receipt for every batch that overlaps its entries', () => {
   const { append, select } = open()
   const [, second, third] = [append(1, 1, 2), append(1, 3, 3), append(1, 6, 2), append(1, 8, 1)]
   expect(select(5, 7)).toEqual({ completeFrom: 1, batches: [second, third] })
 })
 
-test('the receipts of truncated entries give way, also to those of an earlier term', () => {
+test('receipts for truncated entries are replaced, even by receipts from an earlier term', () => {
   const { append, select } = open()
   const kept = append(1, 1, 1)
   append(3, 2, 1)
@@ -52,7 +52,7 @@ test('the receipts of truncated entries give way, also to those of an earlier te
   expect(select(1, 5)).toEqual({ completeFrom: 1, batches: [kept, replacing] })
 })
 
-test('a batch that begins in the compacted log is not passed off as never forwarded', () => {
+test('a partially compacted batch is not reported as never forwarded', () => {
   const { log, append, select } = open()
   append(1, 1, 3)
   log.firstIndex = 2
@@ -60,7 +60,7 @@ test('a batch that begins in the compacted log is not passed off as never forwar
   expect(select(2, 5)).toEqual({ completeFrom: 4, batches: [next] })
 })
 
-test('the oldest receipts are dropped, and the message says so', () => {
+test('evicting the oldest receipts advances completeFrom', () => {
   const { append, select } = open()
   for (let index = 1; index <= 5_000; index++) append(1, index, 1)
   const { completeFrom, batches } = select(1, 5_001)

@@ -37,7 +37,7 @@ describe('recoverCluster', () => {
     })
   })
 
-  test('the node is leader at once, has applied the whole log, and accepts proposals', async () => {
+  test('the recovered node becomes leader immediately, applies its log and accepts proposals', async () => {
     const disk = survivor()
     await recover(disk)
     await using world = new World()
@@ -50,7 +50,7 @@ describe('recoverCluster', () => {
     expect(proposal.value()).toMatchObject({ result: 'more is number 5' })
   })
 
-  test('new members with empty storages can take part from the start', async () => {
+  test('the new cluster can include members with empty storage', async () => {
     const disk = survivor()
     await recover(disk, { members: ['a', 'd', 'e'].map(peer) })
     await using world = new World()
@@ -74,7 +74,7 @@ describe('recoverCluster', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 1_000_005 })
   })
 
-  test('a snapshot ahead of the log replaces it first', async () => {
+  test('resets the log if the snapshot is ahead of it', async () => {
     const disk = survivor()
     const meta = {
       position: { term: 4, index: 50 },
@@ -99,24 +99,30 @@ describe('recoverCluster', () => {
   })
 })
 
-describe('recoverCluster refuses and changes nothing', () => {
+describe('recoverCluster validation', () => {
   const cases: [string, () => Disk, Parameters<typeof recover>[1], RegExp][] = [
-    ['entries of uncertain fate', survivor, { commitUncertain: false }, /entries 4 to 5/],
-    ['a storage that never ran', () => new Disk(), {}, /never belonged to a member/],
-    ['the storage of a stranger', survivor, { id: 'x', members: [peer('x')] }, /x is not a member/],
-    ['members without the survivor', survivor, { members: [peer('d')] }, /must contain a/],
-    ['an old member', survivor, { members: [peer('a'), peer('b')] }, /b was a member/],
+    ['possibly uncommitted entries', survivor, { commitUncertain: false }, /entries 4 to 5/],
+    ['an empty storage', () => new Disk(), {}, /never belonged to a member/],
+    ["a non-member's storage", survivor, { id: 'x', members: [peer('x')] }, /x is not a member/],
+    ['a member list without the survivor', survivor, { members: [peer('d')] }, /must contain a/],
+    ['a reused member id', survivor, { members: [peer('a'), peer('b')] }, /b was a member/],
   ]
 
-  test.each(cases)('%s', async (_, makeDisk, options, why) => {
-    const disk = makeDisk()
-    const before = disk.load()
-    const refusal = await recover(disk, options).catch((error: unknown) => error)
-    expect(refusal).toMatchObject({ code: 'RECOVERY_REFUSED', message: expect.stringMatching(why) })
-    expect(disk.load()).toEqual(before)
-  })
+  test.each(cases)(
+    'rejects %s without modifying the storage',
+    async (_, makeDisk, options, why) => {
+      const disk = makeDisk()
+      const before = disk.load()
+      const refusal = await recover(disk, options).catch((error: unknown) => error)
+      expect(refusal).toMatchObject({
+        code: 'RECOVERY_REFUSED',
+        message: expect.stringMatching(why),
+      })
+      expect(disk.load()).toEqual(before)
+    },
+  )
 
-  test('the id of a node that was removed before', async () => {
+  test('rejects the id of a previously removed node', async () => {
     const disk = survivor()
     await recover(disk)
     await expect(recover(disk, { members: [peer('a'), peer('c')] })).rejects.toMatchObject({
@@ -124,7 +130,7 @@ describe('recoverCluster refuses and changes nothing', () => {
     })
   })
 
-  test('an inconsistent storage', async () => {
+  test('rejects an inconsistent storage', async () => {
     const disk = diskWith({ term: 2, terms: [2] })
     disk.append({
       reset: null,
@@ -134,7 +140,7 @@ describe('recoverCluster refuses and changes nothing', () => {
     await expect(recover(disk)).rejects.toThrow('entries were lost')
   })
 
-  test('one survivor that was itself removed', async () => {
+  test('rejects a survivor that was removed from the cluster', async () => {
     const disk = diskWith({ term: 2, terms: [2] })
     const removal = { ...commands(3, 2)[0]!, type: 'membership' as const }
     const { encodeMembership } = await import('../../src/codec/index.ts')

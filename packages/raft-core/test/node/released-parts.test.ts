@@ -102,7 +102,7 @@ class ReleasedMachine {
   }
 }
 
-test('parts of the first release work unchanged', async () => {
+test('a storage and state machine written for the first release still work', async () => {
   const disk = new Disk()
   const state: ReleasedState = { index: 0, words: [] }
   const run = async (commands: readonly string[]): Promise<readonly number[]> => {

@@ -25,7 +25,7 @@ describe('a removed node', () => {
     expect(events.filter(({ type }) => type === 'node-removed')).toMatchObject([{ index: 3 }])
   })
 
-  test('that was down learns of its removal when it requests votes', async () => {
+  test('discovers a missed removal when it requests votes', async () => {
     await using world = await removedC({ isAway: true })
     await world.tick(40)
     expect(world.at('c').node.status().removed).toBe(false)
@@ -35,7 +35,7 @@ describe('a removed node', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
   })
 
-  test('learns it from any member, also after a restart and without pre-vote', async () => {
+  test('is notified by any member, even after a restart and without pre-vote', async () => {
     await using world = await removedC({ isAway: true })
     await world.restart('c', { preVote: false })
     await world.tick(40)
@@ -55,7 +55,7 @@ describe('a removed node', () => {
       expect(error).toMatchObject({ code: 'STOPPED', cause: { code: 'REMOVED' } })
   })
 
-  test('ends its watches with a status that has removed set', async () => {
+  test('emits a final status with removed set, then closes its watches', async () => {
     await using world = await removedC({ isAway: true })
     const seen: NodeStatus[] = []
     const watching = (async () => {

@@ -25,8 +25,8 @@ async function expectOnce(world: World): Promise<void> {
     expect(world.at(id).machine.state.filter((each) => each === 'x')).toEqual(['x'])
 }
 
-describe('a batch without a reply is sent again, and applied once', () => {
-  test('at the next tick after a reported loss', async () => {
+describe('an unacknowledged forwarded batch', () => {
+  test('is resent on the next tick after a reported loss', async () => {
     await using world = await World.of(ids)
     const outcome = await proposeLosing(world, isBatch)
     world.heal()
@@ -34,7 +34,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     expect(outcome.value()).toMatchObject({ result: 'x is number 1' })
   })
 
-  test('only after an election timeout without such a report', async () => {
+  test('is resent after an election timeout if no loss is reported', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x')))
@@ -44,7 +44,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('only after the reply to a probe if it is large, since it may be in transit', async () => {
+  test('is not resent until a probe confirms the loss, if it is large', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x'.repeat(5_000))))
@@ -56,7 +56,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     expect([outcome.state(), world.at('a').machine.state.length]).toEqual(['done', 1])
   })
 
-  test('ever more rarely while the losses go on', async () => {
+  test('is resent with exponential backoff while losses continue', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, isBatch)
     for (let tick = 0; tick < 14; tick++) {
@@ -66,7 +66,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     expect(copies(world).map(({ copy }) => copy?.number)).toEqual([1, 2, 3, 4])
   })
 
-  test('if the first copy was appended', async () => {
+  test('is applied only once if the first attempt was already appended', async () => {
     await using world = await World.of(ids)
     const outcome = await proposeLosing(world, toFollower)
     await world.tick(1)
@@ -75,7 +75,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('if the first copy arrives last', async () => {
+  test('is applied only once if the first attempt arrives last', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, isBatch)
     await expectOnce(world)
@@ -83,7 +83,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     await expectOnce(world)
   })
 
-  test('if the leader has dropped its receipt', async () => {
+  test('is applied only once if the leader evicted its receipt', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, toFollower)
     const batch = { ...copies(world)[0]!, from: 'c', commands: [text('other')] }
@@ -97,7 +97,7 @@ describe('a batch without a reply is sent again, and applied once', () => {
     await expectOnce(world)
   })
 
-  test('if the leader has restarted, and refuses what it had appended', async () => {
+  test('is applied only once if a restarted leader rejects the duplicate', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, toFollower)
     await world.restart('a')
@@ -108,8 +108,8 @@ describe('a batch without a reply is sent again, and applied once', () => {
   })
 })
 
-describe('a batch is not sent again', () => {
-  test('to a leader that would not recognize it', async () => {
+describe('batch retransmission', () => {
+  test('is disabled if the leader does not support deduplication', async () => {
     await using world = await World.of(ids)
     const handlers = world.receiver('b')
     const { onMessage } = handlers
@@ -125,7 +125,7 @@ describe('a batch is not sent again', () => {
     expect(copies(world)).toHaveLength(1)
   })
 
-  test('if no caller waits for it', async () => {
+  test('is skipped if no caller is waiting', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     let isWanted = true

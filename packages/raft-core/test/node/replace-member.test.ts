@@ -62,7 +62,7 @@ describe('replaceMember', () => {
     expect(outcome.value()?.voters).toEqual(['a', 'b', 'd'])
   })
 
-  test('OUTCOME_UNKNOWN: the new node did not reply within the request timeout', async () => {
+  test('rejects with OUTCOME_UNKNOWN if the new node does not respond in time', async () => {
     await using world = await missingC()
     await world.tick(1)
     watchOutcome(world.at('a').node.reconfigure({ requestTimeoutTicks: 12 }))
@@ -100,7 +100,7 @@ describe('replaceMember', () => {
   test.each([
     ['x', d, 'x is no member'],
     ['c', { id: 'b', address: '' }, 'promoted'],
-  ])('refuses to replace %s by %o', async (old, replacement) => {
+  ])('rejects replacing %s with %o', async (old, replacement) => {
     await using world = await missingC()
     const outcome = watchOutcome(world.at('b').node.replaceMember({ old, replacement }))
     await world.tick(3)
@@ -108,7 +108,7 @@ describe('replaceMember', () => {
   })
 })
 
-test('the status of a leader contains the progress of each peer', async () => {
+test("the leader's status includes each peer's replication progress", async () => {
   await using world = await missingC()
   world.at('b').storage.appends.isShut = true
   watchOutcome(world.at('a').node.propose(new Uint8Array(100)))
@@ -121,7 +121,7 @@ test('the status of a leader contains the progress of each peer', async () => {
   world.at('b').storage.appends.open()
 })
 
-test('and the progress of a snapshot transfer', async () => {
+test("the leader's status includes snapshot transfer progress", async () => {
   await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
   world.isolate('c')
   for (let i = 0; i < 9; i++) watchOutcome(world.at('a').node.propose(text(`${i}`)))

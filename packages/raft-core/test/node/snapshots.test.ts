@@ -23,8 +23,8 @@ class EndlessMachine extends ListMachine {
   }
 }
 
-describe('graceful shutdown does not wait for a snapshot', () => {
-  test('being taken', async () => {
+describe('graceful shutdown', () => {
+  test('aborts a snapshot that is being taken', async () => {
     const stateMachine = new EndlessMachine()
     await using world = await World.of(['a'], { stateMachine, snapshotEntries: 3 })
     await proposeAll(world, 'a', 3)
@@ -34,7 +34,7 @@ describe('graceful shutdown does not wait for a snapshot', () => {
     expect(world.at('a').storage.disk.snapshot).toBe(null)
   })
 
-  test('being restored at the start', async () => {
+  test('aborts a snapshot restore during startup', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 3, keepEntries: 0 })
     await proposeAll(world, 'a', 3)
     const { disk } = world.at('a').storage
@@ -79,7 +79,7 @@ describe('taking snapshots', () => {
     expect([before, world.at('a').node.status().snapshotIndex]).toEqual([0, 4])
   })
 
-  test('no snapshot is taken before the log is as long as the last one, also after a restart', async () => {
+  test("the next snapshot waits until the log reaches the previous snapshot's size, even after a restart", async () => {
     const options = { snapshotBytes: 1_000, keepEntries: 0 }
     await using world = await World.of(['a'], options)
     const indexAfter = async (bytes: number): Promise<number> => {
@@ -115,7 +115,7 @@ describe('taking snapshots', () => {
     expect(node.status().snapshotIndex).toBe(4)
   })
 
-  test('snapshotAgeMs 0 disables that', async () => {
+  test('snapshotAgeMs: 0 disables time-based snapshots', async () => {
     await using world = await World.of(['a'], { snapshotAgeMs: 0 })
     await proposeAll(world, 'a', 1)
     world.timeMs = 1e12
@@ -123,7 +123,7 @@ describe('taking snapshots', () => {
     expect(world.at('a').node.status().snapshotIndex).toBe(0)
   })
 
-  test('a snapshot is taken although an asynchronous state machine always has more to apply', async () => {
+  test('a busy asynchronous state machine does not starve snapshots', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, maxApplyBytes: 1 })
     const { machine, events } = world.at('a')
     machine.isAsync = true
@@ -131,7 +131,7 @@ describe('taking snapshots', () => {
     expect(events.find((event) => event.type === 'snapshot-taken')?.position.index).toBe(5)
   })
 
-  test('a snapshot that becomes due during another one is taken after it', async () => {
+  test('a snapshot that becomes due is deferred until the running snapshot completes', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 0 })
     const { storage, node } = world.at('a')
     storage.snapshotWrites.isShut = true
@@ -143,7 +143,7 @@ describe('taking snapshots', () => {
     expect(node.status().snapshotIndex).toBe(node.status().lastIndex)
   })
 
-  test('concurrent requests share the next snapshot, and without new entries the newest is returned', async () => {
+  test('concurrent requests share one snapshot, which is reused if there are no new entries', async () => {
     await using world = await World.of(['a'])
     const { node, storage, events } = world.at('a')
     const taken = (): number => events.filter(({ type }) => type === 'snapshot-taken').length
@@ -163,7 +163,7 @@ describe('taking snapshots', () => {
     expect(taken()).toBe(2)
   })
 
-  test('a snapshot contains the state of its index, although commands are applied while it is written', async () => {
+  test('a snapshot excludes commands applied while it is being written', async () => {
     await using world = await World.of(['a'], { keepEntries: 0 })
     await proposeAll(world, 'a', 3)
     const { storage, node } = world.at('a')
@@ -179,7 +179,7 @@ describe('taking snapshots', () => {
     expect(again.machine.state).toEqual(['0', '1', '2', '0', '1'])
   })
 
-  test('disposing waits for the one that is being written', async () => {
+  test('disposal waits for an in-progress snapshot write', async () => {
     await using world = await World.of(['a'])
     const { storage, node } = world.at('a')
     storage.snapshotWrites.isShut = true
@@ -213,7 +213,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a snapshot received while the follower applies entries is restored after that', async () => {
+  test('a follower finishes applying entries before restoring a received snapshot', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     const { machine, node } = world.at('c')
     machine.isAsync = true
@@ -231,7 +231,7 @@ describe('sending and installing snapshots', () => {
     expect(node.status().appliedIndex).toBe(world.at('a').node.status().appliedIndex)
   })
 
-  test('a snapshot received while stored entries are read replaces them', async () => {
+  test('a received snapshot supersedes entries that are being read from storage', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     await proposeAll(world, 'a', 2)
     await world.tick(2)
@@ -249,7 +249,7 @@ describe('sending and installing snapshots', () => {
     expect(again.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('an interrupted transfer is repeated', async () => {
+  test('an interrupted transfer is retried', async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => (++attempts < 3 ? new Error('cut') : null)
@@ -339,7 +339,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a corrupted transfer is discarded and repeated from the start', async () => {
+  test('a corrupted transfer is discarded and restarted', async () => {
     await using world = await lagging()
     let attempts = 0
     world.alters = () => ++attempts === 1
@@ -351,7 +351,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').events.some(({ type }) => type === 'node-failed')).toBe(false)
   })
 
-  test('a leader that stalls during a transfer does not block that of its successor', async () => {
+  test("a stalled transfer from the old leader does not block the new leader's transfer", async () => {
     await using world = await lagging()
     world.stalls = ({ from }) => from === 'a'
     world.heal()
@@ -376,7 +376,7 @@ describe('sending and installing snapshots', () => {
     await world.tick(5)
   })
 
-  test('a follower that restarts between storing and restoring a snapshot restores it', async () => {
+  test('a follower restores a stored snapshot if it restarts before applying it', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotReads.isShut = true
     world.heal()
@@ -406,7 +406,7 @@ describe('sending and installing snapshots', () => {
 })
 
 describe('restarts', () => {
-  test('a node replays its log from the snapshot on', async () => {
+  test('a node replays the log entries after its snapshot', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 2 })
     await proposeAll(world, 'a', 9)
     const before = world.at('a').machine.state

@@ -2,8 +2,8 @@ import { describe, expect, test, vi } from 'vitest'
 import { text } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
-describe('every wait ends', () => {
-  test('a requested snapshot, though an asynchronous state machine is never idle', async () => {
+describe('pending calls always settle', () => {
+  test('a snapshot request completes even if the state machine is always busy', async () => {
     await using world = await World.of(['a'])
     const { node, machine } = world.at('a')
     machine.isAsync = true
@@ -21,7 +21,7 @@ describe('every wait ends', () => {
     expect(snapshot.state()).toBe('done')
   })
 
-  test('a snapshot that is being written, when its signal aborts', async () => {
+  test('a snapshot request rejects if its signal aborts during the write', async () => {
     await using world = await World.of(['a'])
     const { node, storage } = world.at('a')
     storage.snapshotWrites.isShut = true
@@ -33,7 +33,7 @@ describe('every wait ends', () => {
     expect(snapshot.error()).toBe('enough')
   })
 
-  test('a request that is queued behind a job that stops the node', async () => {
+  test('a queued request rejects with STOPPED if an earlier job stops the node', async () => {
     const trace = vi.fn<() => void>()
     await using world = await World.of(['a'], { trace })
     const { node } = world.at('a')
@@ -47,7 +47,7 @@ describe('every wait ends', () => {
     expect(String(await node.stopped)).toContain('the log is closed')
   })
 
-  test('an operation of a node that closes, which leaves no listener on its signal', async () => {
+  test('closing the node settles a pending operation and removes its abort listener', async () => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const { signal } = new AbortController()

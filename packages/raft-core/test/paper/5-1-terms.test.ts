@@ -43,7 +43,7 @@ function inRole(role: string): Server {
 
 describe('§5.1 terms', () => {
   test.each(newer.map((message) => [message.type, message] as const))(
-    'a server adopts the larger term of a %s',
+    'a server adopts a higher term from a %s message',
     (_, message) => {
       const a = server({ term: 1 })
       a.receive(message)
@@ -66,7 +66,7 @@ describe('§5.1 terms', () => {
     },
   )
 
-  test('a server has a new vote in a newer term', () => {
+  test('a server can vote again in a new term', () => {
     const a = server({ term: 3, votedFor: 'c' })
     a.receive(heartbeat({ from: 'b', term: 4 }))
     expect(a.votedFor).toBe(null)

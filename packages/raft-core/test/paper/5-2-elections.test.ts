@@ -20,7 +20,7 @@ describe('§5.2 elections', () => {
     expect(server({ term: 3, votedFor: 'a' }).raft.role).toBe('follower')
   })
 
-  test('a server remains follower as long as it hears from a leader', () => {
+  test('a server remains a follower while it receives messages from a leader', () => {
     const a = server({}, plain)
     for (let beat = 0; beat < 5; beat++) {
       a.tick(9)
@@ -52,7 +52,7 @@ describe('§5.2 elections', () => {
     [4, 1, 'candidate'],
     [4, 2, 'leader'],
   ] as const)(
-    'of %i servers, its own vote and those of %i others make it %s',
+    'with %i servers, a candidate with %i other votes ends up as %s',
     (size, others, role) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const a = server({ members: voters(...members) }, plain)
@@ -62,7 +62,7 @@ describe('§5.2 elections', () => {
     },
   )
 
-  test('refusals of a majority end an election, and the next one starts after a timeout', () => {
+  test('a candidate rejected by a majority gives up and retries after a timeout', () => {
     const a = candidate()
     a.receive(vote({ from: 'b', term: 2 }, false))
     expect(a.raft.role).toBe('candidate')
@@ -101,7 +101,7 @@ describe('§5.2 elections', () => {
     expect(a.disk.hardState).toMatchObject({ term: 2, votedFor: 'b' })
   })
 
-  test('a vote that was not durable was never sent', () => {
+  test('a vote is not sent if the server crashes before persisting it', () => {
     const a = server({}, { ...plain, slowDisk: true })
     expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toEqual([])
     a.crash()
@@ -139,7 +139,7 @@ describe('§5.2 elections', () => {
   })
 
   test.each(['append-entries', 'heartbeat'] as const)(
-    'a candidate that hears a leader of its own term follows it (%s)',
+    'a candidate becomes a follower on %s from a leader of the same term',
     (type) => {
       const a = candidate()
       a.receive(
@@ -172,7 +172,7 @@ describe('§5.2 elections', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('election timeouts are randomized in [T, 2T), anew for each election', () => {
+  test('each election uses a new random timeout in [T, 2T)', () => {
     fc.assert(
       fc.property(
         fc.array(share, {
@@ -228,7 +228,7 @@ describe('§5.2 elections', () => {
     expect(cluster.at('a').raft.term).toBe(3)
   })
 
-  test('a server without a vote never campaigns', () => {
+  test('a non-voter never campaigns', () => {
     const a = server({ members: voters('b', 'c') }, plain)
     a.tick(50)
     a.input((raft) => raft.campaign())

@@ -55,7 +55,7 @@ describe('§5.3 log replication: the leader', () => {
     [5, ['b', 'c'], true],
     [5, ['b', 'c', 'd', 'e'], true],
   ] as const)(
-    'of %i servers, acknowledged by itself and %j: committed is %s',
+    'with %i servers and acknowledgements from %j, committed is %s',
     (size, acks, committed) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const a = server({ members: voters(...members) })
@@ -68,7 +68,7 @@ describe('§5.3 log replication: the leader', () => {
     },
   )
 
-  test('committing an entry commits all that precede it, of earlier terms too', () => {
+  test('committing an entry commits all preceding entries, including those from earlier terms', () => {
     const a = server({ terms: [1, 2, 2] })
     a.lead()
     expect(a.raft.commitIndex).toBe(1)
@@ -77,7 +77,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.state).toEqual(['1/2', '2/3', '2/4'])
   })
 
-  test('counts itself only after its own entry is durable', () => {
+  test('counts itself towards the quorum only once its own entry is durable', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -89,7 +89,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('commits without its own disk if a majority of the others has the entry, but applies only after its own write', () => {
+  test('commits on a quorum of followers, but waits for its own write before applying', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -115,7 +115,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(cluster.at('b').state).toEqual(['x', 'y'])
   })
 
-  test('announces the commit index, and repeats it if the message is lost', () => {
+  test('announces the commit index, and resends it if the message is lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')
@@ -146,7 +146,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(cluster.network).toEqual([])
   })
 
-  test('announces the commit index one turn later, after clients have their results', () => {
+  test('announces the commit index in the next iteration, after replying to clients', () => {
     const { raft } = leaderWithOneEntryOnItsWay()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(raft.effects()).toMatchObject({ messages: [], more: true })
@@ -157,7 +157,7 @@ describe('§5.3 log replication: the leader', () => {
     })
   })
 
-  test('or only with entries that were appended in the meantime', () => {
+  test('piggybacks the commit index on new entries when possible', () => {
     const { raft } = leaderWithOneEntryOnItsWay()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(raft.effects().more).toBe(true)
@@ -170,7 +170,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(more).toBe(false)
   })
 
-  test('announces to a follower only entries that it has acknowledged', () => {
+  test("caps the announced commit index at the follower's acknowledged index", () => {
     const { raft } = leaderWithOneEntryOnItsWay()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     raft.effects()
@@ -220,7 +220,7 @@ describe('§5.3 log replication: the follower', () => {
     [[1, 3], false],
     [[3, 3], false],
     [[2, 4], false],
-  ])('AppendEntries after %j is accepted: %s', (prev, taken) => {
+  ])('replies to AppendEntries at prevLog %j with accepted = %s', (prev, taken) => {
     const a = server({ term: 4, terms: [1, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev }))
     expect(reply).toMatchObject({ accepted: taken, index: taken ? Math.max(1, prev[1]) : prev[1] })
@@ -246,7 +246,7 @@ describe('§5.3 log replication: the follower', () => {
       [1, 3],
     ],
     [[1, 2], [3], [1, 1, 3]],
-  ])('after %j, entries of terms %j make the log %j', (prev, terms, log) => {
+  ])('at prevLog %j, appending terms %j produces the log %j', (prev, terms, log) => {
     const a = server({ term: 4, terms: [1, 2] })
     const entries = commands(prev[1] + 1, ...terms)
     const [reply] = a.receive(appendEntries({ from: 'b', term: 4, prev, entries }))
@@ -261,7 +261,7 @@ describe('§5.3 log replication: the follower', () => {
     [4, 3, 3],
     [9, 4, 4],
   ])(
-    "commits the lesser of the leader's %i and its last new entry %i",
+    'commits up to the minimum of leaderCommit (%i) and the last new index (%i)',
     (commit, last, expected) => {
       const a = server({ term: 2, terms: [2, 2] })
       const entries = last === 4 ? commands(4, 2) : []
@@ -281,7 +281,7 @@ describe('§5.3 log replication: the follower', () => {
     expect(a.state).toEqual(['2/2', '2/3'])
   })
 
-  test('acknowledges only what is durable', () => {
+  test('acknowledges only durable entries', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const append = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     expect(a.receive(append)).toEqual([])
@@ -299,7 +299,7 @@ describe('§5.3 log replication: the follower', () => {
     expect(a.state).toEqual(['2/2'])
   })
 
-  test('one write and one reply cover all appends that arrive during another write', () => {
+  test('batches appends that arrive during a write into one write and one reply', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const append = (index: number) =>
       appendEntries({
@@ -345,7 +345,7 @@ describe('Figure 7', () => {
     expect(cluster.at('s').state).toEqual(cluster.at('f').state)
   })
 
-  test('followers with more up-to-date logs do not vote for it', () => {
+  test('followers with more up-to-date logs do not vote for the candidate', () => {
     const cluster = start()
     cluster.elect('s')
     const refusals = ids.filter((id) =>
@@ -354,7 +354,7 @@ describe('Figure 7', () => {
     expect(refusals).toEqual(['c', 'd'])
   })
 
-  test.each(Object.keys(followers))('%s needs one rejection at most', (id) => {
+  test.each(Object.keys(followers))('follower %s converges after at most one rejection', (id) => {
     expect(refusalsOf(id)).toBe(id === 'c' || id === 'd' ? 0 : 1)
   })
 
@@ -377,7 +377,7 @@ describe('Figure 7', () => {
 })
 
 describe('log matching', () => {
-  test('a partitioned leader replaces its uncommitted entries when it is back', () => {
+  test("a partitioned leader's uncommitted entries are overwritten when it rejoins", () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.isolate('a')

@@ -149,7 +149,7 @@ describe('Figure 8', () => {
     expect(cluster.at('s1').raft.commitIndex).toBe(1)
   })
 
-  test('(d) so the leader of a later term may overwrite it', () => {
+  test('(d) a later leader may overwrite the uncommitted term 2 entry', () => {
     const cluster = untilC()
     replicateTheOldEntry(cluster)
     cluster.crash('s1')
@@ -164,7 +164,7 @@ describe('Figure 8', () => {
     expect(cluster.at('s1').terms).toEqual(cluster.at('s5').terms)
   })
 
-  test('(e) after an entry of term 4 is on a majority, both are committed, and s5 cannot win', () => {
+  test('(e) replicating a term 4 entry to a majority commits both entries and prevents s5 from winning', () => {
     const cluster = untilC()
     cluster.deliver((message) => to('s2', 's3')(message))
     for (let i = 0; i < 8; i++)

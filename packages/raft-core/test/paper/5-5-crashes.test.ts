@@ -3,7 +3,7 @@ import { Cluster, from, ofType, to } from '../support/cluster.ts'
 import { appendEntries, commands } from '../support/messages.ts'
 import { server } from '../support/server.ts'
 
-describe('§5.5 crashes of followers and candidates', () => {
+describe('§5.5 follower and candidate crashes', () => {
   test('a crashed follower catches up after its restart', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
@@ -17,7 +17,7 @@ describe('§5.5 crashes of followers and candidates', () => {
     expect(cluster.at('c').state).toEqual(['x', 'y'])
   })
 
-  test('a duplicate AppendEntries changes nothing and gets two replies', () => {
+  test('AppendEntries is idempotent, and duplicates are acknowledged', () => {
     const a = server({ term: 2 })
     const append = appendEntries({
       from: 'b',

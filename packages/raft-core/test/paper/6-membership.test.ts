@@ -63,7 +63,7 @@ function inJoint(options: Parameters<typeof server>[1] = {}): Server {
 }
 
 describe('§6 joint consensus combines both memberships', () => {
-  test('entries are replicated to all servers of both', () => {
+  test('entries are replicated to all servers in both memberships', () => {
     const cluster = led()
     change(cluster, 'a', replaceTwo)
     cluster.drop()
@@ -91,28 +91,25 @@ describe('§6 joint consensus combines both memberships', () => {
     [['d'], 3, 2],
     [['b', 'd'], 3, 3],
     [['c', 'e'], 3, 3],
-  ] as const)(
-    'with the leader, %j commit entry %i: committed up to %i',
-    (others, index, commit) => {
-      const a = inJoint()
-      for (const id of others) a.receive(accepted({ from: id, term: 2, index }))
-      expect(a.raft.commitIndex).toBe(commit)
-    },
-  )
+  ] as const)('when %j acknowledge entry %i, the commit index is %i', (others, index, commit) => {
+    const a = inJoint()
+    for (const id of others) a.receive(accepted({ from: id, term: 2, index }))
+    expect(a.raft.commitIndex).toBe(commit)
+  })
 
   test.each([
     [['b', 'c'], 'candidate'],
     [['d', 'e'], 'candidate'],
     [['b', 'd'], 'leader'],
     [['c', 'e'], 'leader'],
-  ] as const)('with its own vote, those of %j make it %s', (others, role) => {
+  ] as const)('a candidate with votes from %j ends up as %s', (others, role) => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
     a.tick(10)
     for (const id of others) a.receive(vote({ from: id, term: 2 }))
     expect(a.raft.role).toBe(role)
   })
 
-  test('refusals of either majority end an election', () => {
+  test('a candidate loses if either majority rejects it', () => {
     const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }), vote({ from: 'c', term: 2 }))
@@ -145,19 +142,22 @@ describe('§6 joint consensus combines both memberships', () => {
     [['d', 'e'], 'follower'],
     [['b', 'c'], 'follower'],
     [['b', 'e'], 'leader'],
-  ] as const)('a leader that only %j answer for an election timeout is %s then', (others, role) => {
-    const a = inJoint()
-    a.tick(10)
-    for (let tick = 0; tick < 10 && a.raft.role === 'leader'; tick++) {
-      for (const id of others) a.receive(heartbeatReply({ from: id, term: 2 }))
-      a.tick(1)
-    }
-    expect(a.raft.role).toBe(role)
-  })
+  ] as const)(
+    'a leader that gets replies only from %j for an election timeout ends up as %s',
+    (others, role) => {
+      const a = inJoint()
+      a.tick(10)
+      for (let tick = 0; tick < 10 && a.raft.role === 'leader'; tick++) {
+        for (const id of others) a.receive(heartbeatReply({ from: id, term: 2 }))
+        a.tick(1)
+      }
+      expect(a.raft.role).toBe(role)
+    },
+  )
 })
 
 describe('§6 memberships in the log', () => {
-  test('a membership is stored and sent as an entry of the log', () => {
+  test('a membership is stored and replicated as a log entry', () => {
     const a = inJoint()
     const stored = a.disk.entries.at(-1)
     expect(stored).toMatchObject({ index: 3, term: 2, type: 'membership' })
@@ -226,7 +226,7 @@ describe('§6 memberships in the log', () => {
     expect(halves(cluster.at('b').raft.membership)).toEqual(['abc', ''])
   })
 
-  test('or a server with it wins with both majorities; the new servers alone cannot elect a leader', () => {
+  test('a server with the joint membership needs both majorities to win', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)
@@ -244,7 +244,7 @@ describe('§6 memberships in the log', () => {
     expect(halves(cluster.at('d').raft.membership)).toEqual(['ade', ''])
   })
 
-  test('after it is committed, only servers with it can be elected', () => {
+  test('once the joint membership commits, only servers that have it can be elected', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'c'])
     change(cluster, 'a', replaceTwo)
@@ -264,7 +264,7 @@ describe('§6 memberships in the log', () => {
     expect(cluster.at('c').raft.role).not.toBe('leader')
   })
 
-  test('then the leader appends the new membership', () => {
+  test('the leader appends the new membership once the joint membership commits', () => {
     const a = inJoint()
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
@@ -274,7 +274,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.membershipIndex).toBe(4)
   })
 
-  test('but not earlier', () => {
+  test('the leader does not append the new membership while the joint membership is uncommitted', () => {
     const a = inJoint()
     a.tick(5)
     a.receive(
@@ -284,7 +284,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.membershipIndex).toBe(3)
   })
 
-  test('which takes effect at once, so the old majority is not needed to commit it', () => {
+  test('the new membership takes effect immediately and commits without the old majority', () => {
     const a = inJoint()
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
@@ -299,7 +299,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.commitIndex).toBe(4)
   })
 
-  test('after it is committed, the old servers can be shut down', () => {
+  test('old servers can be shut down once the new membership commits', () => {
     const cluster = led()
     change(cluster, 'a', replaceTwo)
     cluster.stabilize()
@@ -325,7 +325,7 @@ describe('§6 memberships in the log', () => {
 })
 
 describe('§6 new servers', () => {
-  test('join without a vote: the leader sends them the log', () => {
+  test('join as learners and receive the log', () => {
     const cluster = led()
     cluster.propose('a', 'x')
     change(cluster, 'a', [{ type: 'add-learner', peer: { id: 'd', address: '' } }])
@@ -333,7 +333,7 @@ describe('§6 new servers', () => {
     expect(cluster.at('d').state).toEqual(['x'])
   })
 
-  test('and count neither for commitment, nor for reads, nor for CheckQuorum', () => {
+  test('do not count towards commits, reads or CheckQuorum', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -352,7 +352,7 @@ describe('§6 new servers', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('nor do their votes', () => {
+  test('do not count in elections', () => {
     const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
     const a = new Server({ membership: { ...members, learners: ['d'] }, preVote: false })
     expect(only(a.tick(20), 'request-vote').map((message) => message.to)).not.toContain('d')
@@ -360,7 +360,7 @@ describe('§6 new servers', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('promotion is refused until they have caught up', () => {
+  test('cannot be promoted until they have caught up', () => {
     const a = server({ terms: [1, 1, 1, 1] }, { maxPromotionLag: 1 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 6 }))
@@ -418,7 +418,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('leads until the new membership is committed, and accepts commands meanwhile', () => {
+  test('keeps accepting commands until the new membership commits', () => {
     const a = led3()
     a.tick(5)
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
@@ -426,7 +426,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(a.propose('x').accepted).toBe(1)
   })
 
-  test('then transfers leadership, and rejects commands', () => {
+  test('transfers leadership and rejects commands once the new membership commits', () => {
     const a = led3()
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     const left = a.receive(accepted({ from: 'c', term: 2, index: 3 }))
@@ -434,7 +434,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(a.propose('x').accepted).toBe(0)
   })
 
-  test('or steps down if no voter can take over', () => {
+  test('steps down if no voter can take over', () => {
     const cluster = led()
     change(cluster, 'a', [remove('a')])
     cluster.stabilize()
@@ -443,7 +443,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(['b', 'c'].map((id) => cluster.at(id).raft.role)).toContain('leader')
   })
 
-  test('and does not campaign once its removal is committed', () => {
+  test('does not campaign once its removal is committed', () => {
     const cluster = led()
     change(cluster, 'a', [remove('a')])
     cluster.stabilize()
@@ -455,7 +455,7 @@ describe('§6 a leader that is not part of the new membership', () => {
 })
 
 describe('§6 removed servers', () => {
-  test('within the minimum election timeout of hearing from a leader, a server neither updates its term nor grants its vote', () => {
+  test('a server with recent leader contact neither updates its term nor grants a vote', () => {
     const a = server({}, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)
@@ -467,7 +467,7 @@ describe('§6 removed servers', () => {
     ])
   })
 
-  test('so removed servers cannot disrupt the cluster', () => {
+  test('removed servers cannot disrupt the cluster', () => {
     const cluster = led({ preVote: false })
     cluster.isolate('c')
     change(cluster, 'a', [remove('c')])
@@ -489,7 +489,7 @@ describe('§6 removed servers', () => {
     expect(cluster.at('c').tick(100)).toEqual([])
   })
 
-  test('and then stops', () => {
+  test('the leader stops replicating to a removed server after the grace period', () => {
     const cluster = led()
     change(cluster, 'a', [remove('c')])
     cluster.stabilize()
@@ -500,7 +500,7 @@ describe('§6 removed servers', () => {
     expect(cluster.drop(ofType('append-entries'))).toBe(1)
   })
 
-  test('later replies of a removed server are ignored', () => {
+  test('late replies from a removed server are ignored', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -517,7 +517,7 @@ describe('§6 removed servers', () => {
     expect(a.raft.peers.map((peer) => peer.id)).toEqual(['b'])
   })
 
-  test('reads that waited only for removed voters are served', () => {
+  test('removing voters unblocks the reads that were waiting for them', () => {
     const a = server({ members: voters('a', 'b') })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

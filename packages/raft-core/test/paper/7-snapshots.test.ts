@@ -26,7 +26,7 @@ describe('§7 log compaction: taking snapshots', () => {
     })
   })
 
-  test('a snapshot never contains a later membership', () => {
+  test('a snapshot excludes membership changes after its last index', () => {
     const a = server({ terms: [1], commit: 2 })
     const later = voters('a', 'b', 'c', 'd')
     a.receive(
@@ -58,7 +58,7 @@ describe('§7 log compaction: taking snapshots', () => {
     expect(change(7)).toEqual({ index: 11 })
   })
 
-  test('the covered entries are discarded, but the term of the last one is kept', () => {
+  test('compaction discards covered entries but keeps the last included term', () => {
     const a = server({ terms: [1, 2, 2], commit: 4 })
     a.takeSnapshot(1)
     expect(a.raft.firstIndex).toBe(4)
@@ -114,7 +114,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('a log with a different entry at that index is discarded entirely', () => {
+  test("discards the entire log if it conflicts with the snapshot's last entry", () => {
     const a = server({ terms: [1, 2, 2, 2, 2] })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 3, at: [3, 4] }), state)
     expect([a.raft.firstIndex, a.raft.lastIndex]).toEqual([5, 4])
@@ -130,7 +130,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.membership).toEqual(membership)
   })
 
-  test('acknowledges it after the replaced log is deleted from the disk', () => {
+  test('acknowledges the snapshot only after the old log is deleted from disk', () => {
     const a = server({ terms: [1, 1] }, { slowDisk: true })
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 1, at: [1, 9] }), state)
     expect(a.takeLeft()).toEqual([])
@@ -148,7 +148,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.state).toEqual(['from', 'the', 'snapshot', '2/10'])
   })
 
-  test('a snapshot up to the commit index is not needed', () => {
+  test('ignores a snapshot at or below the commit index', () => {
     const a = server({ terms: [1, 1, 1], commit: 3 })
     const message = installSnapshot({ from: 'b', term: 1, at: [1, 3] })
     expect(a.receiveSnapshot(message, state)).toBe(false)
@@ -166,7 +166,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.disk.entries).toEqual([])
   })
 
-  test('after a crash between storing the snapshot and its term, the server is in that term', () => {
+  test("adopts the snapshot's term if it crashed before persisting that term", () => {
     const a = server({ term: 1, votedFor: 'c' })
     const { meta } = installSnapshot({ from: 'b', term: 2, at: [2, 9] })
     a.disk.snapshot = { meta, bytes: state }
@@ -206,7 +206,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     })
   })
 
-  test('sends heartbeats but no entries meanwhile', () => {
+  test('sends heartbeats but no entries during the transfer', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.propose('x')
@@ -214,7 +214,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.tick().filter(to('b'))).toMatchObject([{ type: 'heartbeat' }])
   })
 
-  test('continues with the entries after it', () => {
+  test('resumes log replication after the snapshot', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
@@ -225,7 +225,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     ])
   })
 
-  test('the reply of the follower also ends the transfer', () => {
+  test("treats the follower's acknowledgement as completing the transfer", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
@@ -234,7 +234,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.peer('b').matchIndex).toBe(5)
   })
 
-  test('a failed transfer is repeated after the next reply of the follower', () => {
+  test("retries a failed transfer after the follower's next reply", () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.snapshotsDue = []

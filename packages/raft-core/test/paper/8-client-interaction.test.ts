@@ -12,7 +12,7 @@ describe('§8 client interaction', () => {
     expect(a.raft.lastIndex).toBe(1)
   })
 
-  test('a leader commits a blank entry at the start of its term to learn what is committed', () => {
+  test('a new leader commits a no-op entry to establish the commit index', () => {
     const a = server({ terms: [1] })
     const [first] = only(a.lead(), 'append-entries')
     expect(first?.entries).toEqual([{ index: 3, term: 2, type: 'no-op', data: new Uint8Array(0) }])
@@ -39,7 +39,7 @@ describe('§8 client interaction', () => {
     expect(a.state).toEqual(['x', 'y', 'z'])
   })
 
-  test('a single command is always accepted, but not after others at the limit', () => {
+  test('the uncommitted size limit can be exceeded only by a single command', () => {
     const a = server({}, { maxUncommittedBytes: 500 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

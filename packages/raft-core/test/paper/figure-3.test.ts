@@ -24,7 +24,7 @@ function deliverInOrder(cluster: Cluster, next: () => number): void {
     if (message === undefined) return
     cluster.deliver((other) => other === message)
   }
-  throw new Error('the servers talk for ever')
+  throw new Error('the cluster did not become idle')
 }
 
 describe('Figure 3: properties that hold at all times', () => {

@@ -46,7 +46,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     ])
   })
 
-  test('RequestVote is sent only after the term and the own vote are durable', () => {
+  test("RequestVote is sent only after the candidate's term and vote are durable", () => {
     const a = server({}, { slowDisk: true, preVote: false })
     expect(a.tick(10)).toEqual([])
     expect(a.raft.role).toBe('candidate')
@@ -54,7 +54,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.hardState).toMatchObject({ term: 2, votedFor: 'a' })
   })
 
-  test('and after the log that it claims is durable', () => {
+  test("RequestVote is sent only after the candidate's log is durable", () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.receive({
       type: 'append-entries',
@@ -82,7 +82,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(only(a.tick(10), 'pre-vote')).toHaveLength(2)
   })
 
-  test('no server becomes leader of a term that is not durable on it', () => {
+  test('a server cannot become leader before persisting its term', () => {
     const a = server({}, { slowDisk: true })
     a.tick(10)
     a.receive(preVoteReply({ from: 'b', term: 1 }))

@@ -13,17 +13,20 @@ function leader(options: ServerOptions = {}): Server {
 }
 
 describe('thesis 3.10 valid transferees', () => {
-  test.each(['a', 'd', 'x'])('not %s: itself, a learner, a non-member', (heir) => {
-    const a = leader()
-    const addLearner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
-    a.input((raft) => raft.changeMembership([addLearner], null))
-    for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
-    expect(a.input((raft) => raft.transferLeadership(heir))).toBe(null)
-    expect(a.raft.transferring).toBe(false)
-    expect(a.propose('x').accepted).toBe(1)
-  })
+  test.each(['a', 'd', 'x'])(
+    'rejects a transfer to the leader itself, a learner or a non-member (%s)',
+    (heir) => {
+      const a = leader()
+      const addLearner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
+      a.input((raft) => raft.changeMembership([addLearner], null))
+      for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
+      expect(a.input((raft) => raft.transferLeadership(heir))).toBe(null)
+      expect(a.raft.transferring).toBe(false)
+      expect(a.propose('x').accepted).toBe(1)
+    },
+  )
 
-  test('not a voter that is only in the old membership', () => {
+  test('rejects a transfer to an outgoing voter', () => {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),
       voters: ['a', 'd', 'e'],
@@ -36,7 +39,7 @@ describe('thesis 3.10 valid transferees', () => {
     expect(a.input((raft) => raft.transferLeadership('d'))).toBe('d')
   })
 
-  test('an active voter is found directly after a CheckQuorum too', () => {
+  test('selects an active voter even immediately after a quorum check', () => {
     const a = leader()
     for (let tick = 0; tick < 10; tick++) {
       a.receive(heartbeatReply({ from: 'c', term: 2 }))
@@ -64,8 +67,8 @@ describe('thesis 3.10 valid transferees', () => {
   })
 })
 
-describe('thesis 3.10 the end of a transfer', () => {
-  test('the leader steps down when it receives the RequestVote of the transferee', () => {
+describe('thesis 3.10 transfer outcomes', () => {
+  test("the leader steps down on receiving the transferee's RequestVote", () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -76,7 +79,7 @@ describe('thesis 3.10 the end of a transfer', () => {
     expect(cluster.at('a').votedFor).toBe('b')
   })
 
-  test('a transfer that was aborted too early costs only an election', () => {
+  test('aborting a transfer prematurely only causes an extra election', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -111,7 +114,7 @@ describe('thesis 3.10 the end of a transfer', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x'])
   })
 
-  test('reads continue with a round of heartbeats', () => {
+  test('reads are still confirmed by heartbeats during a transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     a.readIndex(1)

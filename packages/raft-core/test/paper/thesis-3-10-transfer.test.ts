@@ -29,7 +29,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('a').raft.leader).toBe('c')
   })
 
-  test('to the most up-to-date voter by default', () => {
+  test('selects the most up-to-date voter by default', () => {
     const a = leader()
     a.propose('x')
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
@@ -51,7 +51,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('c').state).toEqual(['x'])
   })
 
-  test('rejects commands meanwhile', () => {
+  test('rejects commands during the transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('c'))
     expect(a.propose('x')).toMatchObject({ accepted: 0, why: 'leadership is being handed over' })
@@ -83,7 +83,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ['itself', 'a'],
     ['a learner', 'l'],
     ['a stranger', 'z'],
-  ])('is refused to %s', (_, heir) => {
+  ])('a leader cannot transfer leadership to %s', (_, heir) => {
     const members = { ...voters('a', 'b', 'c', 'l'), voters: ['a', 'b', 'c'], learners: ['l'] }
     const a = server({ members })
     a.lead()
@@ -91,7 +91,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('only a leader can', () => {
+  test('can only be started by the leader', () => {
     expect(server().input((raft) => raft.transferLeadership('b'))).toBe(null)
   })
 
@@ -107,7 +107,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ])
   })
 
-  test('a voter that hears from the leader votes only for the transferee', () => {
+  test('a voter with an active leader votes only for the transferee', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', to: 'a', term: 2, commit: 1 }))
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))).toEqual([])
@@ -143,7 +143,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('no state of a transfer is left when the same node is leader again', () => {
+  test('transfer state is reset when the same node is re-elected', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))

@@ -30,7 +30,7 @@ describe('replies to a removed node', () => {
     ['request-vote', requestVote({ from: 'c', term: 9, last: [9, 9] })],
     ['append-entries', appendEntries({ from: 'c', term: 9, prev: [0, 0] })],
     ['heartbeat', heartbeat({ from: 'c', term: 9 })],
-  ])('%s gets the committed membership as its reply, and has no other effect', (_, question) => {
+  ])('replies to %s with the committed membership, and otherwise ignores it', (_, question) => {
     const a = withoutC({ commit: 2 })
     const left = a.receive(question)
     expect(left).toEqual([
@@ -39,7 +39,7 @@ describe('replies to a removed node', () => {
     expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
   })
 
-  test('a reply of a removed node gets no reply', () => {
+  test('does not respond to replies from a removed node', () => {
     const a = withoutC({ commit: 2 })
     expect(a.receive(heartbeatReply({ from: 'c', term: 1 }))).toEqual([])
     expect(a.ignored.at(-1)).toBe('its sender was removed')
@@ -53,7 +53,7 @@ describe('replies to a removed node', () => {
     expect(answer).toMatchObject({ type: 'pre-vote-reply', granted: true })
   })
 
-  test('the connection to it lasts for some time after its last request', () => {
+  test('keeps the connection open for a grace period after the last request', () => {
     const a = withoutC({ commit: 2 })
     expect(a.peers?.map(({ id }) => id)).toEqual(['a', 'b'])
     a.receive(preVote({ from: 'c', term: 9, last: [9, 9] }))
@@ -83,17 +83,17 @@ describe('a node that learns of its removal', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('whatever term it has reached', () => {
+  test('accepts the removal notice regardless of its own term', () => {
     const a = server({ term: 70 })
     a.receive(removed({ from: 'b', term: 1, index: 2, membership: without('a') }))
     expect(a.raft.isRemoved).toBe(true)
   })
 
   const stray: [string, Parameters<typeof removed>[0]][] = [
-    ['of an index up to which it knows better', { index: 1, membership: without('a') }],
-    ['of a membership that it is part of', { index: 9, membership: voters('a', 'b') }],
-    ['of a membership that never had it', { index: 9, membership: voters('b', 'c') }],
-    ['from a node that is no member itself', { from: 'x', index: 9, membership: without('a') }],
+    ['with a stale index', { index: 1, membership: without('a') }],
+    ['whose membership still includes the node', { index: 9, membership: voters('a', 'b') }],
+    ['whose membership never included the node', { index: 9, membership: voters('b', 'c') }],
+    ['from a non-member', { from: 'x', index: 9, membership: without('a') }],
   ].map(([why, rest]) => [why as string, { from: 'b', term: 1, ...(rest as object) } as never])
 
   test.each(stray)('ignores a notice %s', (_, news) => {
@@ -102,7 +102,7 @@ describe('a node that learns of its removal', () => {
     expect(a.raft.isRemoved).toBe(false)
   })
 
-  test('ignores a notice older than a membership that contains it', () => {
+  test('ignores a removal notice that predates its current membership', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, voters('a', 'b', 'c', 'd'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 2 }))
@@ -111,7 +111,7 @@ describe('a node that learns of its removal', () => {
     expect(a.ignored.at(-1)).toBe('this node knows the same or a later membership')
   })
 
-  test('stops after it has applied its removal from its own log, also after a restart', () => {
+  test('stops after applying its own removal, even across a restart', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, without('a'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 1 }))
@@ -148,7 +148,7 @@ describe('ids of removed nodes cannot be reused', () => {
     expect(applyChanges(left, [{ type, peer: peer('c') }], all)).toMatch(/c was removed/)
   })
 
-  test('also not after a joint change, or the removal of a learner', () => {
+  test('rejects ids removed in a joint change or as learners', () => {
     const left = change(
       change(voters('a', 'b', 'c'), { type: 'add-learner', peer: peer('x') }),
       { type: 'remove', id: 'b' },
@@ -170,7 +170,7 @@ describe('ids of removed nodes cannot be reused', () => {
     expect(joint).toMatchObject({ outgoing: ['a', 'b', 'c'], removed: [] })
   })
 
-  test('above MAX_REMOVED the oldest removed node is dropped', () => {
+  test('evicts the oldest removed id when MAX_REMOVED is exceeded', () => {
     let members = voters('a')
     for (let at = 0; at <= MAX_REMOVED; at++) {
       members = change(members, { type: 'add-learner', peer: peer(`x${at}`) })

@@ -70,7 +70,7 @@ describe('thesis 4.1 safety', () => {
     expect(ask(a, [addVoter('e')])).toEqual({ index: 4 })
   })
 
-  test('nor before the leader has committed an entry of its own term', () => {
+  test('rejects changes until the leader commits an entry in its own term', () => {
     const a = server()
     a.lead()
     expect(ask(a, [remove('c')])).toMatchObject({ refused: 'pending' })
@@ -78,7 +78,7 @@ describe('thesis 4.1 safety', () => {
     expect(ask(a, [remove('c')])).toEqual({ index: 3 })
   })
 
-  test('not even if its log contains only committed entries', () => {
+  test('a new leader waits for its no-op even if all earlier entries are committed', () => {
     const a = server({ term: 4, commit: 3, terms: [1, 1] })
     a.lead()
     expect(a.raft.commitIndex).toBe(3)
@@ -95,7 +95,7 @@ describe('thesis 4.1 safety', () => {
     expect(a.raft.membershipIndex).toBe(1)
   })
 
-  test('even if several are truncated at once', () => {
+  test('a server falls back correctly when several memberships are truncated together', () => {
     const a = server()
     const entries = [
       membershipEntry(2, 2, voters('a', 'b')),
@@ -108,7 +108,7 @@ describe('thesis 4.1 safety', () => {
     expect(a.raft.membership.voters).toEqual(['a', 'b', 'c'])
   })
 
-  test('and campaigns with that one', () => {
+  test('a server campaigns with the previous membership after a truncation', () => {
     const a = server()
     const next = membershipEntry(2, 2, voters('b', 'c', 'd'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next] }))
@@ -126,14 +126,14 @@ describe('thesis 4.1 safety', () => {
     expect(a.raft.leader).toBe('x')
   })
 
-  test('and grants its vote to a candidate that is not part of it', () => {
+  test('a server can vote for a candidate outside its latest membership', () => {
     const a = server()
     expect(a.receive(requestVote({ from: 'x', term: 2, last: [1, 1] }))).toMatchObject([
       { granted: true },
     ])
   })
 
-  test('a server without a membership does both, and never campaigns', () => {
+  test('a server without a membership accepts entries and votes, but never campaigns', () => {
     const a = new Server({ preVote: false })
     expect(a.tick(100)).toEqual([])
     expect(a.receive(requestVote({ from: 'b', term: 2, last: [0, 0] }))).toMatchObject([
@@ -158,7 +158,7 @@ describe('thesis 4.1 safety', () => {
   })
 })
 
-describe('thesis 4.1 conditions of each step', () => {
+describe('thesis 4.1 change validation', () => {
   const members: Membership = { ...voters('a', 'b', 'c', 'd'), voters: ['a', 'b', 'c'] }
   const led = (): Server => {
     const a = server({ members: { ...members, learners: ['d'] } })
@@ -168,22 +168,22 @@ describe('thesis 4.1 conditions of each step', () => {
   }
 
   test.each<[string, MembershipChange[], RegExp]>([
-    ['a voter that is one', [addVoter('b')], /b is already a member/],
-    ['a voter that is a learner', [addVoter('d')], /d is already a member/],
-    ['a learner that is a voter', [addLearner('b')], /b is already a member/],
+    ['adding an existing voter', [addVoter('b')], /b is already a member/],
+    ['adding an existing learner as a voter', [addVoter('d')], /d is already a member/],
+    ['adding an existing voter as a learner', [addLearner('b')], /b is already a member/],
     ['promoting a voter', [{ type: 'promote-learner', id: 'b' }], /b is not a learner/],
-    ['promoting a stranger', [{ type: 'promote-learner', id: 'x' }], /x is not a learner/],
+    ['promoting a non-member', [{ type: 'promote-learner', id: 'x' }], /x is not a learner/],
     ['demoting a learner', [{ type: 'demote-voter', id: 'd' }], /d is not a voter/],
-    ['removing a stranger', [remove('x')], /x is not a member/],
-    ['moving a stranger', [{ type: 'move', peer: { id: 'x', address: '' } }], /x is not a member/],
-    ['a name twice', [addVoter('x'), remove('x')], /x is changed twice/],
-    ['removing every voter', [remove('a'), remove('b'), remove('c')], /remove the last voter/],
-    ['no step at all', [], /is empty/],
+    ['removing a non-member', [remove('x')], /x is not a member/],
     [
-      'one step that makes sense and one that does not',
-      [addVoter('x'), remove('y')],
-      /y is not a member/,
+      'moving a non-member',
+      [{ type: 'move', peer: { id: 'x', address: '' } }],
+      /x is not a member/,
     ],
+    ['a duplicate id', [addVoter('x'), remove('x')], /x is changed twice/],
+    ['removing every voter', [remove('a'), remove('b'), remove('c')], /remove the last voter/],
+    ['an empty change', [], /is empty/],
+    ['a mix of valid and invalid steps', [addVoter('x'), remove('y')], /y is not a member/],
   ])('%s is refused, and changes nothing', (_, changes, why) => {
     const a = led()
     const before = a.raft.membership
@@ -204,7 +204,7 @@ describe('thesis 4.1 conditions of each step', () => {
     expect(ask(server(), [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
-  test('and not during a leadership transfer', () => {
+  test('rejects changes during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     expect(ask(a, [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
@@ -229,7 +229,7 @@ describe('thesis 4.1 conditions of each step', () => {
 })
 
 describe('thesis 4.2.1 catching up', () => {
-  test('a learner that has caught up is promoted directly after a CheckQuorum too', () => {
+  test('an up-to-date learner can be promoted immediately after a quorum check', () => {
     const a = leader()
     ask(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
@@ -240,7 +240,7 @@ describe('thesis 4.2.1 catching up', () => {
     expect(ask(a, [{ type: 'promote-learner', id: 'd' }])).toEqual({ index: 4 })
   })
 
-  test('the progress of a learner is kept at its promotion', () => {
+  test('promoting a learner preserves its replication progress', () => {
     const a = leader()
     ask(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
@@ -306,7 +306,7 @@ describe('thesis 4.3 a new leader during a change', () => {
     return a
   }
 
-  test('it does not complete joint consensus before that is committed with an entry of its term', () => {
+  test('stays in joint consensus until it commits an entry in its own term', () => {
     const a = heir()
     expect(a.raft.membershipIndex).toBe(2)
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 2 }))
@@ -315,7 +315,7 @@ describe('thesis 4.3 a new leader during a change', () => {
     expect([a.raft.membershipIndex, a.raft.membership.outgoing]).toEqual([4, []])
   })
 
-  test('and then does so once', () => {
+  test('leaves joint consensus exactly once', () => {
     const a = heir()
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 3, index: 3 }))
     a.tick(3)
@@ -324,7 +324,7 @@ describe('thesis 4.3 a new leader during a change', () => {
     expect([a.raft.membershipIndex, a.raft.lastIndex, a.raft.commitIndex]).toEqual([4, 4, 4])
   })
 
-  test('a leader may transfer leadership during a change to a voter of the new membership', () => {
+  test('can transfer leadership to a voter in the new membership', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.servers.set('d', new Server({ id: 'd', random: () => 0.9 }))
     cluster.elect('a')
@@ -337,8 +337,8 @@ describe('thesis 4.3 a new leader during a change', () => {
   })
 })
 
-describe('a membership survives', () => {
-  test('a crash, from the log: the latest that is durable, committed or not', () => {
+describe('membership persistence', () => {
+  test('restores the latest durable membership after a crash, even if it is uncommitted', () => {
     const a = leader()
     ask(a, [addVoter('d')])
     a.crash()
@@ -346,7 +346,7 @@ describe('a membership survives', () => {
     expect([a.raft.membershipIndex, a.raft.commitIndex]).toEqual([3, 2])
   })
 
-  test('unless it was not durable', () => {
+  test('loses a membership that was not durable before a crash', () => {
     const a = leader()
     a.slowDisk = true
     ask(a, [addVoter('d')])
@@ -356,7 +356,7 @@ describe('a membership survives', () => {
     expect(a.raft.membership.voters).toEqual(['a', 'b', 'c'])
   })
 
-  test('the compaction of its entry, in the snapshot', () => {
+  test('restores the membership from the snapshot after compaction', () => {
     const a = leader()
     ask(a, [addLearner('d')])
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
@@ -366,7 +366,7 @@ describe('a membership survives', () => {
     expect(a.raft.membershipIndex).toBe(3)
   })
 
-  test('both: the log continues after the snapshot', () => {
+  test('restores memberships from both the snapshot and the later log', () => {
     const a = leader()
     ask(a, [addLearner('d')])
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
@@ -379,7 +379,7 @@ describe('a membership survives', () => {
     expect(a.raft.membership.learners).toEqual(['d'])
   })
 
-  test('a snapshot taken during joint consensus', () => {
+  test('a snapshot preserves a joint membership', () => {
     const a = leader()
     ask(a, [remove('b'), addVoter('d')])
     for (const id of ['c', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
@@ -418,7 +418,7 @@ describe('a membership survives', () => {
 })
 
 describe('an election during a membership change', () => {
-  test('votes are counted by the membership in effect', () => {
+  test('votes are counted against the current membership', () => {
     const a = server({}, { preVote: false })
     const next = membershipEntry(2, 2, voters('a', 'b', 'c', 'd', 'e'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next] }))

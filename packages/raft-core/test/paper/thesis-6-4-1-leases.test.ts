@@ -52,7 +52,7 @@ function serves(a: Server): boolean {
 }
 
 describe('thesis 6.4.1 leases: the leader', () => {
-  test('serves reads at once without a round of heartbeats, its own and those of followers', () => {
+  test('serves local and follower reads without a heartbeat round', () => {
     const a = leader()
     expect(serves(a)).toBe(true)
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
@@ -65,7 +65,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     [0, 1000],
     [0.2, 800],
     [0.5, 500],
-  ])('with a drift of %d, for %d ms', (maxClockDrift, leaseMs) => {
+  ])('with a clock drift of %d, holds the lease for %d ms', (maxClockDrift, leaseMs) => {
     const a = leader({ maxClockDrift })
     a.clock(1000 + leaseMs - 1)
     expect(serves(a)).toBe(true)
@@ -121,7 +121,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('does not count followers with a shorter promise, or that have only acknowledged entries', () => {
+  test('does not count shorter lease grants or AppendEntries replies towards the lease', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -155,7 +155,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('confirms its leadership after a pause beyond its lease', () => {
+  test('reconfirms leadership if its lease expires during a pause', () => {
     const a = leader()
     a.clock(60_000)
     a.readIndex(1)
@@ -225,7 +225,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
       .receive(requestVote({ from: 'c', term, last: [9, 9] }))
       .some((left) => 'granted' in left && left.granted)
 
-  test('sends the duration of its promise, or 0 without leases', () => {
+  test('reports the granted lease duration, or 0 if leases are disabled', () => {
     const promised = (options: ServerOptions): unknown =>
       server({ term: 2 }, options).receive(heartbeat({ from: 'b', term: 2 }))
     expect(promised(LEASES)).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 1000 }])
@@ -244,7 +244,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(true)
   })
 
-  test('even if it learns of a later term', () => {
+  test('does not vote during the lease, even after seeing a higher term', () => {
     const a = follower()
     a.receive(preVoteReply({ from: 'c', term: 8 }, false))
     expect([a.raft.term, a.raft.leader]).toEqual([8, null])
@@ -256,7 +256,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 8)).toBe(true)
   })
 
-  test('and does not campaign itself', () => {
+  test('does not campaign during the lease', () => {
     const a = follower()
     a.input((raft) => raft.campaign())
     expect(a.raft.role).toBe('follower')
@@ -267,7 +267,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('unless the leader transfers leadership', () => {
+  test('ignores the lease during a leadership transfer', () => {
     const a = follower()
     const vote = a.receive(requestVote({ from: 'c', term: 3, last: [9, 9], transfer: true }))
     expect(vote).toMatchObject([{ granted: true }])
@@ -276,7 +276,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(b.raft.role).toBe('candidate')
   })
 
-  test('AppendEntries extends the promise like a heartbeat', () => {
+  test('extends its lease grant on AppendEntries as well as heartbeats', () => {
     const a = server({ term: 2 }, LEASES)
     a.clock(5000)
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
@@ -284,7 +284,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(false)
   })
 
-  test('a restarted follower waits for a lease that it may have granted', () => {
+  test('waits for any previously granted lease to expire after a restart', () => {
     const a = follower()
     a.clock(5500)
     a.crash()
@@ -313,7 +313,7 @@ describe('thesis 6.4.1 leases: leader and followers', () => {
     [0.81, 1],
     [1.2, 0.9],
   ])(
-    'with clock rates %d and %d, no leader is elected during the lease of another',
+    'with clock rates %d and %d, no leader is elected while another holds a lease',
     (slow, fast) => {
       const cluster = new Cluster(['a', 'b', 'c'], LEASES)
       const rates = { a: slow, b: fast, c: fast }

@@ -33,7 +33,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 7, index: 3 }])
   })
 
-  test('it records the commit index as readIndex, and replies after a majority has acknowledged the round', () => {
+  test('the leader returns its commit index as the read index once a majority acknowledges a heartbeat', () => {
     const a = leader()
     a.readIndex(7)
     const sent = only(a.takeLeft(), 'heartbeat')
@@ -59,7 +59,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 7, index: 2 }])
   })
 
-  test('all reads before a round share it', () => {
+  test('pending reads share one heartbeat round', () => {
     const a = leader()
     const sent = a.input((raft) => {
       raft.readIndex(1)
@@ -89,7 +89,7 @@ describe('thesis 6.4 read-only queries', () => {
     ])
   })
 
-  test('a lost round is repeated by the next heartbeat', () => {
+  test('the next heartbeat retries a lost round', () => {
     const a = leader()
     a.readIndex(1)
     a.takeLeft()
@@ -99,14 +99,14 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('replies of learners confirm nothing', () => {
+  test('learner replies do not confirm a read', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'z', term: 2, round: 1 }))
     expect(a.reads).toEqual([])
   })
 
-  test('a reply to an unknown round confirms nothing', () => {
+  test('a reply to an unknown heartbeat round does not confirm a read', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 99 }))
@@ -116,7 +116,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('a single voter needs no round', () => {
+  test('a sole voter needs no heartbeat round', () => {
     const a = server({ members: voters('a') })
     a.tick(10)
     a.readIndex(1)

@@ -27,7 +27,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
     expect(a.disk.hardState.term).toBe(1)
   })
 
-  test('a server that just started can hold its first pre-vote sooner, and only that one', () => {
+  test('initialElectionTickAdvance shortens only the first election timeout', () => {
     const a = server({ terms: [1] }, { initialElectionTickAdvance: 7 })
     expect(a.tick(2)).toEqual([])
     expect(only(a.tick(1), 'pre-vote')).toHaveLength(2)
@@ -57,7 +57,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
     expect(only(a.tick(1), 'pre-vote')).toHaveLength(2)
   })
 
-  test('a server that heard from a leader within the minimum election timeout refuses pre-votes', () => {
+  test('a server with recent leader contact rejects pre-votes', () => {
     // This server's randomized timeout is longer than the minimum.
     const a = server({ term: 2 }, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
@@ -129,7 +129,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
 })
 
 describe('thesis 4.2.3 disruptive servers', () => {
-  test('within the minimum election timeout of hearing from a leader, RequestVote is ignored', () => {
+  test('RequestVote is ignored within the minimum election timeout of leader contact', () => {
     const a = server({ term: 2 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(9)
@@ -139,7 +139,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
     expect(a.raft.leader).toBe('b')
   })
 
-  test('after that it is handled', () => {
+  test('RequestVote is handled once the minimum election timeout has elapsed', () => {
     const a = server({ term: 2 }, { random: () => 0.9 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(10)
@@ -157,7 +157,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
 })
 
 describe('thesis 4.2.3 disruptive servers whose term is ahead', () => {
-  test('the pre-vote of a removed server with a higher term deposes no leader', () => {
+  test('a higher-term pre-vote from a removed server does not depose the leader', () => {
     const cluster = new Cluster(['a', 'b', 'c', 'z'], (id) =>
       id === 'z'
         ? { disk: diskWith({ term: 9, terms: [1], members: voters('a', 'b', 'c', 'z') }) }
@@ -169,7 +169,7 @@ describe('thesis 4.2.3 disruptive servers whose term is ahead', () => {
     expect([cluster.at('a').raft.role, cluster.at('a').raft.term]).toEqual(['leader', 2])
   })
 
-  test('a member with a higher term rejoins by an election', () => {
+  test('a member with a higher term triggers an election when it rejoins', () => {
     const cluster = new Cluster(['a', 'b', 'c'], (id) => ({
       disk: diskWith({ term: id === 'c' ? 9 : 1 }),
     }))
@@ -216,7 +216,7 @@ describe('thesis 6.2 leaders without a majority', () => {
     expect(cluster.at('a').raft.role).toBe('leader')
   })
 
-  test('without checkQuorum it remains leader', () => {
+  test('an isolated leader does not step down if checkQuorum is disabled', () => {
     const a = server({}, { checkQuorum: false })
     a.lead()
     a.tick(100)

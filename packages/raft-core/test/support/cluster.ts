@@ -103,7 +103,7 @@ export class Cluster {
       this.deliver()
       this.deliverSnapshots()
     }
-    throw new Error('the servers talk for ever')
+    throw new Error('the cluster did not become idle')
   }
 
   /** Ticks the servers, delivering all messages after each tick. */

@@ -136,7 +136,7 @@ export class Server {
 
   #persist(): void {
     const batch = this.writing
-    if (batch === null) throw new Error('no write is under way')
+    if (batch === null) throw new Error('no write is in progress')
     this.writing = null
     this.disk.append(batch)
     this.input((raft) => raft.appendDone())
@@ -151,7 +151,7 @@ export class Server {
 
   answerFetch(entries?: readonly Entry[] | null): void {
     const fetch = this.fetches.shift()
-    if (fetch === undefined) throw new Error('nothing is to be fetched')
+    if (fetch === undefined) throw new Error('no fetch is pending')
     const found =
       entries === undefined ? this.disk.read(fetch.from, fetch.end, fetch.maxBytes) : entries
     this.input((raft) => raft.entriesFetched(fetch.id, found))
@@ -272,7 +272,7 @@ export class Server {
 
   peer(id: NodeId): Readonly<Progress> {
     const peer = this.#state.peers.find((candidate) => candidate.id === id)
-    if (peer === undefined) throw new Error(`${id} is no peer`)
+    if (peer === undefined) throw new Error(`${id} is not a peer`)
     return peer
   }
 

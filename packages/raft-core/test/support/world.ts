@@ -284,7 +284,7 @@ export class World implements AsyncDisposable {
         if (!this.loses(message)) this.#handlers.get(message.to)?.onMessage(message)
       for (const turn of turns) turn()
     }
-    throw new Error('the nodes never come to rest')
+    throw new Error('the cluster did not become idle')
   }
 
   /** Injects a message directly into its recipient. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { AddressRotation } from '../../src/transport/address-rotation.ts'
 
-describe('the addresses of a peer', () => {
-  test('are tried in order, the next one at once after a failure', () => {
+describe('AddressRotation', () => {
+  test('tries the next address immediately after a failure', () => {
     const addresses = new AddressRotation('a:1,b:1,c:1')
     expect(addresses.current).toBe('a:1')
     expect(addresses.failed('refused')).toBeNull()
@@ -11,7 +11,7 @@ describe('the addresses of a peer', () => {
     expect(addresses.current).toBe('c:1')
   })
 
-  test('have all failed after one round, which then starts again', () => {
+  test('reports failure after trying every address, then starts over', () => {
     const addresses = new AddressRotation('a:1,b:1')
     addresses.failed('refused')
     expect(addresses.failed('nobody answers')).toBe('a:1: refused; b:1: nobody answers')
@@ -19,7 +19,7 @@ describe('the addresses of a peer', () => {
     expect(addresses.failed('refused again')).toBeNull()
   })
 
-  test('fail with the same text wherever the round started', () => {
+  test('reports the same error regardless of the starting address', () => {
     const addresses = new AddressRotation('a:1,b:1')
     addresses.failed('refused')
     addresses.succeeded()
@@ -27,7 +27,7 @@ describe('the addresses of a peer', () => {
     expect(addresses.failed('refused')).toBe('a:1: refused; b:1: broken')
   })
 
-  test('stay at the one that succeeded', () => {
+  test('keeps using the address that succeeded', () => {
     const addresses = new AddressRotation('a:1,b:1,c:1')
     addresses.failed('refused')
     addresses.succeeded()
@@ -35,7 +35,7 @@ describe('the addresses of a peer', () => {
     expect(addresses.inOrder()).toEqual(['b:1', 'c:1', 'a:1'])
   })
 
-  test('are not named in the error if there is only one', () => {
+  test('omits the address from the error if there is only one', () => {
     const addresses = new AddressRotation('a:1')
     expect(addresses.failed('refused')).toBe('refused')
     expect(addresses.current).toBe('a:1')

@@ -11,7 +11,7 @@ test.each([
   ['[::ffff:10.0.0.1]:2380', { host: '::ffff:10.0.0.1', port: 2380, secure: null }],
   ['unix:///run/peer.sock', { path: '/run/peer.sock', secure: false }],
   ['unixs://peer:2380', { path: 'peer:2380', secure: true }],
-])('%s is an address', (text, address) => {
+])('parses the address %s', (text, address) => {
   expect(parseAddress(text)).toEqual(address)
 })
 
@@ -39,7 +39,7 @@ test.each([
   'unix://a b',
   'unix:/run/peer.sock',
   'host:1\n',
-])('%j is not an address', (text) => {
+])('rejects the invalid address %j', (text) => {
   expect(parseAddress(text)).toBeNull()
 })
 

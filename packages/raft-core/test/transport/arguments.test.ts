@@ -11,7 +11,7 @@ test.each<[string, object]>([
   ['tls must be an object', { tls: true }],
   ['mixed must be', { tls: {}, mixed: { listen: 'TLS' } }],
   ['trace must be a function', { trace: {} }],
-])('%s', (message, options) => {
+])('rejects invalid options with "%s"', (message, options) => {
   expect(() => resolveNetworkOptions({ ...valid, ...options })).toThrow(TypeError)
   expect(() => resolveNetworkOptions({ ...valid, ...options })).toThrow(message)
 })

@@ -3,12 +3,12 @@ import { Backoff } from '../../src/transport/backoff.ts'
 
 const LIMITS = { minReconnectMs: 50, maxReconnectMs: 300 }
 
-test('the wait doubles with every attempt, up to the limit', () => {
+test('the delay doubles with every attempt, up to the maximum', () => {
   const backoff = new Backoff(LIMITS)
   expect([1, 2, 3, 4, 5].map(() => backoff.nextMs(1))).toEqual([50, 100, 200, 300, 300])
 })
 
-test('half of the wait is jitter', () => {
+test('half of the delay is jitter', () => {
   expect(new Backoff(LIMITS).nextMs(0)).toBe(25)
   expect(new Backoff(LIMITS).nextMs(0.5)).toBe(37.5)
 })
@@ -20,7 +20,7 @@ test('a successful attempt resets the backoff', () => {
   expect(backoff.nextMs(1)).toBe(50)
 })
 
-test('the limit holds for any number of attempts', () => {
+test('the delay stays capped after any number of attempts', () => {
   const backoff = new Backoff(LIMITS)
   for (let attempt = 0; attempt < 2_000; attempt++) backoff.nextMs(1)
   expect(backoff.nextMs(1)).toBe(300)

@@ -28,7 +28,7 @@ function crowd(maxConnections: number): Crowd {
   }
 }
 
-test('at the limit a new connection replaces the oldest one without a handshake', () => {
+test('at the limit, a new connection evicts the oldest connection with a pending handshake', () => {
   const { limit, refused, come } = crowd(3)
   for (const port of [1, 2, 3]) expect(come(port)).toBe(true)
   limit.markIdentified({ remoteAddress: '::1', remotePort: 1 })
@@ -36,7 +36,7 @@ test('at the limit a new connection replaces the oldest one without a handshake'
   expect(refused).toEqual([2, 3])
 })
 
-test('connections with a handshake and those by Unix socket are never replaced', () => {
+test('established and Unix socket connections are never evicted', () => {
   const { limit, refused, come, leave } = crowd(2)
   come(1)
   limit.markIdentified({ remoteAddress: '::1', remotePort: 1 })

@@ -4,8 +4,8 @@ import { resolveNetworkOptions, resolveNumbers } from '../../src/transport/optio
 const DEFAULTS = { keepaliveMs: 1_000, maxConnections: 512 }
 const NEEDED = { id: 'a', cluster: 'test', listen: { host: 'a', port: 1 } }
 
-describe('numbers', () => {
-  test('have defaults, which are never changed', () => {
+describe('numeric options', () => {
+  test('fall back to the defaults without mutating them', () => {
     const other = { id: 'a', keepaliveMs: 7 }
     expect(resolveNumbers(other, DEFAULTS)).toEqual({ ...DEFAULTS, keepaliveMs: 7 })
     expect(resolveNumbers({}, DEFAULTS)).toEqual(DEFAULTS)
@@ -17,7 +17,7 @@ describe('numbers', () => {
     )
   })
 
-  test('can be as large as the limit of timers', () => {
+  test('accept the maximum timer delay', () => {
     const keepaliveMs = 2 ** 31 - 1
     expect(resolveNumbers({ keepaliveMs }, DEFAULTS)).toMatchObject({ keepaliveMs })
   })
@@ -31,8 +31,8 @@ describe('numbers', () => {
   })
 })
 
-describe('names', () => {
-  test('have 1 to 255 bytes', () => {
+describe('node and cluster names', () => {
+  test('must be 1 to 255 bytes long', () => {
     resolveNetworkOptions({ ...NEEDED, cluster: 'é'.repeat(127) })
     expect(() => resolveNetworkOptions({ ...NEEDED, id: '' })).toThrow(
       new RangeError('id must have 1 to 255 bytes, not 0'),

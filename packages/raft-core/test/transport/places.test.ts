@@ -19,22 +19,22 @@ function calls(security: Security): boolean[] {
   return ['b:1', 'https://b:1', 'http://b:1'].map((each) => placeToCall(each, security).secure)
 }
 
-describe('TLS is used', () => {
-  test('for all connections of a node with a certificate, unless the transport is mixed', () => {
+describe('TLS', () => {
+  test('is used for all connections if a certificate is set, except in mixed mode', () => {
     expect(listens(TLS)).toEqual([true, true, true])
     expect(placeToCall('b:1', TLS)).toEqual({ host: 'b', port: 1, secure: true })
     expect(placeToCall('unixs:///b', TLS)).toEqual({ path: '/b', secure: true })
     expect(() => placeToCall('http://b:1', TLS)).toThrow('without TLS, but this node uses TLS')
   })
 
-  test('in a mixed transport as set for each endpoint, or by its default', () => {
+  test('is configurable per endpoint in mixed mode', () => {
     expect(listens(FROM_PLAIN)).toEqual([false, true, false])
     expect(listens(TO_PLAIN)).toEqual([true, true, false])
     expect(calls(FROM_PLAIN)).toEqual([false, true, false])
     expect(calls(TO_PLAIN)).toEqual([false, true, false])
   })
 
-  test('for no connection of a node without a certificate', () => {
+  test('is disabled if no certificate is set', () => {
     expect(placesToListen(PORT, PLAIN)).toEqual([{ ...PORT, secure: false }])
     expect(() => listens(PLAIN)).toThrow(RangeError)
     expect(placeToCall('http://b:1', PLAIN).secure).toBe(false)
@@ -42,7 +42,7 @@ describe('TLS is used', () => {
   })
 })
 
-test('a node listens on at least one endpoint', () => {
+test('at least one listen endpoint is required', () => {
   expect(() => placesToListen([], TLS)).toThrow(
     new RangeError('listen must contain at least one endpoint'),
   )

@@ -62,8 +62,8 @@ function start(
   return { reconnector, time, called, lost, events }
 }
 
-describe('a peer is dialed', () => {
-  test('at one address after the other, then after a backoff', () => {
+describe('reconnection', () => {
+  test('tries each address in order, then backs off', () => {
     const { reconnector, time, called } = start('b:1,b:2')
     reconnector.failed(new Error('nobody there'))
     expect(called).toEqual(['b:1', 'b:2'])
@@ -74,7 +74,7 @@ describe('a peer is dialed', () => {
     expect(called).toEqual(['b:1', 'b:2', 'b:1'])
   })
 
-  test('with exponential backoff, which a successful connection resets', () => {
+  test('backs off exponentially, and resets after a successful connection', () => {
     const { reconnector, time } = start('b:1')
     const waitedFor = (): number[] => time.waits.map(({ at }) => at - time.now())
     for (const wait of [50, 100, 200, 400, 400]) {
@@ -87,7 +87,7 @@ describe('a peer is dialed', () => {
     expect(waitedFor()).toEqual([50])
   })
 
-  test('after a backoff when it closes the connection, at the same address', () => {
+  test('retries the same address with backoff after the peer disconnects', () => {
     const { reconnector, time, called } = start('b:1,b:2')
     reconnector.failed('nobody there')
     reconnector.connected()
@@ -98,7 +98,7 @@ describe('a peer is dialed', () => {
     expect(called).toEqual(['b:1', 'b:2', 'b:2'])
   })
 
-  test('at once when it connects, unless an attempt is in progress', () => {
+  test('skips the backoff when the peer connects, unless an attempt is in progress', () => {
     const { reconnector, time, called } = start('b:1')
     reconnector.hurry()
     expect(called).toHaveLength(1)
@@ -109,7 +109,7 @@ describe('a peer is dialed', () => {
     expect(called).toHaveLength(2)
   })
 
-  test('not after close', () => {
+  test('stops after close', () => {
     const { reconnector, time, called, events } = start('b:1')
     reconnector.failed('nobody there')
     reconnector.close()
@@ -130,7 +130,7 @@ test('a peer is reported as up when a connection is established', () => {
   expect(up).toEqual(['b'])
 })
 
-describe('a peer is reported as down', () => {
+describe('peer-down detection', () => {
   const refused = new Error('connect ECONNREFUSED 127.0.0.1:1')
 
   /** Creates a reconnector whose connection just closed. */
@@ -146,14 +146,14 @@ describe('a peer is reported as down', () => {
     refused,
     new Error('connect ENOENT /run/b'),
     new AggregateError([new Error('connect EADDRNOTAVAIL ::1:1'), refused]),
-  ])('without a backoff, after %s', (error) => {
+  ])('reports the peer immediately after %s', (error) => {
     const { reconnector, called, down } = ended('b:1')
     expect([called.length, down]).toEqual([2, []])
     reconnector.failed(error)
     expect([called.length, down]).toEqual([2, ['b']])
   })
 
-  test('only when all its addresses refuse', () => {
+  test('requires all addresses to refuse the connection', () => {
     const { reconnector, down } = ended('b:1,b:2')
     for (const error of ['handshake timeout', refused, refused]) reconnector.failed(error)
     expect(down).toEqual([])
@@ -161,13 +161,13 @@ describe('a peer is reported as down', () => {
     expect(down).toEqual(['b'])
   })
 
-  test('not if one IP address of its name refuses, and another is silent', () => {
+  test('does not report a peer if one IP address refuses and another times out', () => {
     const { reconnector, down } = ended('b:1')
     reconnector.failed(new AggregateError([new Error('connect ETIMEDOUT 10.0.0.2:1'), refused]))
     expect(down).toEqual([])
   })
 
-  test('not while it has a connection to this node', () => {
+  test('does not report a peer that still has an inbound connection', () => {
     let isHeard = true
     const { reconnector, down } = ended('b:1', () => isHeard)
     reconnector.failed(refused)
@@ -179,7 +179,7 @@ describe('a peer is reported as down', () => {
   })
 
   test.each(['read ECONNRESET', 'certificate has expired', 'connect EHOSTUNREACH'])(
-    'never for %s, which is tried three times without a backoff',
+    'retries three times immediately after %s, without reporting the peer',
     (why) => {
       const { reconnector, time, called, down } = ended('b:1')
       for (let attempt = 0; attempt < 3; attempt++) reconnector.failed(why)
@@ -187,7 +187,7 @@ describe('a peer is reported as down', () => {
     },
   )
 
-  test('after three hang-ups in a row, without a backoff', () => {
+  test('reports the peer immediately after three consecutive hang-ups', () => {
     const { reconnector, called, down } = ended('b:1')
     for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
     expect([called.length, down]).toEqual([4, []])
@@ -195,15 +195,18 @@ describe('a peer is reported as down', () => {
     expect(down).toEqual(['b'])
   })
 
-  test.each(['connected', 'failed'] as const)('not if it has %s between hang-ups', (sign) => {
-    const { reconnector, down } = ended('b:1')
-    for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
-    reconnector[sign]('refused: wrong cluster')
-    for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
-    expect(down).toEqual([])
-  })
+  test.each(['connected', 'failed'] as const)(
+    'resets the hang-up count when %s() is called',
+    (sign) => {
+      const { reconnector, down } = ended('b:1')
+      for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
+      reconnector[sign]('refused: wrong cluster')
+      for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
+      expect(down).toEqual([])
+    },
+  )
 
-  test('when it greets with another incarnation', () => {
+  test('reports the peer when its handshake has a new incarnation id', () => {
     const { reconnector, down } = ended('b:1')
     for (const incarnation of ['x', 'x']) reconnector.greeted(incarnation)
     expect(down).toEqual([])
@@ -211,7 +214,7 @@ describe('a peer is reported as down', () => {
     expect(down).toEqual(['b'])
   })
 
-  test('for neither hang-ups nor greetings while it is heard', () => {
+  test('ignores hang-ups and new incarnations while the peer has an inbound connection', () => {
     const { reconnector, down } = ended('b:1', () => true)
     for (const incarnation of ['x', 'y', 'z']) {
       reconnector.hungUp('closed')
@@ -220,7 +223,7 @@ describe('a peer is reported as down', () => {
     expect(down).toEqual([])
   })
 
-  test('and one that keeps hanging up is not called in a loop', () => {
+  test('does not reconnect in a tight loop to a peer that keeps hanging up', () => {
     const { reconnector, called } = ended('b:1')
     reconnector.connected()
     reconnector.ended('it hung up')
@@ -228,10 +231,10 @@ describe('a peer is reported as down', () => {
   })
 })
 
-describe('events are traced', () => {
+describe('tracing', () => {
   const unreachable = { type: 'peer-unreachable', peer: 'b' }
 
-  test('once when a peer is unreachable, and again for a new reason or after a connection', () => {
+  test('reports an unreachable peer once, until the error changes or the peer reconnects', () => {
     const { reconnector, time, events } = start('b:1')
     const fail = (why: string): void => {
       reconnector.failed(why)
@@ -250,7 +253,7 @@ describe('events are traced', () => {
     ])
   })
 
-  test('with the reason why an address is invalid', () => {
+  test('reports why an address is invalid', () => {
     const { reconnector, events, called } = start('nonsense,b:1', (address) => {
       if (address === 'nonsense') throw new Error('it is no address')
     })
@@ -260,7 +263,7 @@ describe('events are traced', () => {
     expect(events).toEqual([{ ...unreachable, address: 'nonsense,b:1', why }])
   })
 
-  test('once when a message can never be sent', () => {
+  test('reports an unsendable message once', () => {
     const { reconnector, events } = start('b:1')
     reconnector.refused('it is too large')
     reconnector.refused('it is too large')

@@ -14,7 +14,7 @@ import {
 import { diskWith, Server, server } from '../support/server.ts'
 
 describe('committing (§5.3, §5.4.2)', () => {
-  test('a single voter commits nothing of an earlier term before an entry of its own', () => {
+  test('a sole voter commits entries from earlier terms only with an entry from its own term', () => {
     const a = server({ members: voters('a'), terms: [1, 1] }, { slowDisk: true })
     a.tick(10)
     a.persist()
@@ -38,7 +38,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(reply).toMatchObject({ accepted: true, index: 2 })
   })
 
-  test('a write overtaken by a truncation does not mark new entries as durable', () => {
+  test('a write that started before a truncation does not mark new entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(2)
@@ -52,7 +52,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.state).toEqual(['3/2', '3/3'])
   })
 
-  test('nor does a write overtaken by a snapshot', () => {
+  test('a write that started before a snapshot install does not mark new entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(3)
@@ -69,7 +69,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.durableIndex).toBe(4)
   })
 
-  test('entries being written are acknowledged after the write, also if they arrive again', () => {
+  test('duplicate entries are not acknowledged until the pending write completes', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const append = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     expect(a.receive(append)).toEqual([])
@@ -77,7 +77,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.persist()).toMatchObject([{ index: 2 }, { index: 2 }])
   })
 
-  test('replies that wait for one write reach all their receivers', () => {
+  test('all deferred replies are sent once the write completes', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [2, 2], entries: commands(3, 2) }))
@@ -104,7 +104,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.disk.entries.map(({ term }) => term)).toEqual([1, 2])
   })
 
-  test('a write from an earlier leadership does not count in the next one', () => {
+  test("a write from a leader's earlier term does not count after it is re-elected", () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -178,7 +178,7 @@ describe('appending (§5.3)', () => {
     expect(a.terms).toEqual([1, 2, 2])
   })
 
-  test('AppendEntries after a committed entry with another term is an error', () => {
+  test('throws if prevLog conflicts with a committed entry', () => {
     const a = server({ term: 2, terms: [2, 2], commit: 3 })
     const append = appendEntries({ from: 'b', term: 3, prev: [1, 3], entries: commands(4, 3) })
     expect(() => a.receive(append)).toThrow('conflicts with committed entries')
@@ -203,7 +203,7 @@ describe('appending (§5.3)', () => {
     ])
   })
 
-  test('AppendEntries from before the snapshot matches, and truncates nothing', () => {
+  test('accepts AppendEntries from before the snapshot without truncating', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     const [reply] = a.receive(
@@ -215,7 +215,7 @@ describe('appending (§5.3)', () => {
     expect(empty).toMatchObject({ accepted: true, index: 4 })
   })
 
-  test('a paused follower behind a compaction gets no empty AppendEntries', () => {
+  test('does not send empty AppendEntries to a paused follower whose entries are compacted', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 5 }))
@@ -229,7 +229,7 @@ describe('appending (§5.3)', () => {
     expect(() => a.receive(append)).not.toThrow()
   })
 
-  test('a hint before the first index leads to a snapshot', () => {
+  test('a rejection hint before the first index triggers a snapshot', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.lead()
@@ -255,7 +255,7 @@ describe('appending (§5.3)', () => {
     expect(only(a.takeLeft(), 'append-entries')).toEqual([])
   })
 
-  test('entries read after a change of leader are not sent', () => {
+  test('entries fetched after a leader change are not sent', () => {
     const a = server({ terms: [1, 1, 1] }, { slowReads: true })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))

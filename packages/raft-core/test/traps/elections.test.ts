@@ -35,7 +35,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(leaders.map(({ id }) => id)).toEqual(['a'])
   })
 
-  test('a refused pre-vote carries the newer term, also if the log was the reason', () => {
+  test('a pre-vote rejection carries the newer term, even when caused by a stale log', () => {
     const a = server({ term: 8, terms: [4] })
     const [reply] = a.receive(preVote({ from: 'b', term: 5, last: [1, 1] }))
     expect(reply).toMatchObject({ granted: false, term: 8 })
@@ -59,7 +59,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('a granted pre-vote carries the term of the voter, and increments no term', () => {
+  test("a granted pre-vote carries the voter's term without incrementing it", () => {
     const a = server({ term: 3 })
     expect(a.receive(preVote({ from: 'b', term: 3, last: [1, 1] }))).toMatchObject([
       { granted: true, term: 3 },
@@ -85,7 +85,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     ])
   })
 
-  test('a leader with a minority steps down, and the majority elects a new one through the bridge', () => {
+  test('in a partial partition, a leader without a quorum steps down and the majority elects another', () => {
     const cluster = new Cluster(['l', 'b', 'c', 'd', 'e'])
     cluster.elect('l')
     // Leader l can reach only b, while b, c, d and e are fully connected.
@@ -119,7 +119,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     ])
   })
 
-  test('a new leader has an election timeout before its first CheckQuorum', () => {
+  test('a new leader waits one election timeout before its first quorum check', () => {
     const a = server()
     a.tick(9)
     a.lead()
@@ -135,7 +135,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.writing?.hardState).toMatchObject({ term: 2, votedFor: 'b' })
   })
 
-  test('a vote during a write is part of the next write, and waits for it', () => {
+  test('a vote cast during a write is not sent until the next write persists it', () => {
     const a = server({}, { slowDisk: true, checkQuorum: false })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(requestVote({ from: 'c', term: 3, last: [2, 2] }))
@@ -145,14 +145,14 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.disk.hardState).toMatchObject({ term: 3, votedFor: 'c' })
   })
 
-  test('a vote without any other change is written too', () => {
+  test('a vote is persisted even if nothing else changed', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))
     expect(a.writing?.hardState).toMatchObject({ term: 2, votedFor: 'b' })
     expect(a.persist()).toMatchObject([{ granted: true }])
   })
 
-  test('the own vote counts only after it is durable', () => {
+  test("a candidate's own vote counts only once it is durable", () => {
     const a = server({ members: voters('a', 'b') }, { slowDisk: true, preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }))
@@ -161,7 +161,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('the own vote of an aborted election does not count in the next one', () => {
+  test("a candidate's own vote from an aborted election does not count in the next election", () => {
     const a = server({ members: voters('a', 'b', 'c') }, { slowDisk: true, preVote: false })
     a.tick(10)
     expect(a.raft.term).toBe(2)
@@ -175,7 +175,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('nor does the own vote of an election that was lost to a leader', () => {
+  test("a candidate's own vote does not count after it loses the election", () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.receive(heartbeat({ from: 'b', term: 2 }))
@@ -192,7 +192,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('the first reply of a voter counts', () => {
+  test("only a voter's first reply counts", () => {
     const a = server({}, { preVote: false })
     a.tick(10)
     a.receive(vote({ from: 'b', term: 2 }, false), vote({ from: 'b', term: 2 }))
@@ -217,7 +217,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect([a.raft.role, a.raft.term]).toEqual(['follower', 5])
   })
 
-  test('a learner that does not know its promotion yet grants votes', () => {
+  test('a learner grants votes before it receives its promotion', () => {
     const members = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
     const a = server({ members })
     expect(a.receive(preVote({ from: 'b', term: 1, last: [1, 2] }))).toMatchObject([
@@ -228,7 +228,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     ])
   })
 
-  test('a candidate that loses an unsaved term in a crash has sent no RequestVote in it', () => {
+  test('a candidate that crashes before persisting its term sends no RequestVote', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { preVote: false })
     cluster.at('a').slowDisk = true
     cluster.campaign('a')

@@ -27,7 +27,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').nextIndex).toBe(7)
   })
 
-  test('the window is also limited in bytes, and one message always fits', () => {
+  test('the in-flight window has a byte limit, but always admits one message', () => {
     const a = leader({ maxInflightBytes: 1000 })
     a.input((raft) => raft.propose([new Uint8Array(5000)]))
     expect(toB(a)).toHaveLength(1)
@@ -48,7 +48,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('a').peer('b').inflight.count).toBe(0)
   })
 
-  test('the window is cleared when a follower is probed, in bytes too', () => {
+  test('probing a follower clears its in-flight messages and bytes', () => {
     const a = leader()
     a.propose('12345678')
     expect(a.peer('b').inflight.bytes).toBe(8)
@@ -74,7 +74,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').state).toBe('replicate')
   })
 
-  test('a lost probe is repeated after a heartbeat reply', () => {
+  test('a lost probe is resent after a heartbeat reply', () => {
     const a = server({ terms: [1] })
     a.lead()
     expect(only(a.tick(), 'append-entries')).toEqual([])
@@ -106,7 +106,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('b').state).toHaveLength(10)
   })
 
-  test('batching: few large messages while others are in flight', () => {
+  test('batches entries into larger messages while others are in flight', () => {
     const a = leader({ minBatchBytes: 2000 })
     for (let i = 0; i < 9; i++) a.propose(`${i}`)
     // Each entry counts as 161 bytes. Batches grow with the number of in-flight messages.
@@ -124,7 +124,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(left.map(({ entries }) => entries.length)).toEqual([1])
   })
 
-  test('a message is limited to maxMessageBytes, and one entry always fits', () => {
+  test('a message is limited to maxMessageBytes, but always holds at least one entry', () => {
     const a = leader({ maxMessageBytes: 500, maxInflightBytes: 1 << 20 })
     a.input((raft) => raft.propose([1, 1, 1, 9, 1].map((kb) => new Uint8Array(kb * 100))))
     expect(toB(a).map(({ entries }) => entries.map(({ index }) => index))).toEqual([
@@ -172,7 +172,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.snapshotsDue).toEqual(['c'])
   })
 
-  test('a snapshot transfer ends with the stream or with a sufficient acknowledgement', () => {
+  test('a snapshot transfer completes when the stream finishes or the follower acknowledges its index', () => {
     for (const behind of [false, true]) {
       const a = server({ terms: [1, 1, 1], commit: 4 })
       a.takeSnapshot()
@@ -186,7 +186,7 @@ describe('flow control (thesis 10.2.1)', () => {
 })
 
 describe('quotas (§8)', () => {
-  test('the uncommitted bytes are limited, and released by commitment', () => {
+  test('uncommitted bytes are limited, and the quota is released on commit', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     for (let round = 0; round < 20; round++) {
       const from = a.raft.lastIndex
@@ -234,7 +234,7 @@ describe('quotas (§8)', () => {
     expect(a.raft.committedEntries(a.raft.lastIndex - 2, 1 << 20)).toHaveLength(3)
   })
 
-  test('batches of committed entries skip and repeat nothing', () => {
+  test('batches of committed entries have no gaps or duplicates', () => {
     const a = leader({ maxUncommittedBytes: 1 << 20 })
     a.slowMachine = true
     a.propose(...Array.from({ length: 30 }, (_, at) => `${at}`.repeat(1 + (at % 7))))
@@ -249,7 +249,7 @@ describe('quotas (§8)', () => {
     expect(seen).toEqual(Array.from({ length: 30 }, (_, at) => at + 3))
   })
 
-  test('replies that wait for one write are merged', () => {
+  test('replies waiting for the same write are coalesced', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(heartbeat({ from: 'b', term: 3 }))
     for (let i = 0; i < 100; i++)
@@ -291,7 +291,7 @@ describe('heartbeats', () => {
     }
   })
 
-  test('so does a follower that does not reply', () => {
+  test('an unresponsive follower gets every heartbeat', () => {
     const a = leader({ maxInflightMessages: 100 })
     for (let i = 0; i < 3; i++) flow(a)
     a.propose('x')
@@ -300,7 +300,7 @@ describe('heartbeats', () => {
     expect(only(a.tick(), 'heartbeat').map((left) => left.to)).toContain('b')
   })
 
-  test('a pending read never waits for the disk of a follower', () => {
+  test("a pending read never waits for a follower's disk", () => {
     const a = leader()
     for (let i = 0; i < 3; i++) flow(a)
     a.readIndex(1)
@@ -314,7 +314,7 @@ describe('heartbeats', () => {
     expect(types).toEqual(['heartbeat', 'heartbeat', 'heartbeat', 'heartbeat'])
   })
 
-  test('with appends and message loss no follower campaigns, and the whole log is replicated', () => {
+  test('replication completes without an election despite message loss', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { electionTicks: 3 })
     cluster.elect('a')
     for (let i = 0; i < 60; i++) {
@@ -329,8 +329,8 @@ describe('heartbeats', () => {
   })
 })
 
-describe('changed limits', () => {
-  test('a reduced window keeps messages in flight, but sends no new ones', () => {
+describe('changing limits at runtime', () => {
+  test('shrinking the window keeps in-flight messages but blocks new messages', () => {
     const a = leader({ maxInflightMessages: 4 })
     for (const words of ['1', '2', '3']) a.propose(words)
     expect(toB(a)).toHaveLength(3)
@@ -347,7 +347,7 @@ describe('changed limits', () => {
     expect(a.peer('b').inflight).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  test('a window reduced during a fetch sends the entries when it has room', () => {
+  test('fetched entries wait for capacity if the window shrinks during the fetch', () => {
     const sizes = { minBatchBytes: 0, maxMessageBytes: 1 }
     const a = server({ terms: [1, 1, 1, 1] }, { slowReads: true, maxInflightMessages: 2, ...sizes })
     a.lead()
@@ -405,7 +405,7 @@ describe('on a slow link', () => {
     expect(retries.map(({ entries }) => entries.length)).toEqual([0, 0, 0])
   })
 
-  test('appends behind a backlog do not replace heartbeats', () => {
+  test('backlogged appends do not replace heartbeats', () => {
     const a = leader()
     a.propose('backlog')
     for (let index = 3; index < 8; index++) {

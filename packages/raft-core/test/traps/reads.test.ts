@@ -12,7 +12,7 @@ import {
 import { server } from '../support/server.ts'
 
 describe('reads (thesis 6.4)', () => {
-  test('delayed replies to an earlier round never confirm a repeated read', () => {
+  test('delayed replies to an earlier heartbeat round never confirm a retried read', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').readIndex(1)
@@ -34,7 +34,7 @@ describe('reads (thesis 6.4)', () => {
     expect(cluster.at('a').reads.map(({ index }) => index)).toEqual([2, -1])
   })
 
-  test('replies to a leader of an earlier term confirm nothing when the same server leads again', () => {
+  test('replies from an earlier term do not confirm reads after the leader is re-elected', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -51,7 +51,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads[1]).toEqual({ id: 2, index: 3 })
   })
 
-  test('reads of a new leader wait until it knows the commit index', () => {
+  test('a new leader defers reads until its commit index is current', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     // a commits x and crashes before it announces the commit index.
@@ -110,7 +110,7 @@ describe('reads (thesis 6.4)', () => {
     expect(cluster.at('a').reads).toEqual([{ id: 1, index: -1 }])
   })
 
-  test('every read gets a result, in every role and through every change of role', () => {
+  test('every read completes, in every role and across role changes', () => {
     const a = server()
     a.readIndex(1)
     a.input((raft) => raft.campaign())

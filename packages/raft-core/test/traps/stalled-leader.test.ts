@@ -94,7 +94,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('continues the transfer after two slow writes in a row, for three election timeouts', () => {
+  test('continues the transfer for three election timeouts after two consecutive slow writes', () => {
     const a = stalled()
     for (let i = 0; i < 12; i++) tick(a)
     a.persist()
@@ -107,7 +107,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('continues a requested transfer', () => {
+  test('does not cancel a manually requested transfer', () => {
     const a = stalled()
     a.input((raft) => raft.transferLeadership('c'))
     a.slowDisk = false
@@ -115,7 +115,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('writes that take less are nobody’s business, however many there are', () => {
+  test('does not treat writes faster than an election timeout as stalls', () => {
     const a = leader()
     a.slowDisk = true
     for (let round = 0; round < 10; round++) {
@@ -151,7 +151,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(cluster.at(led!).state).toEqual(['x', 'y'])
   })
 
-  test('uncommitted bytes are limited by its own disk too, even if the others commit', () => {
+  test('limits unpersisted bytes even if the followers commit the entries', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     a.slowDisk = true
     for (let i = 0; i < 20; i++) {
@@ -165,7 +165,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.propose('y').accepted).toBe(1)
   })
 
-  test('a held reply replaces only equivalent ones', () => {
+  test('coalesces only equivalent deferred replies', () => {
     const a = server({}, { slowDisk: true })
     const append = (prev: readonly [number, number], terms: readonly number[]) =>
       appendEntries({
@@ -188,7 +188,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     ])
   })
 
-  test('the number of held messages is bounded', () => {
+  test('bounds the number of deferred messages', () => {
     const a = server({}, { slowDisk: true })
     a.input((raft) => raft.campaign())
     const term = 5
@@ -245,7 +245,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.propose('x').accepted).toBe(1)
   })
 
-  test('rejects membership changes before that', () => {
+  test('rejects membership changes until its leadership is confirmed', () => {
     const a = paused()
     const changes = [{ type: 'remove', id: 'c' }] as const
     expect(a.raft.changeMembership(changes, null)).toMatchObject({
@@ -270,7 +270,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('does not step down earlier, however old its last CheckQuorum is', () => {
+  test('waits a full election timeout before stepping down, regardless of its last quorum check', () => {
     const a = leader({ electionTicks: 10, tickMs: 100 })
     a.clock(500)
     for (let i = 0; i < 9; i++) tick(a)
@@ -279,12 +279,12 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('repeats the round until it gets replies', () => {
+  test('resends heartbeats until it gets replies', () => {
     const a = paused()
     expect(only(a.tick(), 'heartbeat')).toMatchObject([{ round: 1 }, { round: 1 }])
   })
 
-  test('serves no read before the confirmation', () => {
+  test('serves no reads until its leadership is confirmed', () => {
     const a = paused()
     a.readIndex(1)
     expect(a.reads).toEqual([])
