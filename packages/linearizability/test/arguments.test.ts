@@ -17,7 +17,7 @@ test.each<[string, unknown, unknown]>([
   ['input.type must be one of get', keyValue(), [read]],
   ['must have the field key', keyValue(), [{ ...read, input: { type: 'get' } }]],
   ['must have the field value', register(), [{ ...read, input: { type: 'write', to: 'a' } }]],
-])('a malformed call has no verdict: %s', (message, model, history) => {
+])('throws on invalid arguments: %s', (message, model, history) => {
   const check = (): unknown => checkLinearizability(model as never, history as never)
   expect(check).toThrow(TypeError)
   expect(check).toThrow(message)

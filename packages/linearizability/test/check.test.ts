@@ -37,10 +37,10 @@ function holds(...history: RegisterOperation[]): boolean | 'unknown' {
   return checkLinearizability(register(), history).linearizable
 }
 
-describe('linearizable histories of a register', () => {
-  test('an empty one', () => expect(holds()).toBe(true))
+describe('linearizable register histories', () => {
+  test('accepts an empty history', () => expect(holds()).toBe(true))
 
-  test('sequential operations', () =>
+  test('accepts sequential operations', () =>
     expect(holds(write('a', 0, 1), read('a', 2, 3), write('b', 4, 5), read('b', 6, 7))).toBe(true))
 
   test('a read concurrent with a write returns the old value or the new one', () => {
@@ -53,39 +53,40 @@ describe('linearizable histories of a register', () => {
     expect(holds(write('a', 0, 9), write('b', 0, 9), read('b', 10, 11))).toBe(true)
   })
 
-  test('a write of unknown outcome takes effect soon, much later, or never', () => {
+  test('a write with an unknown outcome may take effect at any later time, or never', () => {
     const history = [write('a', 0, 1), lost(write('b', 2, 3)), read('a', 4, 5)]
     expect(holds(...history)).toBe(true)
     expect(holds(...history, read('b', 6, 7))).toBe(true)
   })
 
-  test('operations that meet at the same time are concurrent', () =>
+  test('treats a call and a return with equal timestamps as concurrent', () =>
     expect(holds(write('a', 0, 1), read(null, 1, 2))).toBe(true))
 
-  test('of two concurrent compare-and-sets from the same value, one fails', () =>
+  test('accepts two conflicting compare-and-sets if only one succeeds', () =>
     expect(holds(write('a', 0, 1), cas('a', 'b', true, [2, 9]), cas('a', 'c', false, [2, 9]))).toBe(
       true,
     ))
 })
 
-describe('histories of a register that are not linearizable', () => {
-  test('a read of a value that was never written', () => expect(holds(read('a', 0, 1))).toBe(false))
+describe('non-linearizable register histories', () => {
+  test('rejects a read of a value that was never written', () =>
+    expect(holds(read('a', 0, 1))).toBe(false))
 
-  test('a stale read after an acknowledged write', () =>
+  test('rejects a stale read after an acknowledged write', () =>
     expect(holds(write('a', 0, 1), write('b', 2, 3), read('a', 4, 5))).toBe(false))
 
-  test('a read of the new value, then of the old one', () =>
+  test('rejects non-monotonic reads', () =>
     expect(holds(write('a', 0, 1), write('b', 2, 9), read('b', 3, 4), read('a', 5, 6))).toBe(false))
 
-  test('a read of a value before its write was called', () =>
+  test('rejects a read that returns a value from a future write', () =>
     expect(holds(read('a', 0, 1), write('a', 2, 3))).toBe(false))
 
-  test('two successful compare-and-sets from the same value', () =>
+  test('rejects two conflicting compare-and-sets that both succeed', () =>
     expect(holds(write('a', 0, 1), cas('a', 'b', true, [2, 9]), cas('a', 'c', true, [2, 9]))).toBe(
       false,
     ))
 
-  test('a write of unknown outcome that takes effect twice', () =>
+  test('rejects a write with an unknown outcome that takes effect twice', () =>
     expect(
       holds(
         lost(write('b', 0, 1)),
@@ -97,8 +98,8 @@ describe('histories of a register that are not linearizable', () => {
     ).toBe(false))
 })
 
-describe('a counterexample is short', () => {
-  test('it omits operations that do not contribute, and replaces earlier ones by a state', () => {
+describe('counterexample shrinking', () => {
+  test('omits irrelevant operations and summarizes the prefix as an initial state', () => {
     const noise = Array.from({ length: 50 }, (_, at) => [
       write(`${at}`, at * 10, at * 10 + 2),
       read(`${at}`, at * 10 + 4, at * 10 + 6),
@@ -123,7 +124,7 @@ describe('a counterexample is short', () => {
     )
   })
 
-  test('keys are checked independently, and the violated one is named', () => {
+  test('checks keys independently and reports the failing key', () => {
     const put = (
       key: string,
       value: string,
@@ -168,7 +169,7 @@ describe('the key-value model', () => {
   test('every operation returns the previous value', () =>
     expect(checkLinearizability(keyValue(), history)).toEqual({ linearizable: true }))
 
-  test.each([...history.keys()])('a different result of operation %i is a violation', (at) => {
+  test.each([...history.keys()])('detects an incorrect result for operation %i', (at) => {
     const wrong = history.map((operation, index) =>
       index === at ? { ...operation, output: 'wrong' } : operation,
     )
@@ -177,7 +178,7 @@ describe('the key-value model', () => {
 })
 
 describe('limits', () => {
-  test('a search that exceeds maxSteps gives up with an unknown verdict', () => {
+  test('returns unknown when the search exceeds maxSteps', () => {
     const writes = Array.from({ length: 12 }, (_, at) => write(`${at}`, 0, 9))
     const history = [...writes, read('x', 10, 11)]
     expect(checkLinearizability(register(), history, { maxSteps: 100 })).toEqual({
@@ -187,7 +188,7 @@ describe('limits', () => {
     expect(checkLinearizability(register(), history).linearizable).toBe(false)
   })
 
-  test('ten thousand operations of a few clients are checked fast', () => {
+  test('checks 10,000 operations from a few clients efficiently', () => {
     const history = Array.from({ length: 10_000 }, (_, at) =>
       at % 4 === 0 ? write(`${at}`, at, at + 1.5) : read(`${at - (at % 4)}`, at, at + 1.5),
     )
@@ -199,11 +200,11 @@ describe('limits', () => {
     [Number.NaN, 1],
     [0, Number.NaN],
     [Number.NEGATIVE_INFINITY, 0],
-  ])('invalid times are rejected: %s to %s', (calledAt, returnedAt) => {
+  ])('rejects the invalid time range %s to %s', (calledAt, returnedAt) => {
     expect(() => holds(read(null, calledAt, returnedAt))).toThrow(RangeError)
   })
 
-  test('maxSteps must be a whole number', () =>
+  test('maxSteps must be an integer', () =>
     expect(() => checkLinearizability(register(), [], { maxSteps: 0 })).toThrow(RangeError))
 })
 
@@ -229,7 +230,7 @@ const operation = fc
       : { input, output, calledAt, returnedAt: calledAt + takes }
   })
 
-test('small histories have the same verdict as in an exhaustive search', () => {
+test('agrees with a brute-force search on small histories', () => {
   const model = register()
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 7 }), (history) => {
