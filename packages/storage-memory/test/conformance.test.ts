@@ -2,7 +2,7 @@ import { storageConformance } from '@coracle/raft-core/conformance'
 import { describe, test } from 'vitest'
 import { memoryDisk } from '../src/index.ts'
 
-describe('a memory disk that syncs at once', () => {
+describe('a memory disk with immediate sync', () => {
   storageConformance({
     test,
     createDisk: async () => memoryDisk(),

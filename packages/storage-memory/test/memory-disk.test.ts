@@ -65,7 +65,7 @@ describe('memoryDisk', () => {
     return (await storage.load()).lastIndex
   }
 
-  test('a write is durable when its sync completes, and not before', async () => {
+  test('a write is durable only after its sync completes', async () => {
     const { disk, finish } = slowDisk()
     const storage = disk.open()
     await storage.load()
@@ -80,7 +80,7 @@ describe('memoryDisk', () => {
     expect(await lastIndex(disk.open())).toBe(3)
   })
 
-  test('a snapshot is durable when its sync completes, and not before', async () => {
+  test('a snapshot is durable only after its sync completes', async () => {
     const { disk, finish } = slowDisk()
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield Uint8Array.of(1)
@@ -98,7 +98,7 @@ describe('memoryDisk', () => {
     expect(await disk.open().readSnapshot()).toBe(null)
   })
 
-  test('a crash after compact restores the entries; a crash after the next append does not', async () => {
+  test('a compaction survives a crash only after the next append', async () => {
     const disk = memoryDisk()
     const storage = disk.open()
     await storage.append(batch(1, 10))
@@ -113,7 +113,7 @@ describe('memoryDisk', () => {
     expect((await disk.open().load()).compacted.index).toBe(5)
   })
 
-  test('a failed sync rejects the write, which has no effect', async () => {
+  test('a write fails and has no effect if its sync fails', async () => {
     const disk = memoryDisk({ sync: () => Promise.reject(new Error('the disk is full')) })
     const storage = disk.open()
     await expect(storage.append(batch(1, 4))).rejects.toThrow('the disk is full')
@@ -121,7 +121,7 @@ describe('memoryDisk', () => {
     expect(await lastIndex(disk.open())).toBe(0)
   })
 
-  test('calls of a crashed storage are rejected, and it can still be disposed', async () => {
+  test('a crashed storage rejects calls but can still be disposed', async () => {
     const disk = memoryDisk()
     const storage = disk.open()
     disk.crash()
