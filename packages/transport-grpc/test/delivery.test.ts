@@ -3,7 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { beat, startNode } from './nodes.ts'
 
-test('a burst of messages arrives whole and in order', async () => {
+test('delivers a burst of messages intact and in order', async () => {
   const [a, b] = await Promise.all([startNode('a'), startNode('b')])
   a.transport.setPeers([{ id: 'b', address: b.address }])
   await until(() => a.events.some(({ type }) => type === 'peer-connected'))

@@ -11,7 +11,7 @@ function framed(bytes: Uint8Array): Uint8Array {
   return seal(frame)
 }
 
-test('a payload is decoded unchanged, as a view', () => {
+test('decodes a payload without copying it', () => {
   fc.assert(
     fc.property(payload, (bytes) => {
       const frame = framed(bytes)
@@ -21,14 +21,14 @@ test('a payload is decoded unchanged, as a view', () => {
   )
 })
 
-test('a frame of any protobuf library can be read: its length has the minimum size', () => {
+test('decodes standard protobuf frames with an unpadded varint length', () => {
   expect(unseal(new Uint8Array([0x0a, 0]))).toEqual(new Uint8Array(0))
   expect(unseal(new Uint8Array([0x0a, 2, 7, 8]))).toEqual(new Uint8Array([7, 8]))
   const long = new Uint8Array(300).fill(5)
   expect(unseal(new Uint8Array([0x0a, 0xac, 0x02, ...long]))).toEqual(long)
 })
 
-test('a frame of more than 2^28 bytes has the correct length', () => {
+test('encodes the length of a frame larger than 2^28 bytes', () => {
   const frame = seal(new Uint8Array(FRAME_HEADER_BYTES + 2 ** 28 + 3))
   expect([...frame.subarray(1, FRAME_HEADER_BYTES)]).toEqual([0x83, 0x80, 0x80, 0x80, 0x01])
 })

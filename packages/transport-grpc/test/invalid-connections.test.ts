@@ -12,26 +12,26 @@ import { call, framed, hello, refusals, startNode, stillServes } from './nodes.t
 
 const PURPOSES = ['messages', 'snapshot'] as const
 
-describe.each(PURPOSES)('an invalid call for %s is rejected with a reason', (purpose) => {
+describe.each(PURPOSES)('invalid %s calls', (purpose) => {
   const laterVersion = hello()
   laterVersion.set('coracle-version', '2')
   const twoSenders = hello()
   twoSenders.add('coracle-from-bin', Buffer.from('y'))
 
   test.each([
-    ['any gRPC client', new Metadata(), 'the peer did not identify itself'],
-    ['a node of another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
-    ['a node that looks for another', hello({ to: 'c' }), 'wants to reach c, this is b'],
+    ['a generic gRPC client', new Metadata(), 'the peer did not identify itself'],
+    ['a node from another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
+    ['a node that dialled the wrong peer', hello({ to: 'c' }), 'wants to reach c, this is b'],
     ['a node with the same id', hello({ from: 'b' }), 'the peer claims to be b'],
-    ['a node of a later version', laterVersion, 'the peer supports 2'],
+    ['a node with an unsupported version', laterVersion, 'the peer supports 2'],
     ['a node with two ids', twoSenders, 'the peer did not identify itself'],
     ['a node without an id', hello({ from: '' }), 'the peer did not identify itself'],
     [
-      'a node with an endless id',
+      'a node with an oversized id',
       hello({ from: 'x'.repeat(256) }),
       'the peer did not identify itself',
     ],
-  ])('%s', async (_who, metadata, why) => {
+  ])('rejects %s and reports the reason', async (_who, metadata, why) => {
     const node = await startNode('b')
     const { code, details } = await call(node, purpose, metadata)
     expect(code).toBe(status.FAILED_PRECONDITION)
@@ -41,7 +41,7 @@ describe.each(PURPOSES)('an invalid call for %s is rejected with a reason', (pur
   })
 })
 
-describe('a reply from another node than the intended peer is rejected', () => {
+describe('handshake reply validation', () => {
   test.each([
     ['a server without identification', new Metadata(), 'the peer did not identify itself'],
     ['another node', welcomeMetadata('test', 'c'), 'wrong node: the peer is c, not b'],
@@ -50,7 +50,7 @@ describe('a reply from another node than the intended peer is rejected', () => {
       welcomeMetadata('other', 'b'),
       'wrong cluster: the peer belongs to other, not to test',
     ],
-  ])('%s', async (_who, answer, why) => {
+  ])('rejects a reply from %s', async (_who, answer, why) => {
     const address = await serve((stream) => stream.sendMetadata(answer))
     const a = await startNode('a')
     a.transport.setPeers([{ id: 'b', address }])
@@ -58,7 +58,7 @@ describe('a reply from another node than the intended peer is rejected', () => {
     expect(a.events).toEqual([{ type: 'peer-unreachable', peer: 'b', address, why }])
   })
 
-  test('a peer that never answers', async () => {
+  test('times out if the peer never responds', async () => {
     const address = await serve(() => {})
     const a = await startNode('a', { handshakeTimeoutMs: 50 })
     a.transport.setPeers([{ id: 'b', address }])
@@ -67,7 +67,7 @@ describe('a reply from another node than the intended peer is rejected', () => {
   })
 
   test.each(['nonsense', 'http://b', 'https://127.0.0.1:1'])(
-    '%s is no way to a peer',
+    'reports a peer with the unusable address %s as unreachable',
     async (address) => {
       const a = await startNode('a')
       a.transport.setPeers([{ id: 'b', address }])
@@ -77,8 +77,8 @@ describe('a reply from another node than the intended peer is rejected', () => {
   )
 })
 
-describe('one port for gRPC and for HTTP', () => {
-  test('HTTP/1 connections are passed to onHttp with no data consumed, and peers are not', async () => {
+describe('sharing a port between gRPC and HTTP', () => {
+  test('passes only HTTP/1 connections to onHttp, with no data consumed', async () => {
     const server = createHttpServer((request, response) => response.end(`you want ${request.url}`))
     onTestFinished(() => void server.close())
     const node = await startNode('b', { onHttp: (socket) => server.emit('connection', socket) })
@@ -89,7 +89,7 @@ describe('one port for gRPC and for HTTP', () => {
     await stillServes(node)
   })
 
-  test('a connection without data is closed by the handshake timeout', async () => {
+  test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     const socket = connect(node.port, '127.0.0.1')
     await new Promise((resolve) => socket.once('close', resolve))
@@ -97,7 +97,7 @@ describe('one port for gRPC and for HTTP', () => {
   })
 })
 
-test('at the connection limit a peer replaces idle and half-open connections', async () => {
+test('evicts idle and half-open connections to admit a peer at the connection limit', async () => {
   let taken = 0
   const node = await startNode('b', { maxConnections: 4, onHttp: () => (taken += 1) })
   const sockets = Array.from({ length: 4 }, () => connect(node.port, '127.0.0.1'))
@@ -112,7 +112,7 @@ test('at the connection limit a peer replaces idle and half-open connections', a
   expect(refusals(node)).toEqual([expect.stringContaining('not completed its handshake')])
 })
 
-test('at the connection limit an identified peer stays connected, and a new connection is closed', async () => {
+test('keeps established peers and rejects new connections at the connection limit', async () => {
   const node = await startNode('b', { maxConnections: 1 })
   const peer = await startNode('a')
   peer.transport.setPeers([{ id: 'b', address: node.address }])
@@ -121,12 +121,12 @@ test('at the connection limit an identified peer stays connected, and a new conn
   expect(refusals(node)).toEqual(['the limit of 1 connections is reached'])
 })
 
-describe('garbage', () => {
+describe('malformed input', () => {
   const piece = fc.uint8Array({ maxLength: 400, size: 'max' })
   const samples = (count: number): Uint8Array[][] =>
     fc.sample(fc.array(piece, { minLength: 1, maxLength: 5 }), count)
 
-  test('on the wire never throws, and every connection is closed', async () => {
+  test('closes connections that send random bytes, without throwing', async () => {
     const node = await startNode('b', { keepaliveMs: 50 })
     await Promise.all(
       samples(100).map(async (pieces, at) => {
@@ -144,23 +144,26 @@ describe('garbage', () => {
     await stillServes(node)
   })
 
-  test.each(PURPOSES)('in frames after a good handshake for %s ends the call', async (purpose) => {
-    const node = await startNode('b')
-    const ended = await Promise.all(
-      samples(80).map((pieces, at) =>
-        call(node, purpose, hello({ from: `x${at}` }), [
-          ...pieces.map((bytes, place) => (place % 2 === 0 ? framed(bytes) : bytes)),
-          framed(new Uint8Array([99])),
-        ]),
-      ),
-    )
-    const expected = purpose === 'messages' ? status.INVALID_ARGUMENT : status.ABORTED
-    expect(new Set(ended.map(({ code }) => code))).toEqual(new Set([expected]))
-    expect(refusals(node)).toHaveLength(80)
-    await stillServes(node)
-  })
+  test.each(PURPOSES)(
+    'terminates a %s call that sends invalid frames after the handshake',
+    async (purpose) => {
+      const node = await startNode('b')
+      const ended = await Promise.all(
+        samples(80).map((pieces, at) =>
+          call(node, purpose, hello({ from: `x${at}` }), [
+            ...pieces.map((bytes, place) => (place % 2 === 0 ? framed(bytes) : bytes)),
+            framed(new Uint8Array([99])),
+          ]),
+        ),
+      )
+      const expected = purpose === 'messages' ? status.INVALID_ARGUMENT : status.ABORTED
+      expect(new Set(ended.map(({ code }) => code))).toEqual(new Set([expected]))
+      expect(refusals(node)).toHaveLength(80)
+      await stillServes(node)
+    },
+  )
 
-  test('after the opening message of a snapshot fails its chunks', async () => {
+  test('fails the snapshot stream if invalid frames follow install-snapshot', async () => {
     const node = await startNode('b')
     const meta = {
       position: { term: 1, index: 1 },
@@ -191,7 +194,7 @@ describe('garbage', () => {
   })
 })
 
-test('a stream replaces an older one of the same peer', async () => {
+test('a new stream replaces the previous stream from the same peer', async () => {
   const node = await startNode('b')
   const a = await startNode('a')
   a.transport.setPeers([{ id: 'b', address: node.address }])
@@ -206,7 +209,7 @@ test('a stream replaces an older one of the same peer', async () => {
   expect(a.events[2]).toMatchObject({ type: 'peer-connected' })
 })
 
-test('the send queue for a peer that does not read holds at most maxQueuedBytes', async () => {
+test('limits the send queue to maxQueuedBytes when the peer stops reading', async () => {
   const stream: { call: ServerDuplexStream<Bytes, Bytes> | null } = { call: null }
   const address = await serve((opened) => {
     stream.call = opened
