@@ -9,7 +9,7 @@ test.each<[keyof MemoryNetwork, string, unknown[]]>([
   ['heal', 'the id of a node must be a string', [1, 2]],
   ['delay', 'delay must be a number or', [{ minMs: '1', maxMs: '2' }]],
   ['intercept', 'rule must be a function', [null]],
-])('%s: %s', (method, message, values) => {
+])('%s throws "%s"', (method, message, values) => {
   const network = memoryNetwork()
   expect(() => Reflect.apply(network[method], network, values)).toThrow(message)
 })

@@ -121,7 +121,7 @@ async function settle(): Promise<void> {
 }
 
 describe('delivery', () => {
-  test('happens in a later turn, for all messages sent before it', () => {
+  test('delivers queued messages together in a later event-loop iteration', () => {
     send('a', 'b', 1, 2)
     send('c', 'b', 3)
     expect(delivered).toEqual([])
@@ -129,7 +129,7 @@ describe('delivery', () => {
     expect(delivered).toEqual(['ab1', 'ab2', 'cb3'])
   })
 
-  test('passes the message object itself, without encoding', async () => {
+  test('passes messages by reference, without encoding', async () => {
     const other = memoryNetwork({ environment })
     const [from, to] = [other.transport('a'), other.transport('b')]
     const received: Message[] = []
@@ -143,7 +143,7 @@ describe('delivery', () => {
     expect(received[0]).toBe(message)
   })
 
-  test('drops messages when the queue of the receiver is full, and reports it', () => {
+  test('drops messages and reports the loss when the receive queue is full', () => {
     send('a', 'b', ...Array.from({ length: 12 }, (_, at) => at))
     environment.run()
     expect(delivered).toHaveLength(10)
@@ -151,8 +151,8 @@ describe('delivery', () => {
   })
 })
 
-describe('a disconnection', () => {
-  test('drops all messages between two nodes in both directions, and no others', () => {
+describe('a partition', () => {
+  test('drops messages in both directions without affecting other nodes', () => {
     network.cut('a', 'b')
     send('a', 'b', 1)
     send('b', 'a', 2)
@@ -163,14 +163,14 @@ describe('a disconnection', () => {
     expect(unreachable).toEqual(['a lost b', 'b lost a'])
   })
 
-  test('also drops messages in flight', () => {
+  test('drops in-flight messages', () => {
     send('a', 'b', 1)
     network.cut('a', 'b')
     environment.run()
     expect(delivered).toEqual([])
   })
 
-  test('may be in one direction only', () => {
+  test('can be one-way', () => {
     network.cut('a', 'b', { oneWay: true })
     send('a', 'b', 1)
     send('b', 'a', 2)
@@ -178,7 +178,7 @@ describe('a disconnection', () => {
     expect(delivered).toEqual(['ba2'])
   })
 
-  test('is healed for two nodes, or for all', () => {
+  test('can be healed for one pair of nodes or for all nodes', () => {
     network.partition(['a'], ['b', 'c'])
     send('b', 'c', 1)
     send('a', 'b', 2)
@@ -191,7 +191,7 @@ describe('a disconnection', () => {
     expect(delivered.toSorted()).toEqual(['ab3', 'bc1', 'ca5'])
   })
 
-  test('aborts snapshot transfers between the two, at both ends', async () => {
+  test('aborts snapshot transfers on both the sender and the receiver', async () => {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield new Uint8Array(7)
       await new Promise(() => {})
@@ -218,9 +218,12 @@ describe('message loss', () => {
     expect(delivered).toEqual(['ab3', 'ab4', 'ab5'])
   })
 
-  test.each([-0.1, 1.1, Number.NaN])('with a probability of %d is a RangeError', (probability) => {
-    expect(() => network.lose(probability)).toThrow(RangeError)
-  })
+  test.each([-0.1, 1.1, Number.NaN])(
+    'throws a RangeError for a probability of %d',
+    (probability) => {
+      expect(() => network.lose(probability)).toThrow(RangeError)
+    },
+  )
 })
 
 describe('delay', () => {
@@ -233,7 +236,7 @@ describe('delay', () => {
     expect(delivered).toEqual(['ab1'])
   })
 
-  test('keeps the order of messages of one sender', () => {
+  test('preserves per-sender message order', () => {
     const falls = [0.9, 0.1, 0.5]
     environment.dice = () => falls.shift() ?? 0
     network.delay({ minMs: 1, maxMs: 100 })
@@ -245,14 +248,14 @@ describe('delay', () => {
     expect(delivered).toEqual(['cb5', 'ab1', 'ab2', 'ab3', 'ab4'])
   })
 
-  test('drops messages when the queue of delayed ones is full', () => {
+  test('drops messages when the delay queue is full', () => {
     network.delay(5)
     send('a', 'b', ...Array.from({ length: 12 }, (_, at) => at))
     environment.pass(10)
     expect(delivered).toHaveLength(10)
   })
 
-  test('does not deliver a message after the nodes were disconnected', () => {
+  test('drops a delayed message if the nodes are partitioned before delivery', () => {
     network.delay(5)
     send('a', 'b', 1)
     network.cut('a', 'b')
@@ -260,7 +263,7 @@ describe('delay', () => {
     expect(delivered).toEqual([])
   })
 
-  test('ends after it is set to 0 and all messages have arrived', () => {
+  test('stops delaying once it is set to 0 and the queue drains', () => {
     network.delay(5)
     send('a', 'b', 1)
     network.delay(0)
@@ -270,7 +273,7 @@ describe('delay', () => {
     expect(delivered).toEqual(['ab1', 'ab2'])
   })
 
-  test.each([-1, Number.NaN, Infinity])('of %d ms is a RangeError', (delayMs) => {
+  test.each([-1, Number.NaN, Infinity])('throws a RangeError for a delay of %d ms', (delayMs) => {
     expect(() => network.delay(delayMs)).toThrow(RangeError)
   })
 })
@@ -296,8 +299,8 @@ describe('an interceptor', () => {
   })
 })
 
-describe('a node that leaves is reported as down', () => {
-  test('after its last message, however late that is, and not across a cut', async () => {
+describe('a node that leaves the network', () => {
+  test('is reported as down after its last message is delivered, except across a partition', async () => {
     network.delay(5)
     network.cut('a', 'c', { oneWay: true })
     send('a', 'b', 1)

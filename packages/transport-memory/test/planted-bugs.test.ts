@@ -59,7 +59,7 @@ const viaJson = <Value>(value: Value): Value => JSON.parse(JSON.stringify(value)
 const MESSAGES = /every type|every field/
 
 test.each(['clusterId', 'priority', 'receipts', 'recognizesCopies', 'copy', 'incremental'])(
-  'the transport suite detects a schema without the field %s',
+  'the transport suite detects a transport that drops the %s field',
   async (field) => {
     await expect(
       runSuite(
@@ -71,7 +71,7 @@ test.each(['clusterId', 'priority', 'receipts', 'recognizesCopies', 'copy', 'inc
 )
 
 test.each(['removed', 'moved', 'other-cluster'])(
-  'the transport suite detects a schema without the message type %s',
+  'the transport suite detects a transport that drops %s messages',
   async (type) => {
     const changes: Changes = { message: (message) => (message.type === type ? null : message) }
     await expect(runSuite(MESSAGES, changes)).rejects.toThrow(`${type} messages has 0 items`)
@@ -123,7 +123,7 @@ test.each<[bug: string, title: RegExp, error: RegExp, changes: Changes]>([
   await expect(runSuite(title, changes)).rejects.toThrow(error)
 })
 
-test('the transport suite accepts subclasses of Uint8Array, undefined fields and an omitted base', async () => {
+test('the transport suite accepts Uint8Array subclasses, undefined fields and a missing snapshot base', async () => {
   class Buffer extends Uint8Array {}
   const { message: convert } = converting('data', (data: Uint8Array) => new Buffer(data))
   const absent = { clusterId: undefined, priority: undefined, receipts: undefined, copy: undefined }
