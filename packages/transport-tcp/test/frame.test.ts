@@ -45,19 +45,19 @@ describe('the parser', () => {
     )
   })
 
-  test('returns them from chunks of one byte', () => {
+  test('parses input delivered one byte at a time', () => {
     const sent = [new Uint8Array([1]), new Uint8Array(0), new Uint8Array(300).fill(7)]
     const stream = streamOf(sent)
     expect(parse(stream, [...stream.keys()])).toEqual(sent)
   })
 
-  test('copies a frame that is less than half of its chunk, so that it does not pin the chunk', () => {
+  test('copies a frame smaller than half of its chunk, to avoid retaining the chunk', () => {
     const small = new Uint8Array(20).fill(1)
     const found = parse(streamOf([small, new Uint8Array(5_000)]), [])
     expect(found[0]?.buffer.byteLength).toBe(small.length)
   })
 
-  test('returns a view of a frame that is most of its chunk', () => {
+  test('does not copy a frame that fills most of its chunk', () => {
     const chunk = framed(new Uint8Array(5_000).fill(1))
     const parser = new FrameParser(1 << 20)
     parser.push(MAGIC, () => true)
@@ -113,7 +113,7 @@ describe('the parser', () => {
   })
 })
 
-test('a frame written in two parts equals one written at once', () => {
+test('encoding a frame in two parts produces the same bytes as encoding it in one', () => {
   fc.assert(
     fc.property(fc.nat(255), fc.uint8Array(), (kind, rest) => {
       const whole = framed(new Uint8Array([kind, ...rest]))

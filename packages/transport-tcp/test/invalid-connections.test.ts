@@ -9,7 +9,7 @@ import { call, framed, hello, refusals, startNode, stillServes } from './nodes.t
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 
-describe('an invalid inbound connection is rejected with a reason, and others continue', () => {
+describe('inbound connection validation', () => {
   test.each([
     [
       'a browser',
@@ -23,11 +23,11 @@ describe('an invalid inbound connection is rejected with a reason, and others co
     ],
     ['a TLS client', new Uint8Array([0x16, 3, 1, 0, 5, 1, 0, 0, 1, 3]), 'the client uses TLS'],
     ['noise', new Uint8Array([0, 1, 2, 3]), 'not the peer protocol of Coracle'],
-    ['a node of another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
-    ['a node that looks for another', hello({ to: 'c' }), 'wants to reach c, this is b'],
+    ['a node from another cluster', hello({ cluster: 'other' }), 'the peer belongs to other'],
+    ['a node that dialled the wrong peer', hello({ to: 'c' }), 'wants to reach c, this is b'],
     ['a node with the same id', hello({ from: 'b' }), 'the peer claims to be b'],
     [
-      'a node of a later version',
+      'a node with an unsupported version',
       hello({ minVersion: 2, maxVersion: 3 }),
       'the peer supports 2 to 3',
     ],
@@ -46,7 +46,7 @@ describe('an invalid inbound connection is rejected with a reason, and others co
       new Uint8Array([...MAGIC, 0xff, 0xff, 0xff, 0x7f, 0, 0, 0, 0]),
       'exceeds the limit',
     ],
-  ])('%s', async (_who, bytes, why) => {
+  ])('rejects %s and keeps serving other peers', async (_who, bytes, why) => {
     const node = await startNode('b')
     const { socket, closed } = call(node.port)
     socket.write(bytes)
@@ -58,7 +58,7 @@ describe('an invalid inbound connection is rejected with a reason, and others co
     await stillServes(node)
   })
 
-  test('a connection without data: handshake timeout', async () => {
+  test('closes a connection that sends no data within the handshake timeout', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50 })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
@@ -84,14 +84,14 @@ describe('an invalid inbound connection is rejected with a reason, and others co
     await stillServes(node)
   })
 
-  test('a connection without data: handshake timeout with onHttp too', async () => {
+  test('enforces the handshake timeout when onHttp is set', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 50, onHttp: () => {} })
     await call(node.port).closed
     expect(refusals(node)).toEqual(['handshake timeout'])
     await stillServes(node)
   })
 
-  test('a connection above maxConnections', async () => {
+  test('enforces maxConnections', async () => {
     const node = await startNode('b', { maxConnections: 1 })
     const peer = await startNode('a')
     peer.transport.setPeers([{ id: 'b', address: node.address }])
@@ -100,7 +100,7 @@ describe('an invalid inbound connection is rejected with a reason, and others co
     expect(refusals(node)).toEqual([expect.stringContaining('limit of 1 connections')])
   })
 
-  test('at the connection limit a peer replaces idle and half-open connections', async () => {
+  test('evicts idle and half-open connections to admit a peer at the connection limit', async () => {
     const taken: Socket[] = []
     const node = await startNode('b', { maxConnections: 4, onHttp: (socket) => taken.push(socket) })
     const silent = [call(node.port), call(node.port)]
@@ -113,7 +113,7 @@ describe('an invalid inbound connection is rejected with a reason, and others co
     expect(half.some(({ socket }) => socket.destroyed)).toBe(false)
   })
 
-  test('a rejected node receives the reason', async () => {
+  test('sends the rejection reason to the connecting node', async () => {
     const a = await startNode('a')
     const b = await startNode('b')
     a.transport.setPeers([{ id: 'c', address: b.address }])
@@ -129,12 +129,12 @@ describe('an invalid inbound connection is rejected with a reason, and others co
   })
 })
 
-describe('a reply from another node than the intended peer is rejected', () => {
+describe('handshake reply validation', () => {
   test.each([
     ['another node', { id: 'c', cluster: 'test', version: 1 }, 'the peer is c, not b'],
     ['another cluster', { id: 'b', cluster: 'other', version: 1 }, 'the peer belongs to other'],
     ['another version', { id: 'b', cluster: 'test', version: 9 }, 'unsupported protocol version 9'],
-  ])('%s', async (_who, answer, why) => {
+  ])('rejects a reply from %s', async (_who, answer, why) => {
     const address = await serve((socket) => {
       socket.write(MAGIC)
       socket.write(encodeWelcome({ ...answer, refused: null }))
@@ -148,7 +148,7 @@ describe('a reply from another node than the intended peer is rejected', () => {
     })
   })
 
-  test('an HTTP server', async () => {
+  test('rejects a reply from an HTTP server', async () => {
     const address = await serve((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'))
     const a = await startNode('a')
     a.transport.setPeers([{ id: 'b', address }])
@@ -160,7 +160,7 @@ describe('a reply from another node than the intended peer is rejected', () => {
   })
 
   test.each(['nonsense', 'http://b', 'https://127.0.0.1:1'])(
-    '%s is no way to a peer',
+    'reports a peer with the unusable address %s as unreachable',
     async (address) => {
       const a = await startNode('a')
       a.transport.setPeers([{ id: 'b', address }])
@@ -170,14 +170,14 @@ describe('a reply from another node than the intended peer is rejected', () => {
   )
 })
 
-describe('garbage', () => {
+describe('malformed input', () => {
   const garbage = fc.array(fc.uint8Array({ maxLength: 400, size: 'max' }), {
     minLength: 1,
     maxLength: 5,
   })
   const samples = (count: number): Uint8Array[][] => fc.sample(garbage, count)
 
-  test('before the handshake never throws, and every connection is closed', async () => {
+  test('closes connections that send random bytes before the handshake, without throwing', async () => {
     const node = await startNode('b', { handshakeTimeoutMs: 200 })
     const callers = samples(150).map((pieces) => {
       const caller = call(node.port)
@@ -190,7 +190,7 @@ describe('garbage', () => {
   })
 
   test.each(['messages', 'snapshot'] as const)(
-    'in frames after a good handshake for %s',
+    'closes a %s connection that sends invalid payloads after the handshake',
     async (purpose) => {
       const node = await startNode('b')
       const callers = samples(150).map((pieces, at) => {
@@ -206,7 +206,7 @@ describe('garbage', () => {
     },
   )
 
-  test('instead of frames after a valid handshake', async () => {
+  test('closes a connection that sends unframed data after the handshake', async () => {
     const node = await startNode('b')
     const callers = samples(100).map((pieces, at) => {
       const caller = call(node.port)
@@ -220,7 +220,7 @@ describe('garbage', () => {
     await stillServes(node)
   })
 
-  test('from a peer is traced and closes its connection', async () => {
+  test('traces an invalid peer message and closes the connection', async () => {
     const node = await startNode('b')
     const { socket, closed } = call(node.port)
     socket.resume()
@@ -232,7 +232,7 @@ describe('garbage', () => {
 })
 
 describe('a connection', () => {
-  test('without data is closed by the keepalive of the connecting node', async () => {
+  test("is closed by the client's keepalive timeout if the server is unresponsive", async () => {
     const address = await serve((socket) => {
       socket.resume()
       socket.write(MAGIC)
@@ -248,7 +248,7 @@ describe('a connection', () => {
     await until(() => a.unreachable.includes('b'))
   })
 
-  test('without data is closed by the keepalive of the accepting node', async () => {
+  test("is closed by the server's keepalive timeout if the client is unresponsive", async () => {
     const node = await startNode('b', { keepaliveMs: 20 })
     const { socket, closed } = call(node.port)
     socket.resume()
@@ -256,7 +256,7 @@ describe('a connection', () => {
     await closed
   })
 
-  test('without messages is kept open by keepalives', async () => {
+  test('is kept open by keepalives while idle', async () => {
     const a = await startNode('a', { keepaliveMs: 10 })
     const b = await startNode('b', { keepaliveMs: 10 })
     a.transport.setPeers([{ id: 'b', address: b.address }])
@@ -273,7 +273,7 @@ describe('a connection', () => {
     expect(a.events.map(({ type }) => type)).toEqual(['peer-connected'])
   })
 
-  test('replaces an older one of the same peer', async () => {
+  test('replaces the previous connection from the same peer', async () => {
     const node = await startNode('b')
     const first = call(node.port)
     first.socket.resume()

@@ -21,14 +21,17 @@ test.each([
   ['destroy', {}],
   ['resetAndDestroy', {}],
   ['destroy', { tls }],
-] as const)('a peer is down if its proxy keeps hanging up (%s, %#)', async (hangUp, options) => {
-  const a = await startNode('a', { ...EAGER, ...options })
-  a.transport.setPeers([{ id: 'b', address: await startProxy((socket) => socket[hangUp]()) }])
-  await until(() => a.down.length > 0)
-  expect(a.down).toContain('b')
-})
+] as const)(
+  'reports a peer as down if its proxy keeps closing connections (%s, %#)',
+  async (hangUp, options) => {
+    const a = await startNode('a', { ...EAGER, ...options })
+    a.transport.setPeers([{ id: 'b', address: await startProxy((socket) => socket[hangUp]()) }])
+    await until(() => a.down.length > 0)
+    expect(a.down).toContain('b')
+  },
+)
 
-test('a peer that hangs up after the TLS handshake is not down', async () => {
+test('does not report a peer as down if it disconnects after the TLS handshake', async () => {
   let calls = 0
   const checkCaller = (): Promise<void> => Promise.reject(new Error(`call ${++calls} is unwanted`))
   const b = await startNode('b', { tls: { ...tls, checkCaller } })
@@ -38,7 +41,7 @@ test('a peer that hangs up after the TLS handshake is not down', async () => {
   expect(a.down).toEqual([])
 })
 
-test('a peer was down if it greets as a new process, while its proxy is silent', async () => {
+test('detects a peer restart from its handshake while its proxy is unresponsive', async () => {
   const a = await startNode('a')
   const silent = await startProxy((socket) => socket.on('error', () => {}).resume())
   a.transport.setPeers([{ id: 'b', address: silent }])

@@ -8,7 +8,7 @@ import { call, hello, refusals, startNode } from './nodes.ts'
 const identity = certify('b', '127.0.0.1')
 const tls = { ...identity, ca: identity.cert }
 
-test('a node with TLS rejects a connection without TLS', async () => {
+test('a TLS node rejects plaintext connections', async () => {
   const node = await startNode('b', { tls })
   const { socket, closed } = call(node.port)
   socket.resume()
@@ -27,7 +27,7 @@ test('a node traces a connection with an untrusted certificate', async () => {
   expect(node.received).toEqual([])
 })
 
-test('a connection closed during the TLS handshake is traced with its address and the text of explain', async () => {
+test('traces an aborted TLS handshake with the remote address and the explain() message', async () => {
   const explain = ({ message }: Error): string => `${message}: it does not trust b`
   const node = await startNode('b', { tls: { ...tls, explain } })
   const distrusting = { ...identity, ca: certify('somebody else', '127.0.0.1').cert }
@@ -41,7 +41,7 @@ test('a connection closed during the TLS handshake is traced with its address an
   })
 })
 
-test('a peer that completed its handshake is not replaced at the connection limit, with TLS too', async () => {
+test('does not evict an established TLS peer at the connection limit', async () => {
   const node = await startNode('b', { tls, maxConnections: 1 })
   const peer = await startNode('a', { tls })
   peer.transport.setPeers([{ id: 'b', address: node.address }])
@@ -51,7 +51,7 @@ test('a peer that completed its handshake is not replaced at the connection limi
   expect(peer.events).toMatchObject([{ type: 'peer-connected' }])
 })
 
-test('a port with TLS also serves HTTP', async () => {
+test('a TLS port also serves HTTP', async () => {
   const server = createServer((_request, response) => response.end('hello'))
   const node = await startNode('b', {
     tls,
@@ -70,12 +70,15 @@ test('a port with TLS also serves HTTP', async () => {
 test.each([
   [{}, 'peer-unreachable'],
   [{ rejectUnauthorized: false }, 'peer-connected'],
-])('with %j, NODE_TLS_REJECT_UNAUTHORIZED=0 leaves a stranger %s', async (option, type) => {
-  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
-  onTestFinished(() => void vi.unstubAllEnvs())
-  const stranger = await startNode('b', { tls: { ...tls, ...certify('stranger', '127.0.0.1') } })
-  const caller = await startNode('a', { tls: { ...tls, ...option } })
-  caller.transport.setPeers([{ id: 'b', address: stranger.address }])
-  await until(() => caller.events.length > 0)
-  expect(caller.events[0]).toMatchObject({ type })
-})
+])(
+  'with %j and NODE_TLS_REJECT_UNAUTHORIZED=0, an untrusted certificate results in %s',
+  async (option, type) => {
+    vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const stranger = await startNode('b', { tls: { ...tls, ...certify('stranger', '127.0.0.1') } })
+    const caller = await startNode('a', { tls: { ...tls, ...option } })
+    caller.transport.setPeers([{ id: 'b', address: stranger.address }])
+    await until(() => caller.events.length > 0)
+    expect(caller.events[0]).toMatchObject({ type })
+  },
+)

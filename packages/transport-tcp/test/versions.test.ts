@@ -34,8 +34,8 @@ const entries: Message = {
   round: 2,
 }
 
-describe('a node of a later version', () => {
-  test('is compatible: unknown fields and messages are ignored', async () => {
+describe('compatibility with newer versions', () => {
+  test('ignores unknown fields and message types', async () => {
     const node = await startNode('b')
     const { socket } = call(node.port)
     socket.write(hello({ minVersion: 1, maxVersion: LATER }))
@@ -48,7 +48,7 @@ describe('a node of a later version', () => {
     expect(refusals(node)).toEqual([])
   })
 
-  test('uses the highest common version', async () => {
+  test('negotiates the highest common version', async () => {
     const node = await startNode('b')
     const { socket } = call(node.port)
     const answer = new Promise<Uint8Array>((resolve) => socket.once('data', resolve))
