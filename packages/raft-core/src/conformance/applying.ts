@@ -28,7 +28,7 @@ export function applyBench<Machine extends Applying>(suite: {
 }): ApplyBench<Machine> {
   const { create, observe = () => null } = suite
   if (suite.commands.length < LEAST_COMMANDS)
-    throw new RangeError(`${suite.commands.length} commands do not show much`)
+    throw new RangeError(`too few commands for the suite: ${suite.commands.length}`)
   const commands = suite.commands.map((data, at) => ({
     index: at + 1,
     term: 1,

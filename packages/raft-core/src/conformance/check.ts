@@ -43,7 +43,7 @@ export async function checkRejects(
   else
     check(
       error instanceof expected,
-      `${what} should fail by ${expected.name}, not: ${String(error)}`,
+      `${what} should fail with ${expected.name}, but got: ${String(error)}`,
     )
 }
 

@@ -406,7 +406,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       }
       const node = await behind()
       const error = await rejection(node.machine.writeSnapshot(metaAt(half), broken()), 'a stream')
-      check(error === failure, `the stream’s own error comes through, not ${String(error)}`)
+      check(error === failure, `expected the original stream error, but got ${String(error)}`)
       await applyEach(node.machine, commands.slice(2, 3))
       const copy = await copied(bench, node.machine, 2)
       await checkAlike(copy.machine, await after(2), 2)
@@ -462,7 +462,7 @@ function historyTests(test: TestFunction, bench: Bench): void {
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')
-  checkEqual(snapshot.meta, metaAt(index), 'what describes the snapshot')
+  checkEqual(snapshot.meta, metaAt(index), 'the snapshot metadata')
   const copy = bench.create()
   await copy.open()
   await receive(copy.machine, index, await collect(snapshot.chunks))

@@ -134,7 +134,7 @@ function failureTests(test: PairTest): void {
 
   test('onDown reports a peer after both its connections have closed', {}, async ({ a, b }) => {
     await a.transport[Symbol.asyncDispose]()
-    await eventually('b knows that a is down', () => b.down.includes('a'))
+    await eventually('b reports a as down', () => b.down.includes('a'))
   })
 }
 

@@ -66,45 +66,45 @@ function trustTests(promise: Networked, { a: tlsOfA, b: tlsOfB, ...others }: Ide
     const b = await nodes.start('b', { tls: tlsOfB })
     await a.whyUnreachable(b)
     a.greet('b')
-    check(!a.has('peer-connected'), 'it is connected')
-    check(!b.greeted.has('a'), 'it was heard')
+    check(!a.has('peer-connected'), 'the untrusted peer was connected')
+    check(!b.greeted.has('a'), 'a message from the untrusted peer was delivered')
   })
 
   promise('a peer with an untrusted certificate is rejected', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: others.untrusted })
     const why = await a.whyUnreachable(b)
-    check(why.includes('self-signed certificate'), `it is not said why: ${why}`)
-    check(!a.has('peer-connected'), 'it is connected')
+    check(why.includes('self-signed certificate'), `the error lacks the reason: ${why}`)
+    check(!a.has('peer-connected'), 'the untrusted peer was connected')
   })
 
   promise('a peer whose certificate is for another address is rejected', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: others.elsewhere })
     const why = await a.whyUnreachable(b)
-    check(why.includes('127.0.0.1'), `it is not said where: ${why}`)
+    check(why.includes('127.0.0.1'), `the error lacks the address: ${why}`)
   })
 
   promise('TLS is not disabled by a peer address with http', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
     const why = await a.whyUnreachable({ id: 'b', address: `http://${b.address}` })
-    check(why.includes('uses TLS'), `it is not said why: ${why}`)
+    check(why.includes('uses TLS'), `the error lacks the reason: ${why}`)
   })
 }
 
 function callerTests(promise: Networked, { a: tlsOfA, b: tlsOfB, elsewhere }: Identities): void {
   promise('checkCaller authorizes inbound connections, and its reason is traced', async (nodes) => {
     const checkCaller: SuiteTls['checkCaller'] = async (caller) => {
-      throw new Error(`${caller.getPeerX509Certificate()?.subject} may not come in`)
+      throw new Error(`${caller.getPeerX509Certificate()?.subject} is not authorized`)
     }
     const b = await nodes.start('b', { tls: { ...tlsOfB, checkCaller } })
     const a = await nodes.start('a', { tls: tlsOfA })
     await a.whyUnreachable(b)
-    await eventually('b tells of it', () =>
-      b.events.some((event) => 'why' in event && event.why.includes('CN=a may not come in')),
+    await eventually('b traces the rejection', () =>
+      b.events.some((event) => 'why' in event && event.why.includes('CN=a is not authorized')),
     )
-    check(!b.greeted.has('a'), 'it was heard')
+    check(!b.greeted.has('a'), 'a message from the unauthorized peer was delivered')
   })
 
   promise('whenCalling is used for outbound connections', async (nodes) => {
@@ -134,7 +134,7 @@ function renewalTests(
       const b = await nodes.start('b', { tls: tlsOfB })
       b.transport.renewTls({ ...newB, ca })
       const why = await a.whyUnreachable(b)
-      check(why.includes('self-signed certificate'), `it is not said why: ${why}`)
+      check(why.includes('self-signed certificate'), `the error lacks the reason: ${why}`)
       a.transport.renewTls({ ...newA, ca })
       await a.reaches(b)
     },
@@ -144,7 +144,7 @@ function renewalTests(
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
     const reason = thrownBy(() => b.transport.renewTls({ ...tlsOfA, key: tlsOfB.key }))
-    check(reason instanceof Error, 'a key of another certificate was taken')
+    check(reason instanceof Error, 'a mismatched key was accepted')
     a.meet(b)
     await a.reaches(b)
   })
@@ -152,7 +152,7 @@ function renewalTests(
   promise('renewTls throws a TypeError without TLS', async (nodes) => {
     const a = await nodes.start('a')
     const reason = thrownBy(() => a.transport.renewTls(tlsOfA))
-    check(reason instanceof TypeError, `${String(reason)} is no TypeError`)
+    check(reason instanceof TypeError, `${String(reason)} is not a TypeError`)
   })
 }
 
@@ -171,7 +171,7 @@ function mixedTests(
   { vacantPath }: Suite,
 ): void {
   promise(
-    'mixed: outbound connections use TLS by address, inbound ones as configured',
+    'in mixed mode, outbound TLS follows the peer address and inbound TLS follows the options',
     async (nodes) => {
       const a = await nodes.start('a', { tls: tlsOfA, mixed: { listen: 'plain' } })
       const b = await nodes.start('b', { tls: tlsOfB, mixed: { listen: 'tls' } })
@@ -183,24 +183,27 @@ function mixedTests(
     },
   )
 
-  promise('mixed: each endpoint uses TLS as configured, also a Unix socket', async (nodes) => {
-    const mixed = { listen: 'plain' } as const
-    const hosts = new Set<string>()
-    const checkServerIdentity = (host: string): undefined => {
-      hosts.add(host)
-    }
-    const path = await vacantPath()
-    const secure = true
-    const listen = [ANY_PORT, { ...ANY_PORT, secure }, { path, secure }]
-    const b = await nodes.start('b', { tls: tlsOfB, mixed, listen })
-    const [plain, encrypted] = b.address.split(',')
-    for (const address of [`http://${plain}`, `https://${encrypted}`, `unixs://${path}`]) {
-      const a = await nodes.start('a', { tls: { ...tlsOfA, checkServerIdentity }, mixed })
-      a.meet({ id: 'b', address })
-      await a.reaches(b)
-      await a.transport[Symbol.asyncDispose]()
-    }
-    // A Unix socket has no host name: its certificate must be for localhost.
-    checkEqual([...hosts], ['127.0.0.1', 'localhost'], 'whom the certificate has to be for')
-  })
+  promise(
+    'in mixed mode, TLS is configurable per endpoint, including Unix sockets',
+    async (nodes) => {
+      const mixed = { listen: 'plain' } as const
+      const hosts = new Set<string>()
+      const checkServerIdentity = (host: string): undefined => {
+        hosts.add(host)
+      }
+      const path = await vacantPath()
+      const secure = true
+      const listen = [ANY_PORT, { ...ANY_PORT, secure }, { path, secure }]
+      const b = await nodes.start('b', { tls: tlsOfB, mixed, listen })
+      const [plain, encrypted] = b.address.split(',')
+      for (const address of [`http://${plain}`, `https://${encrypted}`, `unixs://${path}`]) {
+        const a = await nodes.start('a', { tls: { ...tlsOfA, checkServerIdentity }, mixed })
+        a.meet({ id: 'b', address })
+        await a.reaches(b)
+        await a.transport[Symbol.asyncDispose]()
+      }
+      // A Unix socket has no host name: its certificate must be for localhost.
+      checkEqual([...hosts], ['127.0.0.1', 'localhost'], 'the verified host names')
+    },
+  )
 }

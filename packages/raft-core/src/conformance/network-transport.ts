@@ -59,7 +59,7 @@ function networkOf(open: OpenNetworkTransport): TransportNetwork {
 
 function placeAt(address: string): Listening {
   const place = parseAddress(address)
-  if (place === null) throw new TypeError(`${address} is no place to listen at`)
+  if (place === null) throw new TypeError(`${address} is not a valid listen address`)
   const { secure: _, ...rest } = place
   return rest
 }
@@ -75,9 +75,9 @@ function optionTests(promise: Networked): void {
     { listen: { ...ANY_PORT, secure: true } },
   ]
   for (const options of outOfRange)
-    promise(`options out of range are refused: ${JSON.stringify(options)}`, async (nodes) => {
+    promise(`rejects out-of-range options: ${JSON.stringify(options)}`, async (nodes) => {
       const reason = await rejection('starting it', nodes.start('a', options))
-      check(reason instanceof RangeError, `${String(reason)} is no RangeError`)
+      check(reason instanceof RangeError, `${String(reason)} is not a RangeError`)
     })
 }
 
@@ -91,8 +91,8 @@ function messageTests(promise: Networked): void {
     for (let id = 0; id < 3; id++)
       a.transport.send({ type: 'propose', from: 'a', to: 'b', term: 1, id, commands })
     a.count('b', 1, 1)
-    await eventually('the next message is there', () => b.received.length > 0)
-    checkEqual(b.received, [heartbeat('a', 'b', 1)], 'what b got')
+    await eventually('the next message arrives', () => b.received.length > 0)
+    checkEqual(b.received, [heartbeat('a', 'b', 1)], 'the messages received by b')
     const refused = a.events.filter(({ type }) => type === 'message-refused')
     checkEqual(refused.length, 1, 'the number of message-refused events')
   })
@@ -104,8 +104,8 @@ function messageTests(promise: Networked): void {
     await a.reaches(b)
     a.count('b', -1, -1)
     a.count('b', 2, 2)
-    await eventually('the next message is there', () => b.received.length > 0)
-    checkEqual(b.received, [heartbeat('a', 'b', 2)], 'what b got')
+    await eventually('the next message arrives', () => b.received.length > 0)
+    checkEqual(b.received, [heartbeat('a', 'b', 2)], 'the messages received by b')
     check(a.has('message-refused'), 'no message-refused event')
   })
 }
@@ -126,11 +126,11 @@ function traceTests(promise: Networked, vacantAddress: () => Promise<string>): v
     const a = await nodes.start('a', { minReconnectMs: 1, maxReconnectMs: 1 })
     const why = await a.whyUnreachable(nowhere)
     const [there = '', ...elsewhere] = why.split('; ')
-    check(there.startsWith(`${vacant}: `), `it says nothing of ${vacant}: ${why}`)
-    check(there.includes('ECONNREFUSED'), `it is not said why: ${why}`)
+    check(there.startsWith(`${vacant}: `), `the error does not mention ${vacant}: ${why}`)
+    check(there.includes('ECONNREFUSED'), `the error lacks the reason: ${why}`)
     check(
       elsewhere.join('; ').startsWith('nonsense: invalid address nonsense'),
-      `it says nothing of nonsense: ${why}`,
+      `the error does not mention the invalid address: ${why}`,
     )
     const c = await nodes.start('c')
     a.meet(nowhere, c)
@@ -160,7 +160,7 @@ function placeTests(
     a.meet({ id: 'b', address })
     await a.reaches(b)
     await b.transport[Symbol.asyncDispose]()
-    check(!isThere(path), 'the socket is still there')
+    check(!isThere(path), 'the socket file was not removed')
   })
 
   promise('if one endpoint fails, the others are closed, and the error names it', async (nodes) => {
@@ -168,10 +168,13 @@ function placeTests(
     const { address } = await nodes.start('a')
     const second = nodes.start('b', { listen: [{ path }, placeAt(address)] })
     checkWords(await rejection('starting there', second), `cannot listen on ${address}: `)
-    check(!isThere(path), 'the socket is still there')
+    check(!isThere(path), 'the socket file was not removed')
   })
 }
 
 function checkWords(reason: unknown, words: string): void {
-  check(reason instanceof Error && reason.message.includes(words), `it says ${String(reason)}`)
+  check(
+    reason instanceof Error && reason.message.includes(words),
+    `unexpected error: ${String(reason)}`,
+  )
 }

@@ -133,7 +133,11 @@ function readTests(test: Test): void {
       ] as const) {
         const expected = BYTES.slice(offset, offset + length)
         checkEqual(await files.read('a', offset, length), expected, `${length} from ${offset}`)
-        checkEqual(files.readNow('a', offset, length), expected, `${length} from ${offset} at once`)
+        checkEqual(
+          files.readNow('a', offset, length),
+          expected,
+          `readNow of ${length} bytes at ${offset}`,
+        )
       }
     })
   })
@@ -141,7 +145,7 @@ function readTests(test: Test): void {
   test('reading a file that does not exist fails', async (bench) => {
     await bench.session(async (files) => {
       await checkRejects((async () => files.read('a', 0, 1))(), Error, 'reading')
-      await checkRejects((async () => files.readNow('a', 0, 1))(), Error, 'reading at once')
+      await checkRejects((async () => files.readNow('a', 0, 1))(), Error, 'readNow')
     })
   })
 
@@ -234,5 +238,9 @@ async function checkFile(files: StateFiles, name: string, bytes: Uint8Array): Pr
     }
   }
   checkEqual(await collect(parts()), bytes, `the file ${name}`)
-  checkEqual(files.readNow(name, 0, bytes.byteLength + 1), bytes, `the file ${name}, read at once`)
+  checkEqual(
+    files.readNow(name, 0, bytes.byteLength + 1),
+    bytes,
+    `the file ${name}, read with readNow`,
+  )
 }

@@ -105,7 +105,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const machine = await bench.after(half)
     await machine.prepareSnapshot?.()
     const snapshot = machine.snapshot()
-    check(Symbol.asyncIterator in snapshot, 'a snapshot is there at once, not in a promise')
+    check(Symbol.asyncIterator in snapshot, 'snapshot must not return a promise')
     await bench.checkAlike(machine, await bench.after(half), half)
   })
 

@@ -86,9 +86,9 @@ export function compactionTests(test: BenchTest): void {
           storage.compact({ index, term: 1 }),
         ])
         if (read.status === 'fulfilled')
-          checkEqual(read.value, entriesOf(from, 1_001, 1), 'entries beside a compaction')
+          checkEqual(read.value, entriesOf(from, 1_001, 1), 'entries read during a compaction')
         else checkEqual((read.reason as { code?: unknown }).code, 'COMPACTED', String(read.reason))
-        check(kept.status === 'fulfilled', 'what is not compacted can be read')
+        check(kept.status === 'fulfilled', 'uncompacted entries are readable')
         checkEqual(kept.value, entriesOf(index + 1, 1_001, 1), 'kept entries')
       }
     })

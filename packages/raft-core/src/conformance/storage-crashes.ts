@@ -123,7 +123,7 @@ function appendTests(test: BenchTest): void {
     abandon(storage.append(batchOf({ entries: entriesOf(5, 9, 1) })))
     await bench.crash()
     await bench.session(async (reopened, { lastIndex }) => {
-      check(lastIndex === 4 || lastIndex === 8, 'all of the batch or none of it')
+      check(lastIndex === 4 || lastIndex === 8, 'the batch is atomic')
       await reopened.append(batchOf({ entries: entriesOf(3, 4, 2) }))
     })
     await bench.session(async (reopened, { lastIndex }) => {
@@ -149,7 +149,10 @@ function compactionTests(test: BenchTest): void {
 
     /** Checks that the log starts at or before the compaction, and is unchanged from there on. */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
-      check(stored.compacted.index <= compaction.index, 'nothing beyond the position is forgotten')
+      check(
+        stored.compacted.index <= compaction.index,
+        'entries after the compaction position are kept',
+      )
       const model = new StorageModel()
       model.append(batchOf({ entries }))
       const last = model.entries[stored.compacted.index - 1]

@@ -360,8 +360,8 @@ function sizeTests(test: BenchTest): void {
           storage.entries(50, 60, ALL),
           storage.entries(100 + round, 101 + round, ALL),
         ])
-        checkEqual(reads[0], entriesOf(1, 101, 1), 'entries beside an append')
-        checkEqual(reads[1], entriesOf(50, 60, 1), 'entries beside an append')
+        checkEqual(reads[0], entriesOf(1, 101, 1), 'entries read during an append')
+        checkEqual(reads[1], entriesOf(50, 60, 1), 'entries read during an append')
         checkEqual(reads[2], entriesOf(100 + round, 101 + round, 1), 'the last entry')
         await writing
       }

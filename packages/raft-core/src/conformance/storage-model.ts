@@ -147,7 +147,7 @@ export function historyTests(test: BenchTest): void {
     test(`a random operation sequence matches the reference model (seed ${seed})`, async (bench) => {
       const model = new StorageModel()
       await randomHistory(seededRandom(seed), model, bench)
-      check(model.lastIndex > 0, 'the history should have come to something')
+      check(model.lastIndex > 0, 'the random operations should have made progress')
     })
 
   test('indexes and terms are exact across 2^31 and 2^32, and up to 2^53', async (bench) => {

@@ -33,7 +33,7 @@ export async function checkSnapshot(
 ): Promise<void> {
   const snapshot = await storage.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')
-  checkEqual(snapshot.meta, metaAt(index), 'what describes the snapshot')
+  checkEqual(snapshot.meta, metaAt(index), 'the snapshot metadata')
   checkEqual(await collect(snapshot.chunks), bytes, 'the snapshot’s bytes')
   checkEqual(snapshot.bytes, bytes.byteLength, 'the snapshot size')
 }
@@ -109,7 +109,7 @@ function writeTests(test: BenchTest): void {
     }
     await bench.session(async (storage) => {
       const error = await rejection(storage.writeSnapshot(metaAt(1), broken()), 'a broken stream')
-      check(error === failure, `the stream’s own error comes through, not ${String(error)}`)
+      check(error === failure, `expected the original stream error, but got ${String(error)}`)
       checkEqual(await storage.readSnapshot(), null, 'the snapshot')
       await storage.writeSnapshot(metaAt(2), chunksOf(BYTES, 5_000))
       check((await rejection(storage.writeSnapshot(metaAt(3), broken()), '')) === failure, 'again')
@@ -130,7 +130,7 @@ function writeTests(test: BenchTest): void {
           const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(at, cut)), {
             after: at,
           })
-          await rejection(part, 'a part of a snapshot')
+          await rejection(part, 'an interrupted snapshot write')
           at = cut
         }
         const rest = chunksOf(BYTES.subarray(at), 33_333)
@@ -144,12 +144,12 @@ function writeTests(test: BenchTest): void {
   test('resuming at the wrong offset fails with a RangeError and has no effect', async (bench) => {
     await bench.session(async (storage) => {
       const none = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 1 })
-      await checkRejects(none, RangeError, 'going on from nothing')
+      await checkRejects(none, RangeError, 'resuming without a partial snapshot')
       const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 99_999)))
-      await rejection(part, 'a part of a snapshot')
+      await rejection(part, 'an interrupted snapshot write')
       for (const after of [99_998, 100_000]) {
         const wrong = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after })
-        await checkRejects(wrong, RangeError, `going on from ${after}`)
+        await checkRejects(wrong, RangeError, `resuming at offset ${after}`)
       }
       checkEqual(await storage.readSnapshot(), null, 'the snapshot')
       const rest = chunksOf(BYTES.subarray(99_999), 999)
@@ -160,11 +160,11 @@ function writeTests(test: BenchTest): void {
 
   const setAside = async (storage: Storage): Promise<void> => {
     const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 90_000)))
-    await rejection(part, 'a part of a snapshot')
+    await rejection(part, 'an interrupted snapshot write')
   }
   const checkGone = async (storage: Storage): Promise<void> => {
     const late = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 90_000 })
-    await checkRejects(late, RangeError, 'going on from what is gone')
+    await checkRejects(late, RangeError, 'resuming a discarded snapshot')
   }
 
   test('dropUnfinished discards an interrupted snapshot', async (bench) => {
@@ -304,14 +304,14 @@ function damageTests(test: BenchTest): void {
       let at = 0
       const reading = (async () => {
         for await (const chunk of snapshot.chunks) {
-          checkEqual(chunk, BYTES.slice(at, at + chunk.byteLength), 'a chunk before the damage')
+          checkEqual(chunk, BYTES.slice(at, at + chunk.byteLength), 'a chunk before the corruption')
           at += chunk.byteLength
         }
       })()
-      const error = await rejection(reading, 'reading a damaged snapshot')
+      const error = await rejection(reading, 'reading a corrupted snapshot')
       check(
         !String(error).includes('differs at byte'),
-        `a wrong byte came through: ${String(error)}`,
+        `corrupted data was returned: ${String(error)}`,
       )
     })
   })

@@ -19,7 +19,7 @@ export function addressTests(promise: Promised, vacantAddress: () => Promise<str
   promise('a snapshot also uses the next address, and is opened once', async (cluster) => {
     const d = await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     const received = collect(cluster.b)
-    checkEqual(await sendSnapshot(d), 1, 'how often it was opened')
+    checkEqual(await sendSnapshot(d), 1, 'the number of open calls')
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
   })
 
@@ -37,13 +37,13 @@ export function addressTests(promise: Promised, vacantAddress: () => Promise<str
     const d = await callerOf(cluster, 'b', [cluster.address('c'), cluster.address('b')])
     await cluster.reached('d', 'b')
     d.count('b', 1, 10)
-    await eventually('b heard all of it', () => b.rounds('d').length === 10)
+    await eventually('b receives all messages', () => b.rounds('d').length === 10)
     const received = collect(b)
     const strayed = collect(c)
     await sendSnapshot(d)
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
     check(strayed.message === null, 'the snapshot was offered to c')
-    check(c.received.length === 0 && !c.greeted.has('d'), 'c got what was for b')
+    check(c.received.length === 0 && !c.greeted.has('d'), 'c received a message addressed to b')
   })
 
   promise('a snapshot for a peer without a working address fails', async (cluster) => {
@@ -65,7 +65,7 @@ export function addressTests(promise: Promised, vacantAddress: () => Promise<str
     await cluster.c.transport[Symbol.asyncDispose]()
     const second = cluster.address('c')
     await cluster.start('d', join([first, second]))
-    checkEqual(cluster.address('d'), join([first, second]), 'where peers find it')
+    checkEqual(cluster.address('d'), join([first, second]), 'the listen addresses')
     cluster.a.transport.setPeers([{ id: 'd', address: first }])
     cluster.b.transport.setPeers([{ id: 'd', address: second }])
     await cluster.reached('a', 'd')
@@ -75,7 +75,7 @@ export function addressTests(promise: Promised, vacantAddress: () => Promise<str
   promise('start rejects if one address is in use, and releases the others', async (cluster) => {
     const vacant = await vacantAddress()
     const half = cluster.network.transport('d', join([vacant, cluster.address('c')]))
-    await rejection('starting where one place is taken', half.start(SILENT))
+    await rejection('starting with an address that is in use', half.start(SILENT))
     await cluster.start('d', vacant)
     await half[Symbol.asyncDispose]()
     cluster.a.transport.setPeers(cluster.peers())

@@ -65,7 +65,7 @@ export class Member<Kind extends Transport = Transport> {
   /** Waits until this node can reach the peer. Ignores delayed probes from earlier calls. */
   async reaches(to: Member): Promise<void> {
     const number = ++to.#greetingsAwaited
-    await eventually(`what ${this.id} sends reaches ${to.id}`, () => {
+    await eventually(`${this.id} can reach ${to.id}`, () => {
       this.greet(to.id, number)
       return (to.greeted.get(this.id) ?? 0) >= number
     })
@@ -202,7 +202,7 @@ export async function rejection(what: string, promise: Promise<unknown>): Promis
   return settled(
     what,
     promise.then(
-      () => Promise.reject(new Error(`${what}: it resolved`)),
+      () => Promise.reject(new Error(`${what}: expected a rejection`)),
       (reason: unknown) => reason,
     ),
   )

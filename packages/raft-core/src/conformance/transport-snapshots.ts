@@ -37,7 +37,7 @@ export function snapshotTests(promise: Promised): void {
 
 function contentTests(promise: Promised): void {
   const contents: [string, readonly number[]][] = [
-    ['nothing at all', []],
+    ['an empty snapshot', []],
     ['one byte', [1]],
     ['empty chunks among others', [0, 5, 0, 0, 7, 0]],
     ['chunks of odd sizes', [1, 65_537, 3, 262_144, 99_999, 1, 8_191]],
@@ -60,25 +60,22 @@ function contentTests(promise: Promised): void {
     pausing: { everyBytes: 2 * MIB, pauseMs: 40 },
   }
   for (const [kind, { everyBytes, pauseMs }] of Object.entries(readers))
-    promise(
-      `a transfer to a ${kind} reader ends, whatever the size of its chunks`,
-      async ({ a, b }) => {
-        const sent = [...edges, ...edges.toReversed()].map((size, at) => seededBytes(size, at))
-        const received: Uint8Array[] = []
-        b.onSnapshot = async (_message, open) => {
-          let untilPause = 0
-          for await (const chunk of (await open(NOTHING)).chunks) {
-            received.push(chunk)
-            untilPause -= chunk.length
-            if (untilPause > 0) continue
-            untilPause = everyBytes
-            await pause(pauseMs)
-          }
+    promise(`a transfer to a ${kind} reader completes for any chunk size`, async ({ a, b }) => {
+      const sent = [...edges, ...edges.toReversed()].map((size, at) => seededBytes(size, at))
+      const received: Uint8Array[] = []
+      b.onSnapshot = async (_message, open) => {
+        let untilPause = 0
+        for await (const chunk of (await open(NOTHING)).chunks) {
+          received.push(chunk)
+          untilPause -= chunk.length
+          if (untilPause > 0) continue
+          untilPause = everyBytes
+          await pause(pauseMs)
         }
-        await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
-        checkEqual(joined(received), joined(sent), 'the snapshot')
-      },
-    )
+      }
+      await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
+      checkEqual(joined(received), joined(sent), 'the snapshot')
+    })
 
   promise(
     'a transfer resumes at offsets across 2^31 and 2^32, and up to 2^53',
@@ -102,7 +99,7 @@ function contentTests(promise: Promised): void {
     const sent = Array.from({ length: 400 }, (_, at) => seededBytes(10_000 + at, at))
     const received = collect(b)
     await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
-    checkEqual(joined(received.chunks), joined(sent), 'what was read before')
+    checkEqual(joined(received.chunks), joined(sent), 'previously read chunks')
   })
 
   promise('sendSnapshot resolves only after onSnapshot has resolved', async ({ a, b }) => {
@@ -117,9 +114,9 @@ function contentTests(promise: Promised): void {
     const sending = a.transport
       .sendSnapshot(opening(), whole(each([seededBytes(1000, 1)])), forever())
       .then(() => (resolved = true))
-    await eventually('all of it was read', () => read)
+    await eventually('the entire snapshot is read', () => read)
     await pause(50)
-    check(!resolved, 'it resolved although the peer was not done')
+    check(!resolved, 'sendSnapshot resolved before the peer finished')
     gate.open()
     await settled('sending', sending)
   })
@@ -130,7 +127,7 @@ function contentTests(promise: Promised): void {
       b.onSnapshot = () => Promise.resolve()
       const source = tracked([seededBytes(MIB, 1), seededBytes(MIB, 2)])
       await settled('sending', a.transport.sendSnapshot(opening(), whole(source), forever()))
-      check(source.givenBytes === 0, 'something of it was read')
+      check(source.givenBytes === 0, 'the snapshot source was read')
     },
   )
 
@@ -158,7 +155,10 @@ function contentTests(promise: Promised): void {
     gate.open()
     await settled('the first', first)
     collect(b)
-    await settled('one after it', a.transport.sendSnapshot(opening(), whole(each([])), forever()))
+    await settled(
+      'a subsequent transfer',
+      a.transport.sendSnapshot(opening(), whole(each([])), forever()),
+    )
   })
 }
 
@@ -190,7 +190,7 @@ function openingTests(promise: Promised): void {
   )
 
   promise(
-    'the sender receives the part that the peer has, and the peer the start offset',
+    'the sender receives the resume state, and the receiver gets the start offset',
     async ({ a, b }) => {
       const held: HeldSnapshot = { bytes: 2 ** 40, checksum: 0xff_ff_ff_fe }
       const told: HeldSnapshot[] = []
@@ -208,8 +208,8 @@ function openingTests(promise: Promised): void {
         return { offset: 2 ** 40, chunks: each([sent]) }
       }
       await settled('sending', a.transport.sendSnapshot(opening(), open, forever()))
-      checkEqual(told, [held], 'what the sender was told')
-      checkEqual(got, [2 ** 40], 'where the chunks begin')
+      checkEqual(told, [held], 'the resume state received by the sender')
+      checkEqual(got, [2 ** 40], 'the start offset')
     },
   )
 
@@ -223,9 +223,9 @@ function openingTests(promise: Promised): void {
     }
     const source = tracked([seededBytes(MIB, 1)])
     const sending = a.transport.sendSnapshot(opening(), whole(source), forever())
-    await eventually('the peer was asked', () => asked)
+    await eventually('the peer receives the offer', () => asked)
     await pause(50)
-    check(source.givenBytes === 0, 'some of it was read')
+    check(source.givenBytes === 0, 'the snapshot source was read')
     gate.open()
     await settled('sending', sending)
   })
@@ -242,7 +242,7 @@ function openingTests(promise: Promised): void {
   })
 
   promise(
-    'if the snapshot cannot be opened, both ends fail, the sender with the reason',
+    'a failure to open the snapshot fails both ends, and the sender gets the original error',
     async (cluster) => {
       const { a, b } = cluster
       const reason = new Error('a newer one came between')
@@ -255,7 +255,7 @@ function openingTests(promise: Promised): void {
       }
       const sending = a.transport.sendSnapshot(opening(), () => Promise.reject(reason), forever())
       check((await rejection('sending', sending)) === reason, 'another reason')
-      await eventually('the peer heard of it', () => failed)
+      await eventually('the peer receives the error', () => failed)
       await cluster.reached('a', 'b')
     },
   )
@@ -274,10 +274,10 @@ function openingTests(promise: Promised): void {
     const never: OpenSnapshot = () => new Promise(() => {})
     const sending = a.transport.sendSnapshot(opening(), never, { signal: abort.signal })
     const rejected = rejection('sending', sending)
-    await eventually('the peer was asked', () => asked)
+    await eventually('the peer receives the offer', () => asked)
     abort.abort(new Error('enough'))
     check(String(await rejected).includes('enough'), 'another reason')
-    await eventually('the peer heard of it', () => failed)
+    await eventually('the peer receives the error', () => failed)
   })
 }
 
@@ -299,7 +299,7 @@ function failureTests(promise: Promised): void {
     b.onSnapshot = () => Promise.reject(new Error('not now'))
     const source = endless()
     await rejection('sending', a.transport.sendSnapshot(opening(), whole(source), forever()))
-    check(source.givenBytes === 0, 'something of it was read')
+    check(source.givenBytes === 0, 'the snapshot source was read')
   })
 
   promise('sendSnapshot rejects if onSnapshot rejects in the middle', async ({ a, b }) => {
@@ -313,22 +313,25 @@ function failureTests(promise: Promised): void {
     await eventually('the source was released', () => source.released)
   })
 
-  promise('an abort rejects with its reason, and the chunks fail', async (cluster) => {
-    const { a, b } = cluster
-    const received = collect(b)
-    const abort = new AbortController()
-    const reason = new Error('no longer wanted')
-    const source = endless()
-    const sending = a.transport.sendSnapshot(opening(), whole(source), { signal: abort.signal })
-    const rejected = rejection('an aborted snapshot', sending)
-    await eventually('some of it arrived', () => received.chunks.length > 0)
-    abort.abort(reason)
-    check((await rejected) === reason, 'it rejected with another reason')
-    await eventually('the chunks failed', () => received.ended !== null)
-    check(received.ended === 'failed', 'half a snapshot ended as if it were whole')
-    await eventually('the source was released', () => source.released)
-    await cluster.reached('a', 'b')
-  })
+  promise(
+    "aborting rejects with the abort reason and fails the receiver's stream",
+    async (cluster) => {
+      const { a, b } = cluster
+      const received = collect(b)
+      const abort = new AbortController()
+      const reason = new Error('no longer wanted')
+      const source = endless()
+      const sending = a.transport.sendSnapshot(opening(), whole(source), { signal: abort.signal })
+      const rejected = rejection('an aborted snapshot', sending)
+      await eventually('snapshot data arrives', () => received.chunks.length > 0)
+      abort.abort(reason)
+      check((await rejected) === reason, 'it rejected with another reason')
+      await eventually('the chunks failed', () => received.ended !== null)
+      check(received.ended === 'failed', 'a truncated snapshot ended without an error')
+      await eventually('the source was released', () => source.released)
+      await cluster.reached('a', 'b')
+    },
+  )
 
   promise('an aborted signal rejects at once', async ({ a, b }) => {
     const received = collect(b)
@@ -336,7 +339,7 @@ function failureTests(promise: Promised): void {
     const signal = AbortSignal.abort(reason)
     const sending = a.transport.sendSnapshot(opening(), whole(each([])), { signal })
     check((await rejection('an aborted start', sending)) === reason, 'another reason')
-    check(received.message === null, 'the peer heard of it')
+    check(received.message === null, 'the peer was offered the snapshot')
   })
 
   promise('an abort while the peer has not replied rejects', async ({ a, b }) => {
@@ -349,7 +352,7 @@ function failureTests(promise: Promised): void {
     const abort = new AbortController()
     const sending = a.transport.sendSnapshot(opening(), whole(each([])), { signal: abort.signal })
     const rejected = rejection('sending', sending)
-    await eventually('all was read', () => received.ended === 'ended')
+    await eventually('the entire snapshot is read', () => received.ended === 'ended')
     abort.abort(new Error('enough'))
     check(String(await rejected).includes('enough'), 'another reason')
   })
@@ -363,7 +366,7 @@ function failureTests(promise: Promised): void {
       const sending = a.transport.sendSnapshot(opening(), whole(failing(broken)), forever())
       check((await rejection('a failing source', sending)) === broken, 'another reason')
       await eventually('the chunks failed', () => received.ended !== null)
-      check(received.ended === 'failed', 'half a snapshot ended as if it were whole')
+      check(received.ended === 'failed', 'a truncated snapshot ended without an error')
       await cluster.reached('a', 'b')
     },
   )
@@ -385,7 +388,7 @@ function failureTests(promise: Promised): void {
     )
   })
 
-  promise('sendSnapshot rejects if the peer stops meanwhile', async (cluster) => {
+  promise('sendSnapshot rejects if the peer stops during the transfer', async (cluster) => {
     const { a, b } = cluster
     const received = collect(b)
     const source = endless()
@@ -393,7 +396,7 @@ function failureTests(promise: Promised): void {
       'sending',
       a.transport.sendSnapshot(opening(), whole(source), forever()),
     )
-    await eventually('some of it arrived', () => received.chunks.length > 0)
+    await eventually('snapshot data arrives', () => received.chunks.length > 0)
     await b.transport[Symbol.asyncDispose]()
     await rejected
     await eventually('the chunks failed', () => received.ended === 'failed')
@@ -408,7 +411,7 @@ function failureTests(promise: Promised): void {
       'sending',
       a.transport.sendSnapshot(opening(), whole(source), forever()),
     )
-    await eventually('some of it arrived', () => received.chunks.length > 0)
+    await eventually('snapshot data arrives', () => received.chunks.length > 0)
     await a.transport[Symbol.asyncDispose]()
     await rejected
     await eventually('the chunks failed', () => received.ended === 'failed')
@@ -426,9 +429,9 @@ function besideTests(promise: Promised): void {
       whole(heldBack(gate.opened)),
       forever(),
     )
-    await eventually('some of it arrived', () => received.chunks.length > 0)
+    await eventually('snapshot data arrives', () => received.chunks.length > 0)
     await echo(cluster)
-    check(received.ended === null, 'the snapshot was over before its time')
+    check(received.ended === null, 'the snapshot transfer ended prematurely')
     gate.open()
     await settled('sending', sending)
   })
@@ -443,11 +446,11 @@ function besideTests(promise: Promised): void {
     const source = tracked(Array.from({ length: 128 }, () => new Uint8Array(MIB)))
     const sending = cluster.a.transport.sendSnapshot(opening(), whole(source), forever())
     await stable(() => source.givenBytes)
-    check(source.givenBytes < 128 * MIB, 'all of it was read although the peer read nothing')
+    check(source.givenBytes < 128 * MIB, 'the source was drained although the peer was not reading')
     await echo(cluster)
     gate.open()
     await settled('sending', sending)
-    check(source.givenBytes === 128 * MIB, 'some of it was left out')
+    check(source.givenBytes === 128 * MIB, 'snapshot data is missing')
   })
 }
 
@@ -458,7 +461,7 @@ async function echo({ a, b }: Cluster): Promise<void> {
   a.count('b', 1, 100)
   b.count('a', 1, 100)
   await eventually(
-    'messages went there and back',
+    'messages arrive in both directions',
     () => b.received.length === there + 100 && a.received.length === back + 100,
   )
 }

@@ -62,13 +62,13 @@ function startTests(promise: Promised): void {
     const late = await cluster.start('d')
     cluster.a.transport.setPeers(cluster.peers())
     await cluster.reached('a', 'd')
-    check(late.greeted.has('a'), 'd heard nothing')
+    check(late.greeted.has('a'), 'd received no messages')
   })
 
   promise('start rejects if the address is in use', async (cluster) => {
     const second = cluster.network.transport('a', cluster.address('a'))
-    const reason = await rejection('starting twice in one place', second.start(SILENT))
-    check(reason instanceof Error, 'the reason is no Error')
+    const reason = await rejection('listening twice on one address', second.start(SILENT))
+    check(reason instanceof Error, 'the reason is not an Error')
     await second[Symbol.asyncDispose]()
     await cluster.reached('b', 'a')
   })
@@ -78,7 +78,7 @@ function startTests(promise: Promised): void {
     await cluster.reached('b', 'a')
   })
 
-  promise('send never throws: not before start, not after disposal', async (cluster) => {
+  promise('send never throws, even before start or after disposal', async (cluster) => {
     const early = cluster.network.transport('d')
     early.send(heartbeat('d', 'a', 1))
     early.setPeers(cluster.peers())
@@ -90,7 +90,7 @@ function startTests(promise: Promised): void {
     check(cluster.a.rounds('d').length === 0, 'a transport that never ran sent something')
   })
 
-  promise('disposal is idempotent, also before start', async (cluster) => {
+  promise('disposal is idempotent, even before start', async (cluster) => {
     await cluster.a.transport[Symbol.asyncDispose]()
     await cluster.a.transport[Symbol.asyncDispose]()
     const early = cluster.network.transport('d')
@@ -136,13 +136,13 @@ function deliveryTests(promise: Promised): void {
     for (let first = 1; first <= 10_000; first += 500) {
       a.count('b', first, first + 499)
       c.count('b', first, first + 499)
-      await eventually('b heard from both', () =>
+      await eventually('b receives messages from both peers', () =>
         [a, c].every(({ id }) => (b.rounds(id).at(-1) ?? 0) === first + 499),
       )
     }
     for (const from of [a, c]) {
       const rounds = b.rounds(from.id)
-      check(isAscending(rounds), `what ${from.id} sent arrived out of order or twice`)
+      check(isAscending(rounds), `messages from ${from.id} were reordered or duplicated`)
     }
   })
 
@@ -150,8 +150,8 @@ function deliveryTests(promise: Promised): void {
     a.count('b', 1, 100)
     a.count('c', 101, 200)
     await eventually('both heard', () => b.rounds('a').length * c.rounds('a').length === 10_000)
-    check(Math.max(...b.rounds('a')) === 100, 'b got what was for c')
-    check(Math.min(...c.rounds('a')) === 101, 'c got what was for b')
+    check(Math.max(...b.rounds('a')) === 100, 'b received a message addressed to c')
+    check(Math.min(...c.rounds('a')) === 101, 'c received a message addressed to b')
   })
 
   promise('a large message arrives completely', async ({ a, b }) => {
@@ -169,7 +169,7 @@ function deliveryTests(promise: Promised): void {
       a.transport.send(message)
       await eventually('the next one arrived', () => b.received.length > before)
     }
-    checkEqual(b.received, messages, 'what was delivered before')
+    checkEqual(b.received, messages, 'the previously delivered data')
   })
 }
 
@@ -178,7 +178,7 @@ function lossTests(promise: Promised, floodMessages: number): void {
     cluster.a.count('nobody', 1, 1_000)
     cluster.a.count('a', 1, 10)
     await cluster.reached('a', 'b')
-    check(cluster.a.received.length === 0, 'a message to nobody came back')
+    check(cluster.a.received.length === 0, 'a message to an unknown peer was delivered')
   })
 
   promise('messages are dropped when the send queue is full', async (cluster) => {
@@ -190,9 +190,9 @@ function lossTests(promise: Promised, floodMessages: number): void {
       message.type === 'append-entries' ? message.round : 0,
     )
     check(rounds.length > 0, 'everything was dropped')
-    check(rounds.length < floodMessages, `all ${floodMessages} messages were kept waiting`)
-    check(isAscending(rounds), 'what was left arrived out of order')
-    checkEqual(b.received[0], { ...template, round: rounds[0] }, 'the first that was left')
+    check(rounds.length < floodMessages, `all ${floodMessages} messages were queued`)
+    check(isAscending(rounds), 'the remaining messages arrived out of order')
+    checkEqual(b.received[0], { ...template, round: rounds[0] }, 'the first delivered message')
     checkEqual(a.down, [], 'the peers that were reported as down')
   })
 
@@ -201,7 +201,7 @@ function lossTests(promise: Promised, floodMessages: number): void {
     const template = appendEntries([64 << 10], 1)
     for (let round = 1; round <= floodMessages; round++) a.transport.send(template)
     a.count('c', 1, 10)
-    await eventually('c heard all of it', () => c.rounds('a').length === 10)
+    await eventually('c receives all messages', () => c.rounds('a').length === 10)
   })
 
   promise('nothing is delivered after disposal', async (cluster) => {
@@ -219,39 +219,32 @@ function lossTests(promise: Promised, floodMessages: number): void {
   promise('onUnreachable reports lost messages', async (cluster) => {
     const { a, b } = cluster
     await b.transport[Symbol.asyncDispose]()
-    await eventually('a knows that b is gone', () => {
+    await eventually('a reports b as unreachable', () => {
       a.count('b', 1, 1)
       return a.unreachable.includes('b')
     })
-    check(!a.unreachable.includes('c'), 'a was told of a peer that is well')
+    check(!a.unreachable.includes('c'), 'a healthy peer was reported as unreachable')
   })
 
   promise('onUnreachable is never called from within send', async (cluster) => {
     const { a, b } = cluster
     await b.transport[Symbol.asyncDispose]()
-    await eventually('a knows that b is gone', () => {
+    await eventually('a reports b as unreachable', () => {
       const before = a.unreachable.length
       a.count('b', 1, 10)
-      check(a.unreachable.length === before, 'send called back')
+      check(a.unreachable.length === before, 'send called onUnreachable synchronously')
       return before > 0
     })
   })
 }
 
 function downTests(promise: Promised): void {
-  promise(
-    'onDown reports a peer that has ended, although nothing is sent to it',
-    async (cluster) => {
-      const { a, b, c } = cluster
-      await b.transport[Symbol.asyncDispose]()
-      await eventually('both know that b is down', () => a.down.length > 0 && c.down.length > 0)
-      checkEqual(
-        [...new Set([...a.down, ...c.down])],
-        ['b'],
-        'the peers that were reported as down',
-      )
-    },
-  )
+  promise('onDown reports a stopped peer even on an idle connection', async (cluster) => {
+    const { a, b, c } = cluster
+    await b.transport[Symbol.asyncDispose]()
+    await eventually('both peers report b as down', () => a.down.length > 0 && c.down.length > 0)
+    checkEqual([...new Set([...a.down, ...c.down])], ['b'], 'the peers that were reported as down')
+  })
 
   promise('onDown does not report a peer whose messages still arrive', async (cluster) => {
     const { a, b } = cluster
@@ -290,7 +283,7 @@ function peerTests(promise: Promised): void {
     a.count('c', 1, 100)
     await eventually('c heard', () => c.rounds('a').length === 100)
     await cluster.reached('c', 'b')
-    check(b.rounds('a').length === 0, 'b still heard from a')
+    check(b.rounds('a').length === 0, 'b still received messages from a')
     cluster.introduce()
     await cluster.reached('a', 'b')
   })
@@ -301,8 +294,8 @@ function peerTests(promise: Promised): void {
       a.count('b', round, round)
       cluster.introduce()
     }
-    await eventually('b heard all of it', () => b.rounds('a').length === 200)
-    check(isAscending(b.rounds('a')), 'the order was not kept')
+    await eventually('b receives all messages', () => b.rounds('a').length === 200)
+    check(isAscending(b.rounds('a')), 'messages were reordered')
   })
 }
 

@@ -25,6 +25,6 @@ export function faultOf(consistency: Consistency): RangeError | null {
     } else if (consistency.maxLagMs >= 0) return null
   }
   return new RangeError(
-    "consistency must be 'linearizable', { maxLagMs } or { atLeast }, with a number from 0 on",
+    "consistency must be 'linearizable', { maxLagMs } or { atLeast }, with a non-negative number",
   )
 }

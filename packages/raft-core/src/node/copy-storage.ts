@@ -80,7 +80,7 @@ function reject(reason: string): never {
 
 async function copySnapshot(from: Storage, to: Storage, signal: AbortSignal): Promise<void> {
   const snapshot = await from.readSnapshot()
-  assert(snapshot !== null, 'the snapshot that the storage describes can be read')
+  assert(snapshot !== null, 'the snapshot returned by load is readable')
   const reader = snapshot.chunks[Symbol.asyncIterator]()
   const chunks = { [Symbol.asyncIterator]: () => reader }
   try {

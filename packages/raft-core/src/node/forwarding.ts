@@ -115,7 +115,7 @@ export class Forwarding<Result> {
     assert(term === this.#raft.term, 'a batch is sent only in its term')
     assert(
       !isRepeat(sent) || this.#termWithCopies === term,
-      'a batch is resent only to a leader that recognizes copies',
+      'a batch is resent only to a leader that deduplicates batches',
     )
     const commands = proposals.map((proposal) => proposal.command)
     const message: Propose = { type: 'propose', from: this.#raft.id, to, term, id, commands }

@@ -62,7 +62,7 @@ export function isAwaited<Result>(proposal: Proposal<Result>): boolean {
  */
 export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   if (!proposal.settled && proposal.isWanted?.() === false)
-    fail(proposal, new RaftError('PROPOSAL_DROPPED', 'the caller no longer wanted the proposal'))
+    fail(proposal, new RaftError('PROPOSAL_DROPPED', 'the caller cancelled the proposal'))
   return !proposal.settled
 }
 

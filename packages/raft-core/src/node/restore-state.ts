@@ -92,7 +92,7 @@ async function openDurable(parts: Parts<DurableStateMachine>): Promise<SnapshotM
   const newest = newerOf(own, snapshot)
   if (newest === snapshot) {
     const source = await storage.readSnapshot()
-    assert(source !== null, 'the snapshot that the storage describes can be read')
+    assert(source !== null, 'the snapshot returned by load is readable')
     await stateMachine.writeSnapshot(source.meta, untilAborted(source.chunks, signal))
     await stateMachine.adopt({ signal })
   }

@@ -63,7 +63,7 @@ export class DurableState implements StateSnapshots {
     if (this.#receiving === null) return
     const { chunks, stored } = this.#receiving
     this.#receiving = null
-    chunks.fail(new Error('the transfer of the snapshot was given up'))
+    chunks.fail(new Error('the snapshot transfer was abandoned'))
     await Promise.allSettled([stored])
   }
 
